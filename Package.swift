@@ -131,8 +131,9 @@ let package = Package(
         .target(
             name: "Pages", dependencies: ["API", "HTTPServer", "Values"],
             resources: [
-                "bluesky.js", "client.js", "common.js", "icon.svg", "style.css", "thanks.html", "thanks.js",
-                "volunteer.html", "volunteer.js",
+                "actions.js", "answers.js", "api.js", "bluesky.js", "client.js", "common.js", "console.css",
+                "console.js", "curve.js", "icon.svg", "identity.js", "lists.js", "live.js", "style.css", "thanks.html",
+                "thanks.js", "upload.js", "volunteer.html", "volunteer.js",
             ].map { Resource.embedInCode("Assets/\($0)") },
             swiftSettings: strict
         ),

@@ -18,6 +18,12 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+      # Scripts/lint gets biome and tsc with it.
+      - run: apt-get update -q && apt-get install -y -q bzip2 curl
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
       # Ends before the job does, so that its files can still be uploaded.
       - name: test
         timeout-minutes: 70

@@ -30,7 +30,7 @@ jobs:
       - name: build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          Scripts/package --dir packages
+          Scripts/package --dir packages --image
       - name: download the previous release, if there is one
         env:
           GH_TOKEN: ${{ github.token }}
@@ -46,6 +46,8 @@ jobs:
           fi
       - name: install, upgrade and remove
         run: Scripts/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
+      - name: run the image
+        run: Scripts/test-image packages/*.image.tgz
       - uses: actions/upload-artifact@v4
         with:
           name: packages-${{ matrix.architecture }}
@@ -59,10 +61,30 @@ jobs:
     timeout-minutes: 15
     permissions:
       contents: write
+      packages: write
     steps:
+      - uses: actions/checkout@v4
+        with:
+          path: source
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
+      - name: publish the image
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,} version=${GITHUB_REF_NAME#v}
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for machine in x86_64 aarch64; do
+            docker load --input dmcheck-*-"$machine".image.tgz
+            docker tag localhost/dmcheck:latest "$image:$version-$machine"
+            docker push "$image:$version-$machine"
+          done
+          tags=(--tag "$image:$version")
+          [[ $version == *-* ]] || tags+=(--tag "$image:latest")
+          docker buildx imagetools create "${tags[@]}" "$image:$version"-{x86_64,aarch64}
+          sed "s|localhost/dmcheck:latest|$image:$version|" source/cluster/compose.yml >compose.yml
+          cp source/cluster/Caddyfile .
       - name: publish
         env:
           GH_TOKEN: ${{ github.token }}
@@ -73,4 +95,4 @@ jobs:
           for file in *~*; do mv "$file" "${file//\~/.}"; done
           sha256sum dmcheck* >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
-            --prerelease=${{ contains(github.ref_name, '-') }} dmcheck* SHA256SUMS
+            --prerelease=${{ contains(github.ref_name, '-') }} dmcheck* compose.yml Caddyfile SHA256SUMS

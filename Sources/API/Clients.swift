@@ -140,6 +140,9 @@ public struct Registration: Model {
         .length(1...CommonLimits.inviteLinkBytes),
         note: "the invite or its whole link; needed where enrollment is invite")
     public var invite: String? = nil
+    /// A name for people, such as `Anna Müller`. It can be changed. Left out it stays, and an empty one removes it.
+    @Field(.length(0...64), note: "shown instead of screenName; stays if not given") public var displayName: String? =
+        nil
 
     package init() {}
 
@@ -190,6 +193,8 @@ public struct Client: Model {
     public var id = ""
     /// Its screen name as it was given.
     public var screenName = ""
+    /// The name that it has chosen for people to see.
+    public var displayName: String?
     /// `active`, `unregistered`, `throttled` or `quarantined`.
     @Field(.valid(.clientState)) public var state = ""
     /// Why it is throttled or quarantined.

@@ -19,6 +19,15 @@ package struct AddDataset: APIOperation {
     package init(name: String = "") { self.name = name }
 }
 
+package struct PreviewDataset: APIOperation {
+    package static let endpoint: Endpoint<DatasetPreview> = Endpoint(
+        Self(), .POST, "/v1/dataset-previews", "Show how a file, or its beginning, would be read; nothing is stored",
+        access: .operator, body: .file, answers: .json(200, "The first rows"))
+    @QueryItem(.length(1...1000), note: "the heading of the accounts, or its number from 1")
+    package var column: String? = nil
+    @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
+}
+
 package struct ListDatasets: APIOperation {
     package static let endpoint: Endpoint<Page<Dataset>> = Endpoint(
         Self(), .GET, "/v1/datasets", "All datasets, by name", access: .operator,
@@ -192,4 +201,24 @@ public struct DatasetItem: Model {
 
     /// Writes one flat object.
     public func encode(to encoder: any Encoder) throws { try cells.encodeSorted(to: encoder) }
+}
+
+/// The first rows of a file, as a dataset would have them.
+package struct DatasetPreview: Model {
+    package struct Row: Model {
+        package var cells: [String] = []
+        package var account: String?
+
+        package static let schemaName: String = "DatasetPreviewRow"
+        package static let schemaNote: String = "account: absent if the row is invalid"
+        package init() {}
+    }
+
+    package var columns: [String] = []
+    package var column: Int = 0
+    package var otherSheets: Int = 0
+    package var rows: [Row] = []
+
+    package static let schemaNote: String = "column: the number of the accounts' column, from 1"
+    package init() {}
 }

@@ -1,4 +1,5 @@
 import Foundation
+import Values
 
 package struct ShowStats: APIOperation {
     package static let endpoint = Endpoint<Stats>(
@@ -23,7 +24,18 @@ package struct ShowPublicProgress: APIOperation {
         access: .anyone, answers: .json(200, "The figures"), problems: [.notFound, .unavailable])
 }
 
+package struct ShowProgress: APIOperation {
+    package static let endpoint: Endpoint<PublicProgress> = Endpoint(
+        Self(), .GET, "/v1/progress", "How far all work is; rounded and late for a client while sampling is on",
+        access: .clientOrOperator, answers: .json(200, "The figures, without the volunteers"))
+    @QueryItem(note: "for an operator: when the curve begins") package var since: Timestamp? = nil
+}
+
 extension Call {
+    package static func progress(since: String? = nil) -> Self where Answer == PublicProgress {
+        Self(ShowProgress()) { $0.$since = since }
+    }
+
     /// The cluster's statistics.
     public static var stats: Call<Stats> { .init(ShowStats()) }
 
@@ -54,6 +66,8 @@ public struct Stats: Model {
     @Always public var fsyncsPerUser: Double? = nil
     /// The age of the oldest waiting task; 0 or `nil` if there is none.
     @Always public var oldestWaitingSeconds: Double? = nil
+    /// Sentences that say why work does not move, and what to do.
+    public var waitingFor: [String]?
 
     package static let schemaName = "Statistics"
     package static let schemaNote = "the figures per user: since this node started"
@@ -91,11 +105,12 @@ package struct PublicProgress: Model {
         package var results = 0
         package var active = false
 
-        package static let schemaNote = "all clients with this screen name"
+        package static let schemaNote = "all clients with this display name, or else screen name"
         package init() {}
     }
 
     package var at = Date.distantPast
+    package var accounts: Int?
     package var finished = 0
     package var remaining = 0
     package var remainingForBrowsers = 0
@@ -107,6 +122,7 @@ package struct PublicProgress: Model {
     package var volunteers: [Volunteer] = []
 
     package static let schemaName = "PublicFigures"
-    package static let schemaNote = "finished, remaining: tasks of all services; volunteers: the first 100"
+    package static let schemaNote =
+        "finished, remaining: tasks of all services; accounts: that they are about; volunteers: the first 100"
     package init() {}
 }

@@ -12,28 +12,9 @@ package struct ChangeSettings: APIOperation {
     @Body package var changes: SettingsChange = SettingsChange()
 }
 
-package struct CreateInvite: APIOperation {
-    package static let endpoint = Endpoint<Invite>(
-        Self(), .POST, "/v1/invites", "Make an invite to register", access: .operator, answers: .json(201, "The invite")
-    )
-    @Field(.range(1...CommonLimits.usesPerInvite)) package var uses = 0
-    @Field(.range(1...CommonLimits.tokenSeconds)) package var expiresInSeconds = 0
-    @Field(note: "true: its clients are vouched for") package var vouch: Bool? = nil
-}
-
 extension Call {
     /// The settings of the whole cluster.
     public static var settings: Call<Settings> { Call<SettingsChange>(ShowSettings()).answering(Settings.self) }
-
-    /// Creates an invite for `uses` registrations.
-    public static func createInvite(uses: Int, expiresInSeconds: Int) -> Self where Answer == Invite {
-        Self(CreateInvite(uses: uses, expiresInSeconds: expiresInSeconds))
-    }
-
-    /// Creates an invite whose clients are vouched for.
-    public static func createVouchingInvite(uses: Int, expiresInSeconds: Int) -> Self where Answer == Invite {
-        Self(CreateInvite(uses: uses, expiresInSeconds: expiresInSeconds, vouch: true))
-    }
 
     /// Changes the given settings, also those that only a newer node knows. Nested settings are objects.
     public static func changeSettings(_ changes: JSONValue) -> Self where Answer == Settings {
@@ -71,23 +52,12 @@ public struct Settings: Model {
     public var replaceAfterSeconds: Int?
     /// Whether the page for volunteers is open to anyone; `nil` from a node that has no such page.
     public var publicPage: Bool?
+    /// The heading of that page: who asks.
+    public var publicTitle: String?
+    /// The text below it: why.
+    public var publicAbout: String?
     /// When a client counts as malfunctioning.
     public var malfunction: Malfunction?
 
-    package init() {}
-}
-
-/// An invitation.
-public struct Invite: Model {
-    /// Names the invite in the records of its clients.
-    @Always public var id: String? = nil
-    /// The code to send in a registration's `invite` field.
-    public var invite = ""
-    /// The addresses, the authority's fingerprint and the invite, for `dmcheck work` or a browser. Older nodes send none.
-    @Always public var link: String? = nil
-    /// When it ends, RFC 3339.
-    @Field(.valid(.time)) public var expiresAt = ""
-
-    package static let schemaNote = "id: names the invite in the records of its clients"
     package init() {}
 }

@@ -58,6 +58,7 @@ extension ClusterSetting {
         case .share: FieldDescription(name, .optional(.number), .range(0...1), note: note)
         case .flag: FieldDescription(name, .optional(.flag), note: note)
         case .word(_, let words): FieldDescription(name, .optional(.text), .oneOf(words), note: note)
+        case .text(_, let longest): FieldDescription(name, .optional(.text), .length(0...longest), note: note)
         }
     }
 
@@ -67,7 +68,7 @@ extension ClusterSetting {
         case .integer: Int(json.text).map { .number($0) }
         case .share: Double(json.text).flatMap { Int(exactly: ($0 * Self.wholeShare).rounded()) }.map { .number($0) }
         case .flag: .flag(json == .bool(true))
-        case .word: .text(json.text)
+        case .word, .text: .text(json.text)
         }
     }
 

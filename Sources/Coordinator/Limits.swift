@@ -107,6 +107,10 @@ package enum Limits {
 
     /// Invites that are neither expired nor used up.
     package static let invites = 1000
+    /// Invites that are still listed after they have ended.
+    static let spentInvites: Int = 50
+    /// Opened sign-in links and ended sessions that have not expired yet. Each takes 40 bytes.
+    static let spentTickets: Int = 2000
     /// Operators of a cluster: people and programs that run it, each with a token of its own.
     package static let operators = 100
     /// Revoked operators that are remembered, so that an old request queued on a stopped node cannot restore them.

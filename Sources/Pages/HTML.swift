@@ -23,22 +23,29 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
 
     static func note(_ text: String) -> HTML { "<p class=\"none\">\(text)</p>" }
 
-    static func section(_ title: String, _ content: HTML) -> HTML { "<section><h2>\(title)</h2>\(content)</section>" }
+    static func section(_ title: String, _ content: HTML) -> HTML {
+        "<section class=\"card\"><h2>\(title)</h2>\(content)</section>"
+    }
 
     /// A table with a row for each item. It scrolls sideways on a narrow screen.
-    static func table<Item>(_ heads: [String], _ items: [Item], row: (Item) -> [HTML]) -> HTML {
+    ///
+    /// - Parameter id: of a row with buttons, so that an update never puts another item's under the pointer.
+    static func table<Item>(_ heads: [String], _ items: [Item], id: ((Item) -> String)? = nil, row: (Item) -> [HTML])
+        -> HTML
+    {
         guard !items.isEmpty else { return note("none") }
-        let head: [HTML] = heads.map { "<th>\($0)</th>" }
+        let head: [HTML] = heads.map { "<th scope=\"col\">\($0)</th>" }
         let rows = items.map { item -> HTML in
             let cells: [HTML] = row(item).map { "<td>\($0)</td>" }
-            return "<tr>\(cells)</tr>"
+            return id.map { "<tr id=\"\($0(item))\">\(cells)</tr>" } ?? "<tr>\(cells)</tr>"
         }
-        return "<div class=\"wide\"><table><thead><tr>\(head)</tr></thead><tbody>\(rows)</tbody></table></div>"
+        return
+            "<div class=\"wide\" tabindex=\"0\"><table><thead><tr>\(head)</tr></thead><tbody>\(rows)</tbody></table></div>"
     }
 
     static func tiles(_ figures: [(label: String, value: String)]) -> HTML {
         let tiles: [HTML] = figures.map { "<div><b>\($0.value)</b><span>\($0.label)</span></div>" }
-        return "<section class=\"tiles\">\(tiles)</section>"
+        return "<div class=\"figures\">\(tiles)</div>"
     }
 
     /// Parts that may wrap over several lines of a table cell.
@@ -59,10 +66,33 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
             """
             <tr><td>\(part.name)</td><td class="number">\(part.count)</td>\
             <td class="number">\(percent(part.count, of: total))</td>\
-            <td class="line"><i class="\(part.colour)" style="width:\(percent(part.count, of: total))"></i></td></tr>
+            <td class="line">\(bar([(part.colour, part.count)], of: total))</td></tr>
             """
         }
         return "<table><tbody>\(rows)</tbody></table>"
+    }
+
+    /// Parts of a whole, side by side. The numbers must stand beside it.
+    static func bar(_ parts: [(colour: String, count: Int)], of total: Int) -> HTML {
+        var start: Int = 0
+        let pieces: [HTML] = parts.map { colour, count in
+            defer { start += count }
+            return
+                "<rect class=\"\(colour)\" x=\"\(percent(start, of: total))\" width=\"\(percent(count, of: total))\" height=\"100%\"/>"
+        }
+        return "<svg class=\"stack\" aria-hidden=\"true\">\(pieces)</svg>"
+    }
+
+    /// A button that makes a call of the API, such as `DELETE /v1/invites/1`. The script `actions.js` carries it out.
+    ///
+    /// - Parameters:
+    ///   - action: the name of the steps around the call, if it has any.
+    ///   - subject: what it is about, for questions and for screen readers.
+    static func button(_ label: String, call: String, action: String = "", about subject: String) -> HTML {
+        """
+        <button type="button" class="quiet" data-call="\(call)" data-action="\(action)" data-subject="\(subject)" \
+        aria-label="\(label): \(subject)">\(label)</button>
+        """
     }
 
     // MARK: Numbers

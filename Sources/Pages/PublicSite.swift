@@ -1,49 +1,40 @@
 import API
 import HTTPServer
+import Values
 
-/// The page for volunteers and the thanks page. The files in `Assets` are compiled into the program.
+/// The page for volunteers and the thanks page.
 package struct PublicSite: Sendable {
     /// Where the page for volunteers looks accounts up.
-    private let bluesky: PlatformAddress
+    private let bluesky: WebAddress
 
-    package init(bluesky: PlatformAddress) { self.bluesky = bluesky }
+    package init(bluesky: WebAddress) { self.bluesky = bluesky }
 
-    package var pages: [WebPage] {
-        let volunteerPage: [UInt8] = Array(
-            String(decoding: PackageResources.volunteer_html, as: UTF8.self)
-                .replacing("{{bluesky}}", with: HTML.escaped(bluesky.base)).utf8)
-        return [
+    package func pages(settings: @escaping @Sendable () -> ClusterSettings) -> [WebPage] {
+        [
             WebPage(path: "/volunteer", summary: "The page for volunteers") { _ in
-                .text(200, "text/html; charset=utf-8", volunteerPage)
+                page(PackageResources.volunteer_html, settings())
             },
             WebPage(path: "/thanks", summary: "Progress and volunteers") { _ in
-                .text(200, "text/html; charset=utf-8", PackageResources.thanks_html)
+                page(PackageResources.thanks_html, settings())
             },
         ]
     }
 
-    package var files: WebPage {
-        WebPage(
-            path: "/volunteer/assets/{name}", summary: "A file of the public pages",
-            reply: .text("*/*", "A script, a style sheet or an image")
-        ) { visit in
-            guard let asset = Self.assets[visit.parameters[0]] else { throw HTTPProblem.notFound() }
-            return asset
+    /// Fills the places of the form `{{name}}`.
+    private func page(_ template: [UInt8], _ settings: ClusterSettings) -> Answer {
+        let about: [HTML] = settings.publicAbout.split(whereSeparator: \.isNewline).map {
+            "<p class=\"lead about\">\(String($0))</p>"
         }
-    }
-
-    private static let assets: [String: Answer] = {
-        let script = "text/javascript; charset=utf-8"
-        return [
-            "bluesky.js": .text(200, script, PackageResources.bluesky_js),
-            "client.js": .text(200, script, PackageResources.client_js),
-            "common.js": .text(200, script, PackageResources.common_js),
-            "thanks.js": .text(200, script, PackageResources.thanks_js),
-            "volunteer.js": .text(200, script, PackageResources.volunteer_js),
-            "icon.svg": .text(200, "image/svg+xml", PackageResources.icon_svg),
-            "style.css": .text(200, "text/css; charset=utf-8", PackageResources.style_css),
+        let values: [Substring: HTML] = [
+            "bluesky": "\(bluesky.base)", "about": "\(about)",
+            "title": "\(settings.publicTitle.isEmpty ? "Lend us a browser tab" : settings.publicTitle)",
+            "asker": settings.publicTitle.isEmpty ? "" : "<p class=\"lead about\">\(settings.publicTitle)</p>",
         ]
-    }()
+        let text: String = String(decoding: template, as: UTF8.self).replacing(/\{\{(\w+)\}\}/) {
+            values[$0.1]?.markup ?? ""
+        }
+        return .text(200, "text/html; charset=utf-8", Array(text.utf8))
+    }
 
     /// Adds the fields that every answer of the site has.
     package func secured(_ answer: Answer) -> Answer {

@@ -39,6 +39,8 @@ package struct Visit: Sendable {
 package protocol PageSource: Sendable {
     /// Whether the visitor has an operator's rights.
     var isOperator: Bool { get }
+    /// Whether it has shown a token or a session. Loopback alone allows no change, and shows no dataset.
+    var isSignedIn: Bool { get }
 
     /// The body of the answer to a `GET` with this path and query.
     ///

@@ -30,6 +30,9 @@ package struct ClusterSettings: Hashable, Sendable {
     package var unreportedUsersPerSource = 2000
     /// Whether the page for volunteers and its figures are open to anyone.
     package var publicPage = false
+    /// Who asks for help on that page, and why.
+    package var publicTitle: String = ""
+    package var publicAbout: String = ""
     /// Requests a second from one client.
     package var requestsPerSecondPerClient = 100
     /// How long a node is dead before its replicas are replaced.
@@ -56,6 +59,7 @@ package struct ClusterSetting: Sendable {
         case share(Property<Int>)
         case flag(Property<Bool>)
         case word(Property<String>, [String])
+        case text(Property<String>, longest: Int)
     }
 
     /// Its field where it is stored. A number is never reused.
@@ -102,6 +106,12 @@ package struct ClusterSetting: Sendable {
         Self(
             number: 10, name: "publicPage", form: .flag(\.publicPage), since: StateVersion.bluesky,
             note: "whether the page for volunteers and its figures are open to anyone"),
+        Self(
+            number: 11, name: "publicTitle", form: .text(\.publicTitle, longest: 200), since: StateVersion.console,
+            note: "the heading of the page for volunteers: who asks"),
+        Self(
+            number: 12, name: "publicAbout", form: .text(\.publicAbout, longest: 2000), since: StateVersion.console,
+            note: "the text below it: why"),
         Self(number: 5, group: .malfunction, name: "enabled", form: .flag(\.malfunction.enabled), since: 1),
         Self(
             number: 6, group: .malfunction, name: "deadShare", form: .share(\.malfunction.deadShareThousandths),

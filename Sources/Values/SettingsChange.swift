@@ -46,7 +46,7 @@ extension ClusterSettings {
         switch setting.form {
         case .integer(let property, _), .share(let property): .number(self[keyPath: property])
         case .flag(let property): .flag(self[keyPath: property])
-        case .word(let property, _): .text(self[keyPath: property])
+        case .word(let property, _), .text(let property, _): .text(self[keyPath: property])
         }
     }
 
@@ -57,7 +57,7 @@ extension ClusterSettings {
             case .integer(let property, _), .share(let property):
                 if case .number(let number) = change[setting] { settings[keyPath: property] = number }
             case .flag(let property): if case .flag(let flag) = change[setting] { settings[keyPath: property] = flag }
-            case .word(let property, _):
+            case .word(let property, _), .text(let property, _):
                 if case .text(let text) = change[setting] { settings[keyPath: property] = text }
             }
         }
@@ -101,7 +101,7 @@ extension ClusterSetting {
         switch form {
         case .integer, .share: .number(0)
         case .flag: .flag(false)
-        case .word: .text("")
+        case .word, .text: .text("")
         }
     }
 }
@@ -124,6 +124,9 @@ extension NumberedCoder {
             let word: String? = try field(setting.number) { if case .text(let text) = get($0) { text } else { nil } }
             try require(word.map(words.contains) ?? true, setting.name)
             return word.map { .text($0) }
+        case .text:
+            let text: String? = try field(setting.number) { if case .text(let text) = get($0) { text } else { nil } }
+            return text.map { .text($0) }
         }
     }
 }

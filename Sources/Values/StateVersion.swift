@@ -24,4 +24,6 @@ package enum StateVersion {
     package static let accounts: UInt32 = 7
     /// Added vouching, the revision of judgements, and the acceptance of results that nobody confirms.
     package static let roots: UInt32 = 7
+    /// Added spent sign-in tickets, revoked invites, display names, and the settings `publicTitle` and `publicAbout`.
+    package static let console: UInt32 = 7
 }

@@ -12,8 +12,9 @@ struct Dmcheck: AsyncParsableCommand {
 
             That gives a spreadsheet of accounts back, with the answers beside each row. It needs no set-up.
 
-            To share the work among volunteers: "dmcheck start" runs a node, "dmcheck dataset add FILE" gives it a \
-            spreadsheet, and "dmcheck work" checks the Bluesky accounts as a volunteer.
+            To share the work among volunteers: "dmcheck start" runs a node, and "dmcheck open" leads to its console. \
+            Without a browser, "dmcheck dataset add FILE" gives it a spreadsheet, and "dmcheck work" checks the \
+            Bluesky accounts as a volunteer.
 
             Operator commands find the cluster by --url, --ca and --token-file, by DMCHECK_URL, DMCHECK_CA and \
             DMCHECK_TOKEN_FILE, or by the local data folder (--data, DMCHECK_DATA, ./dmcheck-data).
@@ -22,11 +23,12 @@ struct Dmcheck: AsyncParsableCommand {
             """,
         version: ProgramVersion.text,
         subcommands: [
-            CheckCommand.self, DatasetCommand.self, StartCommand.self, WorkCommand.self, JoinTokenCommand.self,
+            CheckCommand.self, DatasetCommand.self, StartCommand.self, OpenCommand.self, WorkCommand.self,
+            JoinTokenCommand.self,
             NodeCommand.self, ShardCommand.self,
             UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,
             CountsCommand.self, LimitsCommand.self, StatsCommand.self, ExportCommand.self, BackupCommand.self,
-            RestoreCommand.self, OperatorCommand.self, LoginCommand.self, LocalCommand.self,
+            RestoreCommand.self, OperatorCommand.self, LoginCommand.self, LocalCommand.self, ReadyCommand.self,
         ])
 
     /// Parses and runs the command, and exits with the documented code.

@@ -1,4 +1,4 @@
-// A stand-in for Bluesky's public API, written from the lexicons of getProfile and getProfiles.
+// A stand-in for Bluesky's public API, written from the lexicons of getProfile, getProfiles, getFollows and getFollowers.
 
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -19,8 +19,8 @@ const odd = [
   { shownHandle: "handle.invalid", allowIncoming: "all", verdict: "dm" },
 ];
 
-const profile = ({ did, name, shownHandle, allowIncoming }) =>
-  ({ did, handle: shownHandle ?? name, associated: allowIncoming && { chat: { allowIncoming } } });
+const profile = ({ did, name, shownHandle, allowIncoming, follows, followers }) =>
+  ({ did, handle: shownHandle ?? name, followsCount: follows?.length, followersCount: followers?.length, associated: allowIncoming && { chat: { allowIncoming } } });
 
 export class BlueskyStandIn {
   /** Each has the verdict that a checker must report. */
@@ -65,7 +65,17 @@ export class BlueskyStandIn {
     }).end(typeof body === "string" ? body : JSON.stringify(body));
   }
 
+  /** An account's lists are its `follows` and `followers`. While it has `cutShort`, that many readings end after one page. */
+  #page(key, searchParams) {
+    const account = this.#byActor.get(searchParams.get("actor"));
+    const [all, start] = [account[key] ?? [], Number(searchParams.get("cursor"))];
+    const end = start + Number(searchParams.get("limit"));
+    const goesOn = end < all.length && !(account.cutShort-- > 0);
+    return [200, { [key]: all.slice(start, end).map(profile), cursor: goesOn ? String(end) : undefined }];
+  }
+
   #answer({ pathname, searchParams }) {
+    if (pathname.includes("graph.")) return this.#page(pathname.endsWith("getFollows") ? "follows" : "followers", searchParams);
     const asked = answers.filter(({ user }) => [...searchParams.values()].includes(user.toLowerCase()));
     const alone = asked.findLast(row => row.failsBatch || searchParams.has("actor"));
     if (alone) return [alone.status ?? 200, alone.profile ?? alone.refusal];

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Polls until `probe` returns something true, and returns it. */
@@ -26,11 +26,12 @@ export class Chromium {
   #calls = new Map();
   #lastID = 0;
 
-  constructor(program, profile) {
+  /** `checks` say which certificates it accepts. */
+  constructor(program, profile, checks = ["--ignore-certificate-errors"]) {
     this.process = spawn(program, [
       "--headless", "--remote-debugging-pipe", `--user-data-dir=${profile}`, "--no-sandbox", "--disable-gpu",
-      "--disable-dev-shm-usage", "--hide-scrollbars", "--ignore-certificate-errors", "--no-proxy-server",
-      "--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "about:blank",
+      "--disable-dev-shm-usage", "--hide-scrollbars", ...checks, "--no-proxy-server",
+      "--disable-background-networking", "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "about:blank",
     ], { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
     let rest = "";
     this.process.stdio[4].setEncoding("utf8").on("data", text => {
@@ -57,9 +58,10 @@ export class Chromium {
     });
   }
 
-  /** Opens `url` in a new tab. `preparation` is a script that runs before the page's own. */
-  async open(url, preparation = "") {
-    const { targetId } = await this.send("Target.createTarget", { url: "about:blank", newWindow: true });
+  /** Opens `url` in a new tab. `preparation` is a script that runs before the page's own. A `stranger` shares no cookie or storage. */
+  async open(url, preparation = "", stranger = false) {
+    const context = stranger ? await this.send("Target.createBrowserContext") : {};
+    const { targetId } = await this.send("Target.createTarget", { url: "about:blank", newWindow: true, ...context });
     const { sessionId } = await this.send("Target.attachToTarget", { targetId, flatten: true });
     const tab = new Tab((method, params) => this.send(method, params, sessionId));
     for (const domain of ["Runtime", "Log", "Page"]) await tab.send(`${domain}.enable`);
@@ -93,6 +95,26 @@ class Tab {
     });
   }
 
+  /** Clicks as a mouse would, so the element also gets the focus. */
+  async click(selector) {
+    await until(`${selector} is there`, () => this.evaluate(`document.querySelector(${JSON.stringify(selector)}).checkVisibility()`));
+    await this.evaluate(`{ const found = document.querySelector(${JSON.stringify(selector)}); found.focus(); found.click(); }`);
+  }
+
+  async fill(selector, text) {
+    await this.evaluate(`{
+      const field = document.querySelector(${JSON.stringify(selector)});
+      field.focus();
+      field.value = ${JSON.stringify(text)};
+      for (const kind of ["input", "change"]) field.dispatchEvent(new Event(kind, { bubbles: true }));
+    }`);
+  }
+
+  async choose(selector, file) {
+    const { result } = await this.send("Runtime.evaluate", { expression: `document.querySelector(${JSON.stringify(selector)})` });
+    await this.send("DOM.setFileInputFiles", { objectId: result.objectId, files: [file] });
+  }
+
   async reload() {
     await this.evaluate("window.isOld = true");
     await this.send("Page.reload");
@@ -108,13 +130,17 @@ class Tab {
     this.send("Page.crash").catch(() => {});
   }
 
-  /** Checks that the page fits a wide and a narrow window. Saves pictures if `prefix` is a path. */
+  /** Checks that the page fits a wide and a narrow window, and that axe finds nothing. Saves pictures if `prefix` is a path. */
   async checkLayout(prefix) {
     for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
       await this.send("Emulation.setDeviceMetricsOverride", { width, height: 800, deviceScaleFactor: 1, mobile: false });
       assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width);
-      for (const value of prefix ? ["light", "dark"] : []) {
+      for (const value of ["light", "dark"]) {
         await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
+        await this.evaluate(`if (!window.axe) { ${readFileSync(process.env.AXE, "utf8")}\n}; 0`);
+        assert.deepEqual(await this.evaluate(
+          "axe.run({ preload: false }).then(found => found.violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"), []);
+        if (!prefix) continue;
         const { data } = await this.send("Page.captureScreenshot", { captureBeyondViewport: true });
         writeFileSync(`${prefix}-${size}-${value}.png`, data, "base64");
       }

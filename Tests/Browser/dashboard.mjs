@@ -39,8 +39,7 @@ async function prepare(call) {
 
 export async function checkDashboard(browser, base, call, checkLayout) {
   await prepare(call);
-  // The overview must not reload while its picture is taken.
-  const tab = await browser.open(base, "navigation.onnavigate = event => event.destination.url !== location.href");
+  const tab = await browser.open(base);
   const click = selector => tab.evaluate(`document.querySelector('${selector}').click()`);
   await tab.shows("main", /over dailyBudget.*\s+followings\s+[1-9]/);
   await checkLayout(tab, "overview");
@@ -52,6 +51,8 @@ export async function checkDashboard(browser, base, call, checkLayout) {
   await tab.shows("main", /compared with[^]+202\s+100\.0%/i);
   await checkLayout(tab, "client");
 
+  await click('a[href$="/users"]');
+  await tab.shows("h1", /Accounts/);
   await tab.evaluate("document.querySelector('input').value = ' @See'");
   await click("button");
   await tab.shows("#users", /seed0/);

@@ -63,7 +63,7 @@ async function startNode() {
 }
 
 const clients = async () => (await call("GET", "/v1/clients")).items;
-const statistics = async name => (await clients()).find(client => client.screenName === name).statistics;
+const statistics = async name => (await clients()).find(client => (client.displayName ?? client.screenName) === name).statistics;
 const results = async name => Object.values((await statistics(name)).usersByVerdict).reduce((sum, count) => sum + count, 0);
 const holds = (name, count) => until(`${name} holds ${count} leases`, async () => (await statistics(name)).bucketsHeld === count);
 const addUsers = (count, oddEvery) => call("POST", "/v1/users", { users: bluesky.add(count, oddEvery), mark: { service } });

@@ -36,6 +36,7 @@ struct VocabularyTests {
                 case .share: .number(0)
                 case .flag: .flag(usual[setting] != .flag(true))
                 case .word(_, let words): words.map { .text($0) }.first { $0 != usual[setting] }
+                case .text(_, let longest): .text(String(repeating: "ü", count: longest))
                 }
             let settings = ClusterSettings().changed(by: change)
             let differing = ClusterSetting.all.filter { SettingsChange(settings)[$0] != usual[$0] }

@@ -56,7 +56,10 @@ struct RecordedFramesTests {
         }
         var registry = Registry()
         try registry.replay(history().map { RegistryEntry(stamp: now, command: $0).encoded() })
-        for field in Mirror(reflecting: registry).children { #expect("\(field.value)" != "[]", "\(field)") }
+        // The recorded program has no tickets.
+        for field in Mirror(reflecting: registry).children where field.label != "spentTickets" {
+            #expect("\(field.value)" != "[]", "\(field)")
+        }
         var lines = try (history() + extremes + [.found(registry), .found(Registry())]).map(entry)
         for message in try messages(registry) {
             #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")

@@ -85,8 +85,10 @@ package struct Success: Sendable {
 
     static func empty(_ meaning: String) -> Success { Success(status: 204, meaning: meaning) }
 
-    package static func text(_ contentType: String, _ meaning: String, lines shape: Shape? = nil) -> Success {
-        Success(status: 200, meaning: meaning, contentType: contentType, shape: shape)
+    package static func text(_ contentType: String, _ meaning: String, status: Int = 200, lines shape: Shape? = nil)
+        -> Success
+    {
+        Success(status: status, meaning: meaning, contentType: contentType, shape: shape)
     }
 }
 

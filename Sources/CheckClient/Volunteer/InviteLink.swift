@@ -9,7 +9,8 @@ import enum Values.CommonLimits
 package struct InviteLink: Hashable, Sendable {
     package let nodes: [NodeAddress]
     package let invite: String
-    /// SHA-256 of the authority's certificate (DER) in lower-case hex. `nil` for plain HTTP, which is for loopback only.
+    /// SHA-256 of the authority's certificate (DER) in lower-case hex. `nil` for plain HTTP, which is for loopback only,
+    /// and for `ca=public`: a proxy whose certificate the system trusts.
     package let fingerprint: String?
 
     /// - Throws: ``ClientError/badInput(_:)`` if the text is not a whole link.
@@ -34,6 +35,8 @@ package struct InviteLink: Hashable, Sendable {
         self.nodes = nodes
         if scheme == "http://" {
             guard nodes.allSatisfy(\.isLoopback), values("ca").isEmpty else { throw invalid("must start with https") }
+            fingerprint = nil
+        } else if values("ca") == ["public"] {
             fingerprint = nil
         } else {
             guard let digits = values("ca").first?.lowercased(), digits.utf8.count == 64,

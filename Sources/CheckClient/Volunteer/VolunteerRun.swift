@@ -16,17 +16,18 @@ package struct VolunteerRun: Sendable {
     package var afterRegistering: @Sendable () async -> Void = {}
 
     package init(
-        client: ClusterClient, profile: Profile, invite: String?, checker: any Checker,
+        client: ClusterClient, profile: Profile, invite: String?, displayName: String? = nil, checker: any Checker,
         configuration: VolunteerConfiguration, save: @escaping @Sendable (SavedWork) -> Bool = { _ in true },
         tell: @escaping @Sendable (VolunteerNotice, VolunteerTotals) -> Void
     ) {
         self.client = client
         self.profile = profile
-        let registration: Registration = Registration(
+        var registration: Registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
             capability: configuration.capability ?? configuration.platform?.capability
                 ?? .volunteer(speed: configuration.speed),
             invite: invite ?? profile.invite)
+        registration.displayName = displayName
         enrolment = Enrolment(registration, of: profile.id, isByID: configuration.isByID, at: client)
         self.checker = checker
         self.configuration = configuration

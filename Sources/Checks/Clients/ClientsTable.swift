@@ -14,6 +14,8 @@ final class ClientsTable {
         ) STRICT;
         """
 
+    static let namesTable: String = "CREATE TABLE display_names(client INTEGER PRIMARY KEY, name TEXT NOT NULL) STRICT;"
+
     init(_ sql: StatementCache) { self.sql = sql }
 
     /// The client, if it ever registered.
@@ -40,6 +42,14 @@ final class ClientsTable {
         try sql.run(
             "INSERT INTO clients VALUES(?1, ?2, ?3) ON CONFLICT(id) DO UPDATE SET state = ?2, record = ?3", client.id,
             client.status, client.encoded())
+    }
+
+    func displayName(of id: ClientID) throws -> String? {
+        try sql.value("SELECT name FROM display_names WHERE client = ? AND name != ''", id)
+    }
+
+    func setDisplayName(_ name: String, of id: ClientID) throws {
+        try sql.run("REPLACE INTO display_names VALUES(?, ?)", id, name)
     }
 
     /// Up to `limit` clients after `id`, in the order of the stored ids.

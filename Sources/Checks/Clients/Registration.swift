@@ -12,6 +12,8 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
     package var invited: Bool
     /// The valid invite that came with the registration.
     package var invite: InviteID?
+    /// `nil` keeps the one that it has, and an empty one removes it.
+    package var displayName: String?
 
     package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {
         self.screenName = screenName
@@ -28,6 +30,7 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
             invited: coder.field(5, \.invited))
         let invite = try coder.field(70) { $0.invite.map { LittleEndian($0.rawValue) } }
         registration.invite = invite.map { InviteID(rawValue: $0.value) }
+        registration.displayName = try coder.field(120, \.displayName)
         return registration
     }
 
@@ -79,13 +82,18 @@ extension ClientStore {
         var capability = registration.capability ?? Capability()
         if !context.hasAccounts { capability.byID = false }
         context.note(.registered(id, registration.secret))
+        // After a reset the id is somebody else's.
+        if context.hasRoots, let name = try registration.displayName ?? (clients.find(id)?.status == .reset ? "" : nil)
+        {
+            try clients.setDisplayName(name, of: id)
+        }
         guard var client = try clients.find(id) else {
             let client = HomeClient(
                 id: id, screenName: registration.screenName, secret: registration.secret, capability: capability,
                 at: context.now)
             try clients.save(client)
             if let invite = registration.invite { try reputations.setInvite(invite, of: id) }
-            if !context.sampledServices.isEmpty { try reputations.noteWork(of: id) }
+            if !context.sampledServices.isEmpty { try reputations.noteWork(of: id, isAsking: false) }
             try activity.add("registered", of: id, at: context.now)
             return .registered(try record(of: client), created: true)
         }

@@ -110,7 +110,7 @@ extension ClientStore {
             return .reserved(answer)
         case .open(let client, let service, let answer, let count, let room):
             try reputations.noteVisit(of: client.id, to: service.name)
-            if service.settings.trust == .sampled { try reputations.noteWork(of: client.id) }
+            if service.settings.trust == .sampled { try reputations.noteWork(of: client.id, isAsking: true) }
             return .reserved(try open(count, room: room, for: client, service, reservation, answer))
         }
     }

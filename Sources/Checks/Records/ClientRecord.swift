@@ -70,6 +70,7 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     /// Whether a service uses sampling or known answers. The agreement would then tell a client when it was checked.
     package var isAgreementSecret = false
     package var isVouched: Bool = false
+    package var displayName: String?
 
     package init(
         id: ClientID, screenName: String, state: ClientState, reason: String?, firstRegisteredAt: Timestamp,
@@ -89,13 +90,13 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let (id, screenName) = try (coder.next(\.id), coder.next(\.screenName))
         let (hasReliability, isSecret): (UInt8, UInt8) = (0x80, 0x40)
-        let (byID, isVouched): (UInt8, UInt8) = (0x20, 0x10)
+        let (byID, isVouched, isNamed): (UInt8, UInt8, UInt8) = (0x20, 0x10, 0x08)
         let head = try coder.next {
             $0.state.position | hasReliability.when($0.reliability != nil) | isSecret.when($0.isAgreementSecret)
-                | byID.when($0.capability.byID) | isVouched.when($0.isVouched)
+                | byID.when($0.capability.byID) | isVouched.when($0.isVouched) | isNamed.when($0.displayName != nil)
         }
         var record = try Self(
-            id: id, screenName: screenName, state: ClientState(position: head & 0x0F), reason: coder.next(\.reason),
+            id: id, screenName: screenName, state: ClientState(position: head & 0x07), reason: coder.next(\.reason),
             firstRegisteredAt: coder.next(\.firstRegisteredAt), lastRegisteredAt: coder.next(\.lastRegisteredAt),
             lastAccessAt: coder.next(\.lastAccessAt), capability: coder.next(\.capability),
             statistics: coder.next(\.statistics))
@@ -103,6 +104,7 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
         record.isVouched = head.has(isVouched)
         record.capability.byID = head.has(byID)
         record.reliability = try coder.next(if: head.has(hasReliability), \.reliability)
+        record.displayName = try coder.next(if: head.has(isNamed), \.displayName)
         return record
     }
 }

@@ -160,6 +160,7 @@ final class RevertJobs {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
         let crew: Crew = statuses.crew(of: marking.service, at: context.now)
+        let isCrewSmall: Bool = context.hasRoots && statuses.crewSize(at: context.now) < Limits.countedCrew
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in
@@ -167,7 +168,7 @@ final class RevertJobs {
                     && find(source.client, nil)?.work.includes(source) != true
             }
             // Where one other client agrees with a liar, that client has probably erred.
-            let needed: Int = crew.hasRoot && crew.quarantined.contains(lease.client) ? 2 : 1
+            let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
             if isUnconfirmed { _ = try marker.recheck(user.user, marking, tasks.queues.queue(marking)) }
         }

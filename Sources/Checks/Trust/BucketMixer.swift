@@ -59,7 +59,7 @@ struct BucketMixer {
         guard base.isFresh, variesSizes else { return nil }
         guard !isVouched else {
             let roots: Int = trust.statuses.crew(of: service.name, at: context.now).vouched.count
-            return trust.statuses.crewSize(at: context.now) > roots ? Limits.vouchedSample : nil
+            return trust.statuses.workers(at: context.now) > roots ? Limits.vouchedSample : nil
         }
         var left: Int = tasks.queues[queue].waiting
         for entry in buckets.ready[queue]?.entries ?? [] where entry.isFresh {

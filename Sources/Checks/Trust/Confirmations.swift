@@ -56,7 +56,9 @@ final class Confirmations {
 
     /// How many clients that may confirm each other have had leases lately, up to ``Limits/crowd``. The stricter rules
     /// against collusion need a crowd: they would stall a few volunteers.
-    func independentClients(in service: Service) throws -> Int {
+    ///
+    /// - Parameter crew: the clients of the whole cluster. They are taken to share networks as much as those seen here.
+    func independentClients(in service: Service, crew: Int) throws -> Int {
         var clients: Set<Int64> = []
         var networks: Set<Int64> = []
         var voices = 0
@@ -69,7 +71,7 @@ final class Confirmations {
             voices = service.settings.distinctNetworks ? min(clients.count, networks.count) : clients.count
             return voices < Limits.crowd ? nil : voices
         }
-        return crowd ?? voices
+        return crowd ?? min(Limits.crowd, max(voices, crew * voices / max(1, clients.count)))
     }
 
     func add(_ found: Voters, of bucket: TaskKey) throws {

@@ -36,6 +36,13 @@ package struct InviteID: Hashable, Sendable, CustomStringConvertible, CodedByPro
 
     package init(digest: [UInt8]) { rawValue = digest.prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
 
+    package init?(_ text: String) {
+        guard text.utf8.count == 8, text.allSatisfy(\.isHexDigit), let number = UInt32(text, radix: 16) else {
+            return nil
+        }
+        rawValue = number
+    }
+
     /// Eight hexadecimal digits.
     package var description: String { String(String(1 << 32 | UInt64(rawValue), radix: 16).dropFirst()) }
 

@@ -119,13 +119,14 @@ final class Reputations {
     }
 
     /// Lets the shards count a client among the crew, unless enough others are counted.
-    func noteWork(of client: ClientID) throws {
-        guard context.hasRoots,
-            try find(client)?.roots.status.seenAt.map({ $0.adding(seconds: Limits.presenceSeconds / 4) <= context.now })
-                ?? true,
+    func noteWork(of client: ClientID, isAsking: Bool) throws {
+        guard context.hasRoots else { return }
+        let status: RootStatus = try find(client)?.roots.status ?? RootStatus()
+        let isFresh: Bool = status.seenAt.map { $0.adding(seconds: Limits.presenceSeconds / 4) > context.now } ?? false
+        guard !isFresh || isAsking && !status.hasAskedForWork,
             statuses.crewSize(at: context.now, within: Limits.presenceSeconds / 2) < Limits.countedCrew
         else { return }
-        try update(client) { $0.roots.status.seenAt = context.now }
+        try update(client) { ($0.roots.status.seenAt, $0.roots.status.hasAskedForWork) = (context.now, isAsking) }
     }
 
     // MARK: Vouching
@@ -255,7 +256,8 @@ final class Reputations {
             || reputation.tracks.indices.contains {
                 reputation.roots[credit: $0] >= max(1, context.settings(reputation.tracks[$0].service).trustAfter)
             }
-        reputation.roots.status.isContested = context.hasRoots && !isRooted && rivalry(of: reputation).isContested
+        let camp: Rivalry.Camp = context.hasRoots ? rivalry(of: reputation).camp : .none
+        reputation.roots.status.camp = isRooted && camp == .contested ? .none : camp
         reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
         try sql.run(
             "INSERT OR REPLACE INTO reputations VALUES(?, ?, ?, ?)", client, reputation.reliability.agreement.compared,

@@ -25,10 +25,11 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
     var visits: [Visit] = []
     /// The services in which it has earned trust against the roots, or against clients that have done so.
     package var earnedFor: [ServiceName] = []
-    /// When it was last at work with sampling on, as exact as a visit.
+    /// When it last registered or asked for work with sampling on, as exact as a visit.
     var seenAt: Timestamp?
-    /// See ``Rivalry/isContested``. A client that the roots back is not.
-    var isContested: Bool = false
+    var hasAskedForWork: Bool = false
+    /// A client that the roots back is never contested.
+    var camp: Rivalry.Camp = .none
 
     package init() {}
 
@@ -40,7 +41,8 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
         status.visits = try coder.next(\.visits)
         status.earnedFor = try coder.next(\.earnedFor)
         status.seenAt = try coder.next(\.seenAt)
-        status.isContested = try coder.next(\.isContested)
+        status.hasAskedForWork = try coder.next(\.hasAskedForWork)
+        status.camp = try coder.next(\.camp)
         return status
     }
 }

@@ -79,11 +79,12 @@ struct TrackRecord: PackedRecord {
         guard excess >= (rootCredit == nil ? Self.suspicion : Self.rootSuspicion) else {
             let opponents = partners.count { $0.agreement.agreed < $0.agreement.disagreed }
             let isRooted: Bool = rootCredit != nil || reliability.known.agreed >= settings.trustAfter
-            if !isRooted, rivalry?.isContested == true {
+            if !isRooted, rivalry?.camp == .contested {
                 defer { isTrusted = false }
                 return isTrusted ? .trustLost(since: lastConfirmed(before: periods.count - 1, settings)) : nil
             }
-            let needed: Int = evidence.voices >= Limits.crowd ? Self.allies : min(Self.allies, (rivalry?.crew ?? 0) / 2)
+            let needed: Int =
+                evidence.voices >= Limits.crowd ? Self.allies : min(Self.allies, (rivalry?.workers ?? 0) / 2)
             guard !isTrusted, isRooted || allies >= max(opponents, needed, 1),
                 rootCredit ?? credit >= disputes + settings.trustAfter
             else { return nil }

@@ -29,7 +29,8 @@ final class TrustStatuses {
 
     private(set) var quarantined: Set<ClientID> = []
     private(set) var contested: Set<ClientID> = []
-    private var seen: [ClientID: Timestamp] = [:]
+    private(set) var majority: Set<ClientID> = []
+    private var seen: [ClientID: (at: Timestamp, isWorker: Bool)] = [:]
     private var trusted: [ServiceName: Set<ClientID>] = [:]
     private var vouched: [ClientID: RootStatus] = [:]
     private var earned: [ServiceName: Set<ClientID>] = [:]
@@ -51,12 +52,18 @@ final class TrustStatuses {
         return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
     }
 
-    /// The number of clients that were at work within the last `seconds`. Those that a camp has quarantined stay in it,
+    /// The number of clients that have registered or worked within the last `seconds`. Those that a camp has quarantined stay in it,
     /// so that a minority cannot remove newcomers one by one.
     func crewSize(at now: Timestamp, within seconds: Int = Limits.presenceSeconds) -> Int {
         let since: Timestamp = now.adding(seconds: -seconds)
         let outvoted: Set<ClientID> = contested.intersection(quarantined)
-        return outvoted.count + seen.count { $0.value > since && !quarantined.contains($0.key) }
+        return outvoted.count + seen.count { $0.value.at > since && !quarantined.contains($0.key) }
+    }
+
+    /// The number of clients that have asked for work lately.
+    func workers(at now: Timestamp) -> Int {
+        let since: Timestamp = now.adding(seconds: -Limits.presenceSeconds)
+        return seen.count { $0.value.isWorker && $0.value.at > since && !quarantined.contains($0.key) }
     }
 
     /// Whether only clients of a camp stand behind a verdict.
@@ -75,8 +82,9 @@ final class TrustStatuses {
 
     private func index(root status: RootStatus, of client: ClientID) {
         if status.vouchedAt != nil { vouched[client] = status }
-        if status.isContested { contested.insert(client) } else { contested.remove(client) }
-        seen[client] = status.seenAt
+        if status.camp == .contested { contested.insert(client) } else { contested.remove(client) }
+        if status.camp == .majority { majority.insert(client) } else { majority.remove(client) }
+        seen[client] = status.seenAt.map { ($0, status.hasAskedForWork) }
         for service in status.earnedFor { earned[service, default: []].insert(client) }
     }
 

@@ -33,7 +33,7 @@ final class TrustStore {
     /// How many clients work for a service, up to ``Limits/crowd``. One shard sees too few leases to tell that alone.
     func voices(in service: Service) throws -> Int {
         let crew: Int = service.settings.trust == .sampled ? statuses.crewSize(at: context.now) : 0
-        return try crew >= Limits.crowd ? Limits.crowd : confirmations.independentClients(in: service)
+        return try confirmations.independentClients(in: service, crew: crew)
     }
 
     /// Whether the service uses sampling or known answers.

@@ -12,8 +12,8 @@ package struct Upserted<Record: Sendable>: Sendable {
 /// Registers a client. While enrollment is by invite, a new client needs an invite. An invite is counted once per
 /// client, so retries do not use it up. An invalid invite is refused without writing to the registry's log.
 ///
-/// An invite that vouches is counted after the registration, also while enrollment is open. If that fails, the client is
-/// registered all the same.
+/// While enrollment is open, an invite is counted after the registration, and may then vouch for the client. If that
+/// fails, the client is registered all the same.
 ///
 /// If the caller disconnects while an unregistration is in progress, the registration is dropped. The client may have
 /// asked to unregister since.
@@ -63,12 +63,17 @@ package struct RegistrationCall: CoordinatorCall, Operation {
             }
             try resume(at: .looked, with: reply, in: &node)
         case .looked:
-            guard let invite, node.registry.invites.contains(where: { $0.digest == invite && $0.vouches }) else {
+            let isUncounted: Bool = registered?.isNew == true && node.registry.settings.enrollment == .open
+            guard let invite, let known = node.registry.invites.first(where: { $0.digest == invite }),
+                known.vouches || isUncounted && known.clients.count < known.uses
+            else {
                 return try resume(at: .vouched, with: reply, in: &node)
             }
             node.admit(.useInvite(digest: invite, client), then(.counted))
         case .counted:
-            guard case .registry(.done) = reply else { return try resume(at: .vouched, with: reply, in: &node) }
+            guard case .registry(.done) = reply,
+                node.registry.invites.contains(where: { $0.digest == invite && $0.vouches })
+            else { return try resume(at: .vouched, with: reply, in: &node) }
             node.propose(.vouch(client, .invited), to: node.home(of: client), then(.vouched))
         case .vouched:
             guard let registered else { throw .unexpectedReply }

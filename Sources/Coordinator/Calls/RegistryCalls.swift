@@ -125,7 +125,7 @@ extension RegistryCommand {
         case .putSettings, .patchSettings, .putService, .setServiceState: true
         case .found, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState, .removeMember, .addReplica,
             .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey, .raiseStateVersion,
-            .changeOperator, .noteOperatorUse:
+            .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket:
             false
         }
     }
@@ -135,6 +135,7 @@ extension RegistryCommand {
         case .putService(_, let change): Needs(version: change.stateVersion)
         case .putSettings(let settings): Needs(version: SettingsChange(settings).stateVersion)
         case .patchSettings(let change): Needs(version: change.stateVersion)
+        case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
             .raiseStateVersion, .changeOperator, .noteOperatorUse:

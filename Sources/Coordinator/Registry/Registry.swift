@@ -36,19 +36,6 @@ package struct Registry: Hashable, Sendable {
         package var formerPeers: [String] = []
     }
 
-    /// A right to register while enrollment is by invite; only the digest of its text is kept.
-    package struct Invite: Hashable, Sendable {
-        /// SHA-256 of the text.
-        package var digest: [UInt8]
-        /// The number of clients that may use it.
-        package var uses: Int
-        package var expiresAt: Timestamp
-        /// Clients that have used it, in order: a use that is repeated counts once.
-        package var clients: [ClientID]
-        /// Whether those clients are vouched for.
-        package var vouches: Bool = false
-    }
-
     /// Rises with every change; 0 before the founding.
     package internal(set) var version: UInt64 = 0
     /// The version at which services or settings last changed. Shards are configured with this version.
@@ -67,6 +54,7 @@ package struct Registry: Hashable, Sendable {
     var revokedOperators: [Operator] = []
     /// In the order they were made.
     package internal(set) var invites: [Invite] = []
+    package internal(set) var spentTickets: [SpentTicket] = []
     /// Shards of the cluster; 0 before the founding.
     package internal(set) var shardCount = 0
     /// The target number of replicas per shard.
@@ -119,6 +107,8 @@ package struct Registry: Hashable, Sendable {
         case .createInvite(let digest, let uses, let expiresAt, let vouches):
             return create(Invite(digest: digest, uses: uses, expiresAt: expiresAt, clients: [], vouches: vouches))
         case .useInvite(let digest, let client): return use(digest, client)
+        case .revokeInvite(let id): return revokeInvite(id)
+        case .spendTicket(let ticket): return spend(ticket)
         case .putMember(let member): return move(member)
         case .patchSettings(let change): return put(settings.changed(by: change))
         case .layOut(let layout): return layOut(layout)
@@ -211,27 +201,6 @@ package struct Registry: Hashable, Sendable {
         return .done
     }
 
-    private mutating func create(_ invite: Invite) -> RegistryOutcome {
-        let digest: [UInt8] = invite.digest
-        invites.removeAll { $0.expiresAt <= time || $0.clients.count >= $0.uses && $0.digest != digest }
-        if invites.contains(where: { $0.digest == digest }) { return .done }
-        guard invites.count < Limits.invites else { return .refused(.tooManyInvites) }
-        invites.append(invite)
-        changed(configuration: false)
-        return .done
-    }
-
-    private mutating func use(_ digest: [UInt8], _ client: ClientID) -> RegistryOutcome {
-        guard let position = invites.firstIndex(where: { $0.digest == digest && $0.expiresAt > time }) else {
-            return .refused(.noInvite)
-        }
-        if invites[position].clients.contains(client) { return .done }
-        guard invites[position].clients.count < invites[position].uses else { return .refused(.noInvite) }
-        invites[position].clients.append(client)
-        changed(configuration: false)
-        return .done
-    }
-
     /// The version of commands that every member's program applies.
     var commonStateVersion: UInt32 { members.map(\.stateVersion).min() ?? stateVersion }
 
@@ -270,6 +239,7 @@ extension Registry: NumberedRecord {
         registry.pins = try coder.repeated(18, \.pins)
         registry.stateVersion = try max(coder.field(19, \.stateVersion), 1)
         registry.revokedOperators = try coder.repeated(20, \.revokedOperators)
+        registry.spentTickets = try coder.repeated(21, \.spentTickets)
         try coder.require(registry.shardCount <= ShardID.valid.upperBound, "shard count")
         return registry
     }
@@ -285,14 +255,6 @@ extension Registry.Member: NumberedRecord {
             isCompromised: coder.field(12, \.isCompromised), formerPeers: coder.repeated(13, \.formerPeers))
         try coder.require(member.key.count == keyBytes, "member key")
         return member
-    }
-}
-
-extension Registry.Invite: NumberedRecord {
-    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
-            digest: coder.field(1, \.digest), uses: coder.field(2, \.uses), expiresAt: coder.time(3, \.expiresAt),
-            clients: coder.rows(4, \.clients), vouches: coder.field(5, \.vouches))
     }
 }
 

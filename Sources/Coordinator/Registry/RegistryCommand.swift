@@ -15,6 +15,9 @@ package enum RegistryCommand: Hashable, Sendable {
     case createInvite(digest: [UInt8], uses: Int, expiresAt: Timestamp, vouches: Bool = false)
     /// Counts a use of the invite by the client, once.
     case useInvite(digest: [UInt8], ClientID)
+    case revokeInvite(InviteID)
+    /// Refused if another request has spent the ticket.
+    case spendTicket(Registry.SpentTicket)
     /// Updates a member's own description, such as its addresses.
     case putMember(Registry.Member)
     /// Changes only the named settings, so concurrent changes do not overwrite each other.
@@ -51,6 +54,7 @@ extension RegistryCommand: Numbered {
         case putMember = 9, layOut = 10, join = 11, setMemberState = 12, removeMember = 13, addReplica = 14
         case removeReplica = 15, createJoinToken = 16, rotateGossipKey = 17, patchSettings = 18, pin = 19
         case promoteGossipKey = 20, raiseStateVersion = 21, changeOperator = 30, noteOperatorUse = 31
+        case revokeInvite = 40, spendTicket = 41
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -68,6 +72,8 @@ extension RegistryCommand: Numbered {
                 Tag.createInvite,
                 Registry.Invite(digest: digest, uses: uses, expiresAt: expiry, clients: [], vouches: vouches))
         case .useInvite(let digest, let client): writer.message(Tag.useInvite, digest, client)
+        case .revokeInvite(let id): writer.message(Tag.revokeInvite, id)
+        case .spendTicket(let ticket): writer.value(Tag.spendTicket, ticket)
         case .putMember(let member): writer.value(Tag.putMember, member)
         case .patchSettings(let change): writer.value(Tag.patchSettings, change)
         case .layOut(let layout): writer.value(Tag.layOut, layout)
@@ -100,6 +106,8 @@ extension RegistryCommand: Numbered {
             self = .createInvite(
                 digest: invite.digest, uses: invite.uses, expiresAt: invite.expiresAt, vouches: invite.vouches)
         case .useInvite: self = try .useInvite(digest: payload.field(1), payload.field(2))
+        case .revokeInvite: self = try .revokeInvite(payload.field(1))
+        case .spendTicket: self = try .spendTicket(payload.value())
         case .putMember: self = try .putMember(payload.value())
         case .patchSettings: self = try .patchSettings(payload.value())
         case .layOut: self = try .layOut(payload.value())
@@ -147,7 +155,7 @@ extension RegistryCommand {
         case .putMember(let member): member.node == peer
         case .putService, .setServiceState, .putSettings, .createInvite, .useInvite, .patchSettings, .join,
             .setMemberState, .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey,
-            .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse:
+            .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket:
             true
         }
     }
@@ -195,6 +203,9 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
     case revoked
     case tooManyServices
     case tooManyInvites
+    case unknownInvite
+    case spentTicket
+    case tooManyTickets
     /// Unknown, expired or used up: one answer for all.
     case noInvite
     /// Unknown, expired or used up: one answer for all.
@@ -233,6 +244,9 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
             .conflict(
                 "there are already \(Limits.services) services, or \(Checks.Limits.servicesEver) with the revoked ones")
         case .tooManyInvites: .conflict("there are already \(Limits.invites) open invites")
+        case .unknownInvite: .notFound("no such invite")
+        case .spentTicket: .unauthenticated
+        case .tooManyTickets: .conflict("there were too many sign-ins lately: use the token, or revoke the operator")
         case .noInvite: .inviteRequired
         case .noJoinToken:
             .forbidden("the join token is unknown, expired, used up, or from before a node was removed")

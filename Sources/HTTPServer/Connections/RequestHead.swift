@@ -17,7 +17,7 @@ package struct RequestHead: Sendable {
     private(set) var isVersion10 = false
     /// Whether the connection closes after this request: HTTP/1.0, `Connection: close` or a protocol upgrade.
     private(set) var isLast = false
-    private var host: String?
+    private var host, cookies, origin, fetchSite, accept: String?
     private var isChunked = false
     private var expectsContinue = false
     private var hasProxyField = false
@@ -54,6 +54,26 @@ package struct RequestHead: Sendable {
         return InternetAddress.isLoopback(host: name)
     }
 
+    /// Whether a browser opens the target as a page.
+    package var wantsPage: Bool { accept?.utf8.starts(with: "text/html".utf8) == true }
+
+    package func cookie(named name: String) -> String? {
+        let start: [UInt8] = Array("\(name)=".utf8)
+        return cookies?.utf8.split { $0 == UInt8(ascii: ";") || $0 == UInt8(ascii: ",") || $0 == 0x20 }
+            .first { $0.starts(with: start) }.map { String(decoding: $0.dropFirst(start.count), as: UTF8.self) }
+    }
+
+    package var hasCookies: Bool { cookies != nil }
+
+    /// Whether a browser says that a page of this server has sent the request. No page can set these fields.
+    ///
+    /// - Parameter proxy: the origin of a proxy in front, which may have changed `Host`.
+    package func isFromOwnPage(behind proxy: String?) -> Bool {
+        if let fetchSite { return fetchSite.utf8.elementsEqual("same-origin".utf8) }
+        guard let origin, let host else { return false }
+        return ["https://\(host)", "http://\(host)", proxy].contains { $0?.utf8.elementsEqual(origin.utf8) == true }
+    }
+
     private static let missingOrRepeatedHost = HTTPProblem.invalidRequest("There must be exactly one Host.")
 
     private mutating func read(_ name: FieldName, _ value: String) throws(HTTPProblem) {
@@ -61,6 +81,10 @@ package struct RequestHead: Sendable {
         case "authorization": authorization.join(value)
         case "content-type": contentType.join(value)
         case "idempotency-key": idempotencyKey.join(value)
+        case "accept": accept = value
+        case "cookie": cookies.join(value)
+        case "origin": origin.join(value)
+        case "sec-fetch-site": fetchSite.join(value)
         case "traceparent": traceparent.join(value)
         case "content-encoding": contentEncoding.join(try name.requireASCII(value))
         case "expect": expectsContinue = try name.requireASCII(value).trimmingBlanks.lowercased() == "100-continue"

@@ -36,6 +36,8 @@ package struct NodeConfiguration: Sendable {
     package var publicCertificate: PublicCertificate.Files?
     /// The proxies that are trusted to report a client's address (`--trusted-proxy`).
     package var trustedProxies = TrustedProxies()
+    /// The proxy or tunnel through which people reach the node (`--public-url`). Loopback then grants nothing.
+    package var publicURL: WebAddress?
     /// Whether dashboard and metrics need an operator's token from this machine as well.
     package var protectPages = false
     /// Whether only the owner of the data folder may use the node. It then serves the API without a token on the Unix
@@ -43,7 +45,7 @@ package struct NodeConfiguration: Sendable {
     package var isPrivate: Bool = false
     var rules: any NodeRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
-    package var bluesky = PlatformAddress.bluesky
+    package var bluesky = WebAddress.bluesky
 
     /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
     private static let fixedMemory: Int = 128

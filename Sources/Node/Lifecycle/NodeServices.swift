@@ -75,6 +75,7 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
         environment.forwardedCalls = network.calls
         environment.bluesky = configuration.bluesky
+        environment.address.proxy = configuration.publicURL
         BackupProvider.discardLeftovers(in: folder)
         environment.scratchFolder = try folder.emptyScratch()
         environment.backups = BackupProvider(

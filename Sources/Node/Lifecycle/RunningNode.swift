@@ -100,7 +100,7 @@ package final class RunningNode: Sendable {
             host: configuration.http.host, port: configuration.http.port, node: configuration.name,
             certificate: certificate, limits: httpLimits)
         listen.proxies = configuration.trustedProxies
-        listen.protectsPages = configuration.protectPages
+        listen.protectsPages = configuration.protectPages || configuration.publicURL != nil
         var (environment, routes) = (services.environment, services.routes)
         if configuration.isPrivate {
             (listen.socket, environment.anonymous) = (socket.path, .node)
@@ -113,7 +113,7 @@ package final class RunningNode: Sendable {
             eventLoopGroup: NodeThreads.network,
             running: { port in
                 let address = HostPort(host: wanted.advertise, port: port)
-                services.environment.inviteLinks.setAddress(address, certificate: certificate)
+                services.environment.address.setAddress(address, certificate: certificate)
                 listening.yield(port)
             })
         var settings = ServiceGroupConfiguration(
@@ -131,6 +131,7 @@ package final class RunningNode: Sendable {
                             certificate: certificates.node, logger: logger))),
             ] + (configuration.isPrivate ? [] : [.init(service: NamedService(ownerAccess))]) + [
                 .init(service: NamedService(server)),
+                .init(service: NamedService(StallNotices(environment: services.environment))),
                 // Services stop in reverse order, so this one stops first.
                 .init(service: NamedService(LeadershipHandover(host: services.host))),
             ],

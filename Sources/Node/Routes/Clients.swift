@@ -56,11 +56,14 @@ extension Endpoints {
         var capability: Checks.Capability? = given.capability.map { Checks.Capability($0) }
         // During an upgrade the answer shows that it was not taken.
         if !knowsAccounts { capability?.byID = false }
-        let registration = Checks.Registration(
+        var registration = Checks.Registration(
             screenName: given.screenName, secret: secret, capability: capability,
             invited: false)
+        if knowsAccounts {
+            registration.displayName = given.displayName?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        }
         let registered: Upserted<ClientRecord> = try await call.run(
-            RegistrationCall(client: id, registration: registration, invite: given.invite.map(InviteLinks.invite)))
+            RegistrationCall(client: id, registration: registration, invite: given.invite.map(PublicAddress.invite)))
         return Answer(registered.isNew ? 201 : 200, Client(registered.record, isOwn: true))
     }
 
@@ -109,6 +112,7 @@ extension Client {
         self.init()
         id = record.id.description
         screenName = record.screenName
+        displayName = record.displayName
         state = record.state.rawValue
         reason = record.reason
         firstRegisteredAt = record.firstRegisteredAt.date

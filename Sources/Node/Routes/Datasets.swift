@@ -10,12 +10,14 @@ import Tables
 extension Endpoints {
     /// A filtered page of rows ends after this many reads of the shards, even if it is short: 20,000 rows at most.
     private static let readsPerPage: Int = 8
+    private static let previewRows: Int = 8
     /// A page of rows also ends at this size.
     private static let bytesPerPage: Int = 4 << 20
 
     var datasets: [Route] {
         [
             Route(custom: AddDataset.self, handler: add),
+            Route(PreviewDataset.self, handler: preview),
             Route(ListDatasets.self) { _, call in
                 let after = String(decoding: call.page.cursor ?? [], as: UTF8.self)
                 guard after.isEmpty || DatasetName(after) != nil else { throw MalformedCall.invalidCursor }
@@ -74,6 +76,27 @@ extension Endpoints {
         } catch let refusal as Refusal {
             throw refusal.afterAChange
         }
+    }
+
+    private func preview(_ operation: PreviewDataset, _ call: Call) async throws -> DatasetPreview {
+        guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
+        let options = ReadingOptions(
+            purpose: .dataset, column: operation.column, sheet: operation.sheet,
+            scratchFolder: environment.scratchFolder)
+        var preview: DatasetPreview = DatasetPreview()
+        do {
+            _ = try await TableReader.read(file.bytes, options) { layout, rows in
+                (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
+                preview.otherSheets = layout.otherSheets
+                preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
+                    .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.user?.screenName.folded) }
+                }
+            }
+        } catch let error as TableError {
+            // The beginning of a file may end anywhere.
+            if preview.rows.isEmpty { throw HTTPProblem(error).closing() }
+        }
+        return preview
     }
 
     private func summary(of name: DatasetName, _ call: Call, patiently: Bool) async throws -> Dataset {

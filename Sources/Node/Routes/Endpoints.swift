@@ -13,22 +13,25 @@ package struct Endpoints: Sendable {
     let rates = RateMeter()
     let gauges: StateGauges
     let clusterGauges: ClusterGauges
+    let publicFigures: PublicFiguresCache
 
     package init(_ environment: HTTPEnvironment) {
         self.environment = environment
         gauges = StateGauges(registry: environment.metrics)
         clusterGauges = ClusterGauges(registry: environment.metrics)
+        publicFigures = PublicFiguresCache(environment)
     }
 
     /// The table that feeds both the router and the OpenAPI document.
     package func table() -> RouteTable {
         let first: [[Route]] = [
-            clients, leases, results, imports, users, marks, services, settings, reverts, operators, cluster, figures,
+            clients, leases, results, imports, users, marks, services, settings, invites, reverts, operators, cluster,
+            figures,
             exports, backups, health,
         ]
-        let last: [[Route]] = [trust, datasets]
+        let last: [[Route]] = [trust, datasets, signIn]
         let operations: RouteTable = RouteTable(Array((first + last).joined()))
-        let pages: [[Route]] = [dashboard(reading: operations), publicPages(reading: operations)]
+        let pages: [[Route]] = [dashboard(reading: operations), [signInPage], publicPages(reading: operations)]
         let routes: [Route] = Array((first + pages + last).joined())
         return RouteTable(routes + [OpenAPIDocument.route(describing: routes)])
     }

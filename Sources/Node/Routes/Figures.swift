@@ -9,7 +9,16 @@ import Tables
 extension Endpoints {
     var figures: [Route] {
         [
-            Route(ShowStats.self) { _, call in Stats(try await statistics(call)) },
+            Route(ShowStats.self) { _, call in
+                let report: StatisticsReport = try await statistics(call)
+                var stats: Stats = Stats(report)
+                let sentences: [String] =
+                    environment.registry().map { WaitingReasons(registry: $0, totals: report.statistics.totals).all }
+                    ?? []
+                if !sentences.isEmpty { stats.waitingFor = sentences }
+                return stats
+            },
+            Route(ShowProgress.self, handler: progress),
             Route(ListLimits.self) { _, call in
                 try await call.run(AuthenticationCall(as: .operator))
                 return try Page(call.page, of: limits(environment.settings())) { limit in

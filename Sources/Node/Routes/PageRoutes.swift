@@ -9,13 +9,19 @@ import Pages
 extension Endpoints {
     /// - Parameter operations: what the pages may ask.
     func dashboard(reading operations: RouteTable) -> [Route] {
-        Dashboard.pages.map { page in
+        let pages: [Route] = Dashboard.pages(bluesky: environment.bluesky).map { page in
             Route(page, access: .operatorUnlessLoopback, problems: [.unauthenticated, .forbidden, .notFound]) { call in
                 // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.
                 if call.caller != .nobody { try await call.run(AuthenticationCall(as: .operator)) }
-                return try await render(page, for: call.made(by: environment.ownCaller ?? call.caller), operations)
+                return try await render(
+                    page, for: call.made(by: environment.ownCaller ?? call.caller), operations,
+                    isSignedIn: call.caller != .nobody)
             }
         }
+        let files: WebPage = Assets.page(at: "/assets/{name}", "A file of the console")
+        return pages + [
+            Route(files, access: .anyone, problems: [.notFound]) { try await render(files, for: $0, operations) }
+        ]
     }
 
     /// They answer `404` unless the setting `publicPage` is on.
@@ -28,19 +34,23 @@ extension Endpoints {
             return route
         }
         let site: PublicSite = PublicSite(bluesky: environment.bluesky)
-        return site.pages.map(route) + [publicProgress, route(site.files)]
+        let files: WebPage = Assets.page(at: "/volunteer/assets/{name}", "A file of the public pages")
+        return site.pages(settings: environment.settings).map(route) + [publicProgress, route(files)]
     }
 
     func publicAnswer(_ answer: () async throws -> Answer) async throws -> Answer {
         guard environment.settings().publicPage else {
             throw HTTPProblem.notFound(
-                "The public pages are off. An operator turns them on with the setting publicPage.")
+                "The public pages are off. An operator turns them on with the setting publicPage. If you were invited, "
+                    + "please tell the person who has sent you the link.")
         }
         return PublicSite(bluesky: environment.bluesky).secured(try await answer())
     }
 
-    private func render(_ page: WebPage, for call: Call, _ operations: RouteTable) async throws -> Answer {
-        let source: LocalAPI = LocalAPI(endpoints: self, operations: operations, call: call)
+    private func render(_ page: WebPage, for call: Call, _ operations: RouteTable, isSignedIn: Bool = false)
+        async throws -> Answer
+    {
+        let source: LocalAPI = LocalAPI(endpoints: self, operations: operations, call: call, isSignedIn: isSignedIn)
         do {
             return try await page.render(
                 Visit(parameters: call.parameters, query: call.query, now: environment.now(), source: source))
@@ -66,6 +76,7 @@ private struct LocalAPI: PageSource {
     let endpoints: Endpoints
     let operations: RouteTable
     let call: Call
+    let isSignedIn: Bool
 
     var isOperator: Bool { call.caller != .nobody }
 

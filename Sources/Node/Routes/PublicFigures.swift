@@ -26,6 +26,8 @@ struct PublicFigures: Sendable {
     /// Whether the figures are rounded and shown late. Exact ones would tell a client which of its results were checked.
     let isBlurred: Bool
     private let now: Timestamp
+    private let since: Timestamp?
+    private let accounts: Int
     private let history: ResultHistory
     private var finished = 0
     private var remaining = 0
@@ -37,9 +39,14 @@ struct PublicFigures: Sendable {
     private var hasAllClients = false
     private(set) var clientPages = 0
 
-    init(_ statistics: ShardStatistics, services: [Values.Service], now: Timestamp) {
-        self.now = now
-        isBlurred = !statistics.trust.services.isEmpty
+    /// - Parameter since: when the curve and the rate begin, if not with the first result.
+    init(
+        _ statistics: ShardStatistics, services: [Values.Service], now: Timestamp, isExact: Bool = false,
+        since: Timestamp? = nil
+    ) {
+        (self.now, self.since) = (now, since)
+        accounts = statistics.users - statistics.tasks.unmarked
+        isBlurred = !isExact && !statistics.trust.services.isEmpty
         history = statistics.history
         for part in statistics.services {
             finished += part.counts.done + part.counts.failed
@@ -49,7 +56,9 @@ struct PublicFigures: Sendable {
             let open = part.counts.pending + part.counts.bucketed + part.counts.leased
             remaining += open
             resultsNeeded += Double(shown(open)) * Double(service.settings.redundancy)
-            if service.platform.definition.browserScript != nil, Question.dm.isAnswered(by: service) {
+            if service.platform.definition.browserScript != nil,
+                service.name == Question.dm.service(on: service.platform) || service.direction != nil
+            {
                 remainingForBrowsers += open
             }
         }
@@ -65,8 +74,9 @@ struct PublicFigures: Sendable {
             if client.state == .unregistered, client.reason != nil { continue }
             let results = client.statistics.usersByVerdict.reduce(0) { $0 + $1.count }
             guard results > 0 else { continue }
-            let key = client.screenName.lowercased()
-            var volunteer = volunteers[key] ?? Volunteer(name: client.screenName)
+            let name: String = client.displayName ?? client.screenName
+            let key = name.lowercased()
+            var volunteer = volunteers[key] ?? Volunteer(name: name)
             volunteer.results += results
             if client.state != .unregistered, client.lastAccessAt > activeSince { volunteer.isActive = true }
             volunteers[key] = volunteer
@@ -75,8 +85,8 @@ struct PublicFigures: Sendable {
 
     /// Evenly spaced times from the first result until now, or until the last result if no work remains.
     private var curveTimes: [Timestamp] {
-        guard let period = history.period else { return [] }
-        let start = period.lowerBound.milliseconds
+        guard let period = history.period, since.map({ $0 < period.upperBound }) ?? true else { return [] }
+        let start = max(period.lowerBound, since ?? period.lowerBound).milliseconds
         let end = remaining == 0 ? period.upperBound : max(period.upperBound, now)
         let length = end.milliseconds - start
         return (0...Self.curveSegments).map { Timestamp(milliseconds: start + length * $0 / Self.curveSegments) }
@@ -90,10 +100,13 @@ struct PublicFigures: Sendable {
     }
 
     var progress: PublicProgress {
-        let rate = history.resultsPerSecond(window: Self.rateWindowSeconds, now: now)
+        let age: Int = since.map { Int((now.milliseconds - $0.milliseconds) / 1000) } ?? .max
+        let rate = history.resultsPerSecond(window: min(Self.rateWindowSeconds, max(1, age)), now: now)
+        let earlier: Int = since.map(history.total) ?? 0
         let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
         return .with {
             $0.at = now.date
+            $0.accounts = shown(accounts)
             $0.finished = shown(finished)
             $0.remaining = shown(remaining)
             $0.remainingForBrowsers = shown(remainingForBrowsers)
@@ -102,7 +115,7 @@ struct PublicFigures: Sendable {
             $0.curve = curveTimes.map { time in
                 .with {
                     $0.at = time.date
-                    $0.results = shown(history.total(before: time))
+                    $0.results = shown(history.total(before: time) - earlier)
                 }
             }
             $0.volunteerCount = volunteers.count

@@ -10,6 +10,8 @@ struct WaitingReasons {
         totals.services.first { $0.service == name }?.counts ?? ShardCounts()
     }
 
+    var all: [String] { totals.services.flatMap { sentences(for: $0.service) } }
+
     func sentences(for name: ServiceName) -> [String] {
         let counts: ShardCounts = counts(of: name)
         let waiting: Int = counts.pending + counts.bucketed

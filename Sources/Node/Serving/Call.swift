@@ -18,6 +18,9 @@ package struct Call: Sendable {
     package var rows: RowStream?
     package var peer: HTTPPeer
     package var trace: TraceContext
+    /// The token as it came, for sealing it into a ``Ticket``.
+    var authorization: String?
+    var session: Ticket?
     /// Set if the call accepts stale data.
     var stale: StaleRead?
     private let performer: any CallPerforming

@@ -100,7 +100,7 @@ extension ForwardedCall {
     init(_ exchange: Exchange, body: [UInt8]) {
         let request = exchange.request
         let fields = [
-            ("Authorization", request.authorization), ("Content-Type", request.contentType),
+            ("Authorization", exchange.authorization), ("Content-Type", request.contentType),
             ("Idempotency-Key", request.idempotencyKey), ("traceparent", exchange.trace.traceparent),
         ]
         self.init(

@@ -12,6 +12,9 @@ struct Exchange {
     let peer: HTTPPeer
     /// Whether another node forwarded the request. That node has applied the limits and read the body.
     let isForwarded: Bool
+    /// The request's own token, or that of its session.
+    let authorization: String?
+    let session: Ticket?
     let caller: Caller
     let trace: TraceContext
     let readAt: ContinuousClock.Instant
@@ -27,7 +30,9 @@ struct Exchange {
         self.request = request
         self.peer = peer
         self.isForwarded = isForwarded
-        caller = request.authorization.map { Caller(authorization: $0) } ?? environment.anonymous
+        session = request.authorization == nil && request.hasCookies ? Sessions(environment)?.session(of: request) : nil
+        authorization = request.authorization ?? session?.authorization
+        caller = authorization.map { Caller(authorization: $0) } ?? environment.anonymous
         trace = request.traceparent.flatMap { TraceContext(traceparent: $0) } ?? .new()
         readAt = environment.pauseDetector.now
     }
@@ -78,6 +83,7 @@ final class Gatekeeper: Sendable {
             caller: exchange.caller, parameters: parameters, query: try QueryValues([], for: []),
             idempotencyKey: request.idempotencyKey, peer: exchange.peer, trace: exchange.trace,
             performer: environment.performer, logger: environment.logger)
+        (call.authorization, call.session) = (exchange.authorization, exchange.session)
         do throws(HTTPProblem) {
             call.query = try QueryValues(target.query, for: route.query)
             if let rejection = route.body.rejection(to: request) { throw rejection }

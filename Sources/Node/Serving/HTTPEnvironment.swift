@@ -20,7 +20,7 @@ package struct HTTPEnvironment: Sendable {
     /// The caller that the dashboard and metrics use for loopback requests, if any.
     package var ownCaller: Caller?
     /// Where the page for volunteers looks accounts up.
-    package var bluesky = PlatformAddress.bluesky
+    package var bluesky = WebAddress.bluesky
     /// SHA-256 of the authority's certificate (DER). Join tokens carry it, so that a new node can verify the cluster.
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry
@@ -43,7 +43,7 @@ package struct HTTPEnvironment: Sendable {
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
-    let inviteLinks = InviteLinks()
+    let address: PublicAddress = PublicAddress()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
     var backups: BackupProvider?
     /// An existing private folder for temporary files. A node empties its own when it starts.

@@ -4,6 +4,7 @@ import HTTPServer
 import Logging
 import NIOCore
 import NIOHTTP1
+import Pages
 import ShardStore
 
 /// Answers a request: admits it from its head, finds its owner, and then forwards its bytes or decodes them here.
@@ -48,6 +49,9 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
             }
         } catch {
             answer = try self.answer(to: error, exchange)
+            if request.head.wantsPage, !request.head.target.hasPrefix("/v1/") {
+                answer = Dashboard.page(for: answer, to: request.head.target)
+            }
         }
         gatekeeper.remember(exchange, answer, on: channel)
         note(answer, exchange, after: ContinuousClock.now - begun)

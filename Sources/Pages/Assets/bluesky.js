@@ -32,16 +32,22 @@ function requestedPause(headers) {
   return untilReset > 0 ? untilReset + 1 : Number(headers.get("retry-after")) || 0;
 }
 
-const isDID = id => typeof id === "string" && id.startsWith("did:") && id.length <= 128;
+export const isDID = id => typeof id === "string" && id.startsWith("did:") && id.length <= 128;
 
 /** Handles change, so a known DID is preferred. */
 const actorOf = user => isDID(user.accountID) ? user.accountID : user.screenName.toLowerCase();
 
+/** Undefined while the handle is broken. */
+export const nameOf = ({ handle }) =>
+  /^(?!handle\.invalid$)(?=.{1,253}$)[a-z0-9-]+(\.[a-z0-9-]+)+$/i.test(handle) ? handle : undefined;
+
+/** Whether the account asks not to be shown to viewers who are logged out, as this page is. */
+export const hasOptedOut = profile => profile.labels?.some(label => label.val === "!no-unauthenticated" && !label.neg);
+
 function resultOf(profile) {
   const result = isDID(profile.did) ? { accountID: profile.did } : {};
-  if (typeof profile.handle === "string" && profile.handle.toLowerCase() !== "handle.invalid") result.currentName = profile.handle;
-  // The account asks not to be shown to viewers who are logged out, as this page is.
-  if (profile.labels?.some(label => label.val === "!no-unauthenticated" && !label.neg)) {
+  if (nameOf(profile)) result.currentName = profile.handle;
+  if (hasOptedOut(profile)) {
     return { ...result, verdict: "protected", flags: ["optedOut"] };
   }
   const senders = profile.associated?.chat?.allowIncoming ?? "following";
@@ -71,7 +77,7 @@ export class Bluesky {
    */
   async check(users) {
     const query = users.map(user => ["actors", actorOf(user)]);
-    const body = await this.#get("getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
+    const body = await this.#get("actor.getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
     if (!body) {
       // One account makes the request fail. Halving finds it.
       const half = users.length >> 1;
@@ -83,18 +89,29 @@ export class Bluesky {
     for (const user of users) {
       const actor = actorOf(user);
       const profile = profiles.find(found => found?.did === actor || found?.handle?.toLowerCase() === actor);
-      const result = profile ? resultOf(profile) : await this.#checkAlone(actor);
+      const result = profile ? resultOf(profile) : await this.#checkAlone(user);
       if (result) results.push({ screenName: user.screenName, ...result });
     }
     return results;
   }
 
-  /** Only this call tells why an account is missing. */
-  async #checkAlone(actor) {
-    const body = await this.#get("getProfile", { actor }, profile => profile.did, strikesPerAccount);
-    if (body?.did) return resultOf(body);
-    const verdict = body && verdictOf(body, actor);
-    return verdict && { verdict };
+  async #checkAlone(user) {
+    const { profile, verdict } = await this.lookUp(user);
+    return profile ? resultOf(profile) : verdict && { verdict };
+  }
+
+  /** Returns the profile, or else why there is none, or neither. Only this call tells why an account is missing. */
+  async lookUp(user) {
+    const body = await this.#get("actor.getProfile", { actor: actorOf(user) }, profile => profile.did, strikesPerAccount);
+    return { profile: body?.did && body, verdict: body && verdictOf(body, actorOf(user)) };
+  }
+
+  /** The same for one page of a list, which has `profiles` and the next `cursor`. */
+  async page(direction, actor, cursor) {
+    const [method, key] = direction === "followers" ? ["graph.getFollowers", "followers"] : ["graph.getFollows", "follows"];
+    const query = { actor, limit: 100, ...cursor && { cursor } };
+    const body = await this.#get(method, query, page => Array.isArray(page[key]), strikesPerAccount);
+    return { profiles: body?.[key], cursor: body?.cursor, verdict: body && verdictOf(body, actor) };
   }
 
   /**
@@ -102,7 +119,7 @@ export class Bluesky {
    * Returns undefined after `strikes` answers of 500 to this request alone.
    */
   async #get(method, query, isValid, strikes = Infinity) {
-    const url = `${this.base}/xrpc/app.bsky.actor.${method}?${new URLSearchParams(query)}`;
+    const url = `${this.base}/xrpc/app.bsky.${method}?${new URLSearchParams(query)}`;
     for (let failures = 0, refusals = 0; ;) {
       await this.#waitForTurn();
       const { status, headers, body } = await fetchJSON(url, { signal: this.signal });
@@ -116,7 +133,7 @@ export class Bluesky {
         const doubled = Math.min(10 * 2 ** refusals, 300);
         pause(Math.max(requestedPause(headers) || doubled, refusals++ > 0 ? doubled : 0));
       } else if (status === 500 && strikes < Infinity) {
-        await this.#get("getProfiles", { actors: witness }, hasProfiles);
+        await this.#get("actor.getProfiles", { actors: witness }, hasProfiles);
         if (--strikes === 0) return undefined;
       } else {
         if (++failures === maximumFailures) throw new Error("This browser cannot reach Bluesky. Please try again later.");

@@ -2,10 +2,11 @@
 
 import { Bluesky, usersPerRequest } from "./bluesky.js";
 import { fetchJSON, sleep } from "./common.js";
+import { readList } from "./lists.js";
 
-const service = "dmcheck-bluesky";
+const isForBrowsers = ({ name, platform, direction }) => name === "dmcheck-bluesky" || platform === "bluesky" && direction;
 // What five full requests a second can check.
-const capability = { usersPerWindow: 37500, windowSeconds: 300, maxBuckets: 1, services: [service] };
+const capability = { usersPerWindow: 37500, windowSeconds: 300, maxBuckets: 1 };
 
 /** Returns a random client id (at most 19 digits) and secret. */
 export function newCredential() {
@@ -26,8 +27,9 @@ export class Client {
   #abort = new AbortController();
   #lease = null;
   #isLeasing = false;
+  #turn = 0;
 
-  /** `identity` is `{id, secret, name, invite}`. `page` has `onRegistered`, `onStatus` and `onResults`. */
+  /** `identity` is `{id, secret, name, displayName, invite}`. `page` has `onRegistered`, `onStatus` and `onResults`. */
   constructor(identity, blueskyBase, page) {
     this.identity = identity;
     this.page = page;
@@ -58,14 +60,14 @@ export class Client {
   }
 
   async #registerAndWork() {
-    const { id, secret, name, invite } = this.identity;
-    const register = capability => this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite });
-    await register({ ...capability, byID: true }).catch(error => {
-      // During an upgrade, an older node refuses the field.
+    const { id, secret, name, displayName, invite } = this.identity;
+    const register = more => this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite, ...more });
+    await register({ capability: { ...capability, byID: true }, displayName }).catch(error => {
+      // During an upgrade, an older node refuses these fields.
       if (error.slug !== "invalid-fields") throw error;
-      return register(capability);
+      return register();
     });
-    this.page.onRegistered();
+    await this.page.onRegistered();
     for (;;) {
       this.#lease = await this.#nextLease();
       await this.#finish(this.#lease);
@@ -73,16 +75,31 @@ export class Client {
     }
   }
 
+  /** The services take turns. After a reload or a lost answer the client already holds a lease, so no key is needed. */
   async #nextLease() {
     for (;;) {
+      const services = (await this.#call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
+      let seconds = 30;
       this.#isLeasing = true;
-      const answer = await this.#call("POST", "leases", { service });
-      // After a reload or a lost answer the client already holds its one lease. So no idempotency key is needed.
-      const [lease] = answer.granted === 0 && answer.outstanding > 0 ? (await this.#call("GET", "leases")).items : answer.leases;
+      let [lease] = (await this.#call("GET", "leases")).items;
+      for (let left = services.length; !lease && left > 0; left--) {
+        const answer = await this.#call("POST", "leases", { service: services[this.#turn++ % services.length].name });
+        [lease] = answer.granted === 0 && answer.outstanding > 0 ? (await this.#call("GET", "leases")).items : answer.leases;
+        seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
+      }
       this.#isLeasing = false;
       if (lease) return lease;
       this.page.onStatus("idle");
-      await sleep(Math.max(answer.retryAfterSeconds ?? 0, 2), this.#abort.signal);
+      await sleep(Math.max(seconds, 2), this.#abort.signal);
+    }
+  }
+
+  /** Yields the rows of each report. */
+  async* #results(lease) {
+    const users = [...lease.users];
+    while (users.length > 0) {
+      if (lease.schema !== "users") yield await this.bluesky.check(users.splice(0, usersPerRequest));
+      else for await (const row of readList(this.bluesky, users.shift(), lease)) yield [row];
     }
   }
 
@@ -92,15 +109,13 @@ export class Client {
     this.#keepRenewing(lease, finished.signal).catch(() => {});
     this.page.onStatus("working");
     try {
-      const users = [...lease.users];
-      while (users.length > 0) {
-        const results = await this.bluesky.check(users.splice(0, usersPerRequest));
+      for await (const results of this.#results(lease)) {
         if (results.length === 0) continue;
         // An older node rejects a row with a field that it does not know.
         if (!lease.takesFlags) for (const result of results) delete result.flags;
-        if (!lease.takesIDs) for (const result of results) delete result.currentName;
+        if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
         const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
-        this.page.onResults(results, receipt.accepted + receipt.replayed);
+        if (results[0].complete !== false) this.page.onResults(results, receipt.accepted + receipt.replayed);
         if (receipt.state !== "open") return;
       }
       // Some users have no result, or the node rejected it. Another volunteer gets those users.

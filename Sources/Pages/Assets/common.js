@@ -47,7 +47,7 @@ export function element(tag, properties, ...children) {
   return made;
 }
 
-function timeLeft({ finished, remaining, timeLeftSeconds: seconds }) {
+export function timeLeft({ finished, remaining, timeLeftSeconds: seconds }) {
   if (remaining === 0) return finished > 0 ? "Done" : "–";
   if (seconds === undefined) return "Unknown";
   if (seconds < 60) return "< 1 min";
@@ -60,7 +60,10 @@ function showProgress(figures) {
   const total = figures.finished + figures.remaining;
   const thousandths = total && Math.floor(1000 * figures.finished / total);
   byID("percent").textContent = `${thousandths / 10}%`;
-  byID("totals").textContent = total ? `${number(figures.finished)} of ${number(total)} accounts` : "The list is empty.";
+  byID("totals").textContent = !total ? "The list is empty."
+    // An account counts once for each question that is asked about it.
+    : total > figures.accounts ? `of the answers about ${number(figures.accounts)} accounts`
+    : `${number(figures.finished)} of ${number(total)} accounts`;
   byID("progress").value = thousandths / 1000;
   byID("time-left").textContent = timeLeft(figures);
   byID("rate").textContent = figures.remaining ? number(figures.resultsPerSecond * 60) : "–";

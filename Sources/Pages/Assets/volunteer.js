@@ -2,19 +2,22 @@
 
 import { Client, newCredential } from "./client.js";
 import { byID, chosenName, element, number, stored, watchFigures } from "./common.js";
+import { claim, Identities } from "./identity.js";
 
 const resultsShown = 6;
 const verdictLabels = {
   dm: "open to messages", non_dm: "not open", nonexistent: "not found", suspended: "suspended", unknown: "unknown",
+  protected: "not public", listed: "list read", skipped: "list too long",
 };
 const refusalTexts = {
-  "invite-required": "You need a valid invite link to take part. Each tab uses an invite once. Please ask the organisers.",
+  "invite-required": "You need a valid invite link to take part. This one may have ended or be used up: tabs that work at the same time count separately. Please ask the organisers.",
   "invalid-fields": "The name or the invite link is not valid. Please check both.",
 };
 
 // Session storage belongs to one tab and survives a reload.
 const storedTab = stored("sessionStorage", "dmcheck.tab");
-/** `{id, secret, name, invite, checked, isRegistered, isRunning}` */
+const identities = new Identities("dmcheck.identities");
+/** `{id, secret, name, displayName, invite, checked, isRegistered, isRunning}` */
 let tab = storedTab.get() ?? {};
 let client = null;
 let figures = null;
@@ -22,8 +25,8 @@ let isReloading = false;
 
 function update(changes) {
   storedTab.set(Object.assign(tab, changes));
-  // The node binds a client to the name that it registered.
-  byID("name").readOnly = Boolean(tab.isRegistered || tab.isRunning);
+  if (tab.isRegistered) identities.keep(tab);
+  byID("name").readOnly = Boolean(tab.isRunning);
   byID("button").textContent = tab.isRunning ? "Stop" : "Start checking";
   byID("button").className = tab.isRunning ? "running" : "";
   byID("activity").hidden = !tab.checked;
@@ -44,21 +47,10 @@ function showStatus(state, text = "Checking accounts. You can leave this tab in 
 
 function showResults(results, accepted) {
   update({ checked: tab.checked + accepted });
-  const rows = results.slice(0, resultsShown).map(({ screenName, verdict }) => element("li", {},
+  const rows = results.slice(0, resultsShown).map(({ screenName, outcome = "listed", verdict = outcome }) => element("li", {},
     element("span", { className: "name" }, screenName),
     element("span", { className: verdict === "dm" ? "tag good" : "tag" }, verdictLabels[verdict])));
   byID("recent").replaceChildren(...[...rows, ...byID("recent").children].slice(0, resultsShown));
-}
-
-/** Locks `id` for the life of this page. Returns false if another tab holds it: a duplicated tab copies the storage. */
-function claim(id) {
-  return new Promise(resolve => {
-    if (!navigator.locks) return resolve(true);
-    const hold = () => new Promise(() => resolve(true));
-    // After a reload the previous page may hold the lock for another moment.
-    const signal = AbortSignal.timeout(3000);
-    navigator.locks.request(`dmcheck.${id}`, { signal }, hold).catch(() => resolve(!signal.aborted));
-  });
 }
 
 function start() {
@@ -69,7 +61,10 @@ function start() {
   });
   client.run().catch(error => {
     stop();
-    if (error.slug === "identity-taken") update({ id: null, isRegistered: false });
+    if (error.slug === "identity-taken") {
+      identities.forget(tab.id);
+      update({ id: null, isRegistered: false });
+    }
     showStatus("failed", refusalTexts[error.slug] ?? error.message);
   });
 }
@@ -87,8 +82,11 @@ function readInvite() {
 }
 
 async function restore() {
-  if (tab.id && !await claim(tab.id)) tab = { invite: tab.invite };
-  byID("name").value ||= tab.name ?? chosenName.get() ?? "";
+  // A duplicated tab copies the storage. After a reload the previous page may hold the lock for another moment.
+  if (tab.id && !await claim(tab.id, 3)) tab = { invite: tab.invite };
+  const free = !tab.id && await identities.takeFree();
+  if (free) tab = { ...free, invite: tab.invite, checked: 0, isRegistered: true };
+  byID("name").value ||= tab.displayName || (tab.name ?? chosenName.get() ?? "");
   readInvite();
   if (tab.isRunning) start();
 }
@@ -99,15 +97,18 @@ byID("form").addEventListener("submit", async event => {
   event.preventDefault();
   await restored;
   if (client) return stop();
+  const typed = byID("name").value.trim().replace(/^@/, "");
+  chosenName.set(typed);
   if (!tab.isRegistered) {
-    const typed = byID("name").value.trim().replace(/^@/, "");
-    const name = typed || "anonymous";
-    chosenName.set(typed);
+    const name = /^(\w{1,15}|[a-z0-9-]+(\.[a-z0-9-]+)+)$/i.test(typed) ? typed : "anonymous";
     if (!tab.id || name !== tab.name) {
       update({ ...newCredential(), name, checked: 0 });
       claim(tab.id);
     }
   }
+  // The node binds a client to its screen name, so any other name is its display name.
+  const shown = typed || "anonymous";
+  update({ displayName: shown === tab.name ? "" : shown });
   start();
 });
 

@@ -13,23 +13,39 @@ struct ClientPages {
         async let sampling = visit.ifAvailable {
             Self.sampling(try await visit.ask(.trust))
         }
-        let clients = try await visit.paged("All clients", .clients, cursor: "clients", table: Self.clients)
+        async let invites = InviteSections(visit: visit).all()
+        let clients = try await visit.paged("All volunteers", .clients, cursor: "clients", table: clients)
         return try await DashboardPage(
-            title: "Clients", sections: [.section("Suspicious groups", groups), sampling, clients])
+            title: "Volunteers", sections: [clients] + invites + [.section("Suspicious groups", groups), sampling])
     }
 
     func client(_ clientID: ClientID) async throws -> DashboardPage {
         let id: String = clientID.description
         let client = try await visit.ask(.client(id))
-        async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: Self.reverts)
+        async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: self.reverts)
         async let results = visit.paged(
             "Results", .observations(of: id), cursor: "results", table: Self.results)
         async let activity = visit.paged("Activity", .clientActivity(id), cursor: "activity", table: HTML.events)
         let trusted = client.reliability?.trustedFor.map { HTML.pill("trusted: \($0)", "good") } ?? []
         return try await DashboardPage(
-            title: client.screenName,
+            title: client.name,
             labels: [Self.state(client.state)] + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
-            sections: Self.evidence(client) + [reverts, results, activity])
+            sections: [buttons(for: client)] + Self.evidence(client) + [reverts, results, activity])
+    }
+
+    private func buttons(for client: Client) -> HTML {
+        guard visit.source.isSignedIn else { return "" }
+        let (path, name): (String, String) = ("/v1/clients/\(client.id)", client.name)
+        let all: [HTML] = [
+            client.vouched == true
+                ? .button("Stop vouching", call: "DELETE \(path)/vouch", about: name)
+                : .button("Vouch", call: "POST \(path)/vouch", about: name),
+            ["quarantined", "throttled"].contains(client.state)
+                ? .button("Reinstate", call: "POST \(path)/reinstate", about: name)
+                : .button("Quarantine", call: "POST \(path)/quarantine", action: "quarantine", about: name),
+            .button("Revert", call: "POST \(path)/revert", action: "revert", about: name),
+        ]
+        return "<div class=\"buttons\">\(all)</div>"
     }
 
     private static func evidence(_ client: Client) -> [HTML] {
@@ -66,7 +82,8 @@ struct ClientPages {
             var members = group.clients.prefix(Visit.rows).map(HTML.client)
             if hidden > 0 { members.append("and \(hidden) more") }
             return [
-                .wrapping(members), "\(group.quarantined) of \(group.clients.count)",
+                .wrapping(members + (group.majority ? [.pill("the larger camp", "")] : [])),
+                "\(group.quarantined) of \(group.clients.count)",
                 "\(ratio(Agreement(group.inside)))",
                 "\(ratio(Agreement(group.outside)))", invites.isEmpty ? "–" : .wrapping(invites),
             ]
@@ -91,14 +108,19 @@ struct ClientPages {
             "\(HTML.section("Sampling", services))\(HTML.section("Least reliable", agreements(totals.leastReliable.map { ($0.client.description, $0.agreement) })))"
     }
 
-    private static func clients(_ clients: [Client]) -> HTML {
-        .table(["client", "name", "state", "reliability", "agreed", "results", "last seen"], clients) { client in
-            let agreement =
+    private func clients(_ clients: [Client]) -> HTML {
+        let heads: [String] =
+            ["volunteer", "state", "reliability", "results", "last seen"] + (visit.source.isSignedIn ? ["actions"] : [])
+        return .table(heads, clients, id: { "client-\($0.id)" }) { client in
+            let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
-            return [
-                .client(client.id), "\(client.screenName)", state(client.state), "<b>\(score(agreement))</b>",
-                "\(ratio(agreement))", "\(resultCount(client))", .time(client.lastAccessAt),
+            let cells: [HTML] = [
+                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
+                "\(Self.state(client.state)) \(client.vouched == true ? HTML.pill("vouched for", "good") : "")",
+                "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : " (\(Self.ratio(agreement)))")",
+                "\(Self.resultCount(client))", .time(client.lastAccessAt), buttons(for: client),
             ]
+            return Array(cells.prefix(heads.count))
         }
     }
 
@@ -112,11 +134,13 @@ struct ClientPages {
         .observations(items, "user") { .user($0.screenName) }
     }
 
-    private static func reverts(_ reverts: [Revert]) -> HTML {
-        .table(["revert", "started", "shards done", "results", "users", "undone"], reverts) {
-            [
+    private func reverts(_ reverts: [Revert]) -> HTML {
+        .table(["revert", "started", "shards done", "results", "users", "undone"], reverts, id: { "revert-\($0.id)" }) {
+            let undo: HTML = .button("Undo", call: "POST /v1/reverts/\($0.id)/undo", about: "revert \($0.id)")
+            return [
                 "\($0.id)", .time($0.startedAt), "\($0.shardsDone) of \($0.shards)",
-                "\($0.observations)", "\($0.users)", $0.undoneAt.map(HTML.time) ?? "–",
+                "\($0.observations)", "\($0.users)",
+                $0.undoneAt.map(HTML.time) ?? (visit.source.isSignedIn ? undo : "–"),
             ]
         }
     }
@@ -137,6 +161,10 @@ struct ClientPages {
     private static func ratio(_ agreement: Agreement) -> String {
         agreement.compared == 0 ? "–" : "\(HTML.number(agreement.agreed)) of \(HTML.number(agreement.compared))"
     }
+}
+
+extension Client {
+    fileprivate var name: String { displayName ?? screenName }
 }
 
 extension Agreement {

@@ -6,6 +6,23 @@ import Values
 struct ClusterOverview {
     let cluster: Cluster
 
+    static func page(_ visit: Visit) async throws -> DashboardPage {
+        async let storage = visit.ifAvailable { Self.storage(try await visit.source.totals()) }
+        let overview: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
+        return DashboardPage(
+            title: "Cluster", labels: overview.status,
+            sections: overview.sections + [.section("Storage", try await storage)])
+    }
+
+    private static func storage(_ totals: WorkTotals) -> HTML {
+        .tiles([
+            ("statements a user", HTML.figure(totals.stats.databaseStatementsPerUser ?? 0)),
+            ("rows a user", HTML.figure(totals.rowsPerUser)),
+            ("bytes written a user", HTML.figure(totals.stats.databaseBytesPerUser ?? 0)),
+            ("fsyncs a user", HTML.figure(totals.stats.fsyncsPerUser ?? 0)),
+        ])
+    }
+
     var status: [HTML] {
         [
             .pill(cluster.healthy ? "healthy" : "not healthy", cluster.healthy ? "good" : "bad"),
@@ -15,10 +32,18 @@ struct ClusterOverview {
         ]
     }
 
-    var sections: [HTML] {
-        let heads = ["name", "state", "health", "shards", "leads", "arriving", "leaving", "clock", "zone", "address"]
+    private var sections: [HTML] {
+        let figures: HTML = .tiles([
+            ("nodes", HTML.number(cluster.members.count)),
+            ("failures that it survives", cluster.survivesFailures.map(HTML.number) ?? "–"),
+            ("shards that move", HTML.number(cluster.shards.count { $0.move != nil })),
+            ("state version", HTML.number(cluster.stateVersion)),
+        ])
+        let heads = [
+            "name", "state", "health", "version", "shards", "leads", "arriving", "leaving", "clock", "zone", "address",
+        ]
         let members = cluster.members.sorted { $0.name.compare($1.name, options: .numeric) == .orderedAscending }
-        return [.section("Nodes", .table(heads, members, row: row)), .section("Shards", shards)]
+        return [figures, .section("Nodes", .table(heads, members, row: row)), .section("Shards", shards)]
     }
 
     private func row(_ member: Cluster.Member) -> [HTML] {
@@ -30,7 +55,7 @@ struct ClusterOverview {
         return [
             "\(member.name)", member.state == "active" ? "active" : .pill(member.state, "busy"),
             .pill(member.diskStalled == true ? "disk stalled" : member.health, health),
-            "\(member.shards)", "\(member.leaders)",
+            "\(member.version ?? "–")", "\(member.shards)", "\(member.leaders)",
             "\(arriving)", "\(leaving)", Self.clock(member), member.zone.isEmpty ? "–" : "\(member.zone)",
             "\(member.http)",
         ]

@@ -2,14 +2,21 @@ import API
 import HTTPServer
 import Values
 
-/// The pages for operators. They are rendered on the node, only read, and use no scripts or external resources.
+/// The console: the pages for operators. They are rendered on the node. Their scripts make changes through the API.
 package enum Dashboard {
-    package static var pages: [WebPage] {
+    package static func pages(bluesky: WebAddress) -> [WebPage] {
         let search: QueryParameter = QueryParameter(
             "q", .text(.length(0...1000)), "a name, its beginning, or a profile's address")
         let service: QueryParameter = QueryParameter("service", .text(.serviceName), "dm on each platform if not given")
         return [
             page("/", "The dashboard") { try await overview($0) },
+            page("/dashboard/cluster", "Nodes, shards and storage") { try await ClusterOverview.page($0) },
+            page("/dashboard/datasets", "The datasets, and a form for a new one", cursors: ["datasets"]) {
+                try await DatasetPages(visit: $0).all()
+            },
+            page("/dashboard/datasets/{name}", "A dataset's progress and answers", bluesky: bluesky) {
+                try await DatasetPages(visit: $0).dataset($0.path(), bluesky: bluesky)
+            },
             page("/dashboard/users", "Search for users", query: [search, service], cursors: ["users"]) {
                 try await UserPages(visit: $0).search()
             },
@@ -19,7 +26,10 @@ package enum Dashboard {
             ) {
                 try await UserPages(visit: $0).user($0.path())
             },
-            page("/dashboard/clients", "Clients, their reliability and suspicious groups", cursors: ["clients"]) {
+            page(
+                "/dashboard/clients", "Clients, their reliability and suspicious groups",
+                cursors: ["clients", "invites"]
+            ) {
                 try await ClientPages(visit: $0).all()
             },
             page(
@@ -34,27 +44,23 @@ package enum Dashboard {
     /// - Parameter cursors: a query parameter for each paged section.
     private static func page(
         _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
+        bluesky: WebAddress? = nil,
         content: @escaping @Sendable (Visit) async throws -> DashboardPage
     ) -> WebPage {
         let cursors: [QueryParameter] = cursors.map {
             QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section")
         }
         return WebPage(path: path, summary: summary, query: query + cursors) { visit in
-            do {
-                return answer(200, try await visit.source.isOperator ? content(visit) : pageWithoutToken(visit), visit)
-            } catch let problem as HTTPProblem where problem.slug == .notFound {
-                return answer(404, DashboardPage(title: "Not found", sections: [.note(problem.detail)]), visit)
-            }
-        }
-    }
-
-    private static func answer(_ status: Int, _ page: DashboardPage, _ visit: Visit) -> Answer {
-        .text(status, "text/html; charset=utf-8", Array(page.html(at: visit.now).markup.utf8))
-            .with(
-                "Content-Security-Policy",
-                "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'"
+            var (status, page): (Int, DashboardPage) = (
+                200, DashboardPage(title: "Not found", sections: [], isLive: false)
             )
-            .with("X-Content-Type-Options", "nosniff")
+            do {
+                page = try await visit.source.isOperator ? content(visit) : pageWithoutToken(visit)
+            } catch let problem as HTTPProblem where problem.slug == .notFound {
+                (status, page.sections) = (404, [.note(problem.detail)])
+            }
+            return page.answer(status, isSignedIn: visit.source.isSignedIn, bluesky: bluesky)
+        }
     }
 
     private static func pageWithoutToken(_ visit: Visit) async throws -> DashboardPage {
@@ -66,7 +72,7 @@ package enum Dashboard {
         }
         return DashboardPage(
             title: "dmcheck", labels: [reasons.isEmpty ? .pill("ready", "good") : .pill("not ready", "bad")],
-            sections: (reasons + ["Send an operator's token to see more."]).map(HTML.note), reloads: true)
+            sections: (reasons + ["Send an operator's token to see more."]).map(HTML.note))
     }
 
     private static func overview(_ visit: Visit) async throws -> DashboardPage {
@@ -74,8 +80,8 @@ package enum Dashboard {
             async let counts = visit.ask(.counts())
             return "\(try await WorkOverview(visit.source.totals(), ofDM: counts).sections)"
         }
+        async let datasets = DatasetPages(visit: visit).summary()
         let cluster: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
-        return DashboardPage(
-            title: "dmcheck", labels: cluster.status, sections: [try await work] + cluster.sections, reloads: true)
+        return try await DashboardPage(title: "Overview", labels: cluster.status, sections: [datasets, work])
     }
 }

@@ -35,7 +35,7 @@ extension Visit {
             let rows: HTML = page.items.isEmpty && !links.isEmpty ? .note("none on this page") : table(page.items)
             return "\(rows)<p class=\"links\">\(links)</p>"
         }
-        return "<section id=\"\(cursor)\"><h2>\(title)</h2>\(content)</section>"
+        return "<section id=\"\(cursor)\" class=\"card\"><h2>\(title)</h2>\(content)</section>"
     }
 
     /// The first page of a listing, as large as the API allows.
@@ -51,7 +51,7 @@ extension HTML {
     static func client(_ id: String) -> HTML { "<a href=\"/dashboard/clients/\(id)\">\(id)</a>" }
 
     /// The style shortens the id. A click selects all of it.
-    static func lease(_ id: String) -> HTML { "<code title=\"\(id)\">\(id)</code>" }
+    static func lease(_ id: String) -> HTML { "<code class=\"lease\" title=\"\(id)\">\(id)</code>" }
 
     static func time(_ time: Date) -> HTML { "\(String(Timestamp(time).text.prefix(19)).replacing("T", with: " "))" }
 

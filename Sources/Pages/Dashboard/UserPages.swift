@@ -13,7 +13,8 @@ struct UserPages {
         let name = ScreenName(typed: text)
         let prefix = name?.folded ?? text.trimmingPrefix("@").lowercased()
         guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
-            return DashboardPage(title: "Users", sections: [.note("No name can begin with “\(text)”.")], search: text)
+            return DashboardPage(
+                title: "Accounts", sections: [Self.form(text), .note("No name can begin with “\(text)”.")])
         }
         let service = visit.query["service"]
         let services = try await visit.items(of: .services)
@@ -30,7 +31,15 @@ struct UserPages {
         // The exact name may be on a later page, or appear only in other users' lists.
         let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.user($0.folded))</p>" } ?? ""
         return DashboardPage(
-            title: "Users", sections: [exact, "<p class=\"links\">State for: \(choices)</p>", found], search: text)
+            title: "Accounts",
+            sections: [Self.form(text), exact, "<p class=\"links\">State for: \(choices)</p>", found])
+    }
+
+    private static func form(_ text: String) -> HTML {
+        """
+        <form id="search-form" class="controls" action="/dashboard/users" role="search" data-own><input type="search" name="q" \
+        value="\(text)" aria-label="Search accounts" placeholder="Name, or its beginning"><button>Search</button></form>
+        """
     }
 
     func user(_ name: ScreenName) async throws -> DashboardPage {

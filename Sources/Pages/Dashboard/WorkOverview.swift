@@ -24,10 +24,10 @@ struct WorkOverview {
     }
 
     var sections: [HTML] {
-        let columns: [HTML] = [.section("Verdicts", verdicts), .section("Clients", clients)]
-        return [
-            "<section>\(progress)</section>", waiting, figures, "<div class=\"columns\">\(columns)</div>", byService,
-            discovery,
+        [
+            "<section class=\"card\"><h2>All work</h2>\(progress)\(figures)</section>", waiting,
+            "<section class=\"card half\"><h2>Verdicts</h2>\(verdicts)</section>",
+            "<section class=\"card half\"><h2>Volunteers</h2>\(clients)</section>", byService, discovery,
         ]
     }
 
@@ -77,16 +77,13 @@ struct WorkOverview {
             ("done", counts.done), ("failed", counts.failed), ("leased", counts.leased), ("bucketed", counts.bucketed),
             ("pending", counts.pending),
         ]
-        let bar = parts.map { name, count -> HTML in
-            "<i class=\"\(name)\" style=\"width:\(HTML.percent(count, of: marked))\"></i>"
-        }
         let legend = parts.map { name, count -> HTML in
             "<li><i class=\"\(name)\"></i>\(name) <b>\(count)</b></li>"
         }
         let checked = counts.done + counts.failed
         return """
             <p class="share"><b>\(HTML.percent(checked, of: marked))</b> of \(marked) marked users checked\(timeLeft)</p>
-            <div class="bar">\(bar)</div><ul class="legend">\(legend)</ul>
+            \(HTML.bar(parts, of: marked))<ul class="legend">\(legend)</ul>
             """
     }
 
@@ -106,10 +103,6 @@ struct WorkOverview {
             ("leases live", HTML.number(stats.leasesLive)),
             ("oldest waiting", waiting == 0 ? "none" : HTML.duration(waiting)),
             ("users", HTML.number(stats.users)), ("unmarked", HTML.number(counts.unmarked)),
-            ("statements a user", HTML.figure(stats.databaseStatementsPerUser ?? 0)),
-            ("rows a user", HTML.figure(totals.rowsPerUser)),
-            ("bytes written a user", HTML.figure(stats.databaseBytesPerUser ?? 0)),
-            ("fsyncs a user", HTML.figure(stats.fsyncsPerUser ?? 0)),
         ])
     }
 

@@ -23,7 +23,7 @@ struct ClientCommand: AsyncParsableCommand {
             try await cluster.list(.clients, table) { client in
                 let statistics = client.statistics
                 return [
-                    client.id, client.screenName, client.state, Wording.time(client.lastAccessAt),
+                    client.id, client.displayName ?? client.screenName, client.state, Wording.time(client.lastAccessAt),
                     "\(statistics.bucketsAssigned)", "\(statistics.bucketsDone)", "\(statistics.bucketsDead)",
                     "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)",
                     client.vouched == true ? "vouched for" : client.reliability?.summary ?? "-",
@@ -150,7 +150,7 @@ extension Client {
     /// The client, formatted for display.
     fileprivate var text: String {
         var facts = [
-            (name: "id", value: id), (name: "name", value: screenName),
+            (name: "id", value: id), (name: "name", value: displayName.map { "\($0) (\(screenName))" } ?? screenName),
             (name: "state", value: state + (reason.map { ": \($0)" } ?? "")),
             (name: "first registered", value: Wording.time(firstRegisteredAt)),
             (name: "last registered", value: Wording.time(lastRegisteredAt)),

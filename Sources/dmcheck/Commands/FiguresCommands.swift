@@ -77,7 +77,7 @@ struct StatsCommand: AsyncParsableCommand {
             if let oldest = stats.oldestWaitingSeconds {
                 facts.append(("longest wait", Wording.duration(seconds: oldest)))
             }
-            return TextTable.facts(facts)
+            return ([TextTable.facts(facts)] + (stats.waitingFor ?? []).map { $0.shown() }).joined(separator: "\n")
         }
     }
 }

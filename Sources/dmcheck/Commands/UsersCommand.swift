@@ -192,10 +192,19 @@ struct UsersShowCommand: AsyncParsableCommand {
                 return (user: user, lists: showsRelations ? try await client.listDirections() : [:])
             }
             Terminal.output(cluster.json ? try answer.user.json.line : text(answer.user.value, answer.lists))
+            if !cluster.json { await explainWaiting(of: answer.user.value) }
             guard let missing = answer.user.value.missingShards else { return }
             Terminal.printError(
                 "dmcheck: warning: no answer from \(Wording.shards(missing)); relations that are kept there are missing"
             )
+        }
+    }
+
+    /// Says why the services of the user's unfinished tasks do not move.
+    private func explainWaiting(of user: UserRecord) async {
+        for task in user.tasks where ["pending", "bucketed"].contains(task.state) {
+            let counts: Verbatim<Counts>? = try? await cluster.answer(to: .counts(service: task.service))
+            for sentence in counts?.value.waitingFor ?? [] { Terminal.output(sentence) }
         }
     }
 

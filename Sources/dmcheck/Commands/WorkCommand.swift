@@ -66,6 +66,9 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Look up at most this many users in any 24 hours, across restarts.", valueName: "n"))
     var limitPerDay: Int?
 
+    @Option(help: ArgumentHelp("Your name on the thanks page, such as 'Anna Müller'. It is kept.", valueName: "name"))
+    var displayName: String?
+
     @Option(help: "The number of leases to work on at the same time.")
     var processes = 1
 
@@ -143,7 +146,7 @@ struct WorkCommand: AsyncParsableCommand {
             platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
         if byID || choice == .demo { configuration.isByID = true }
         var run = VolunteerRun(
-            client: client, profile: access.profile, invite: access.invite, checker: checker,
+            client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,
             configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
         if choice != .demo, let own = ownCluster {
@@ -163,7 +166,10 @@ struct WorkCommand: AsyncParsableCommand {
                 if end != nil { stop() }
                 return end
             }
+            let watcher: Task<Void, Never> = Task { await journal.watchJob(at: client) }
             let outcome = await run.run(stops: signals.sequence)
+            watcher.cancel()
+            await journal.readJob(at: client)
             follower.cancel()
             return await follower.value.map { .failed("\($0)") } ?? outcome
         }

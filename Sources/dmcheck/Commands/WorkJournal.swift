@@ -10,6 +10,9 @@ final class WorkJournal: Sendable {
     private let json: Bool
     private let centsPerUser: Int
     private let latest = Mutex<VolunteerTotals?>(nil)
+    /// The progress of all volunteers together.
+    private let job: Mutex<PublicProgress?> = Mutex(nil)
+    private let began: ContinuousClock.Instant = .now
     private let stop: @Sendable () -> Void
     /// The `errno` of a failed write to standard output.
     private let fault = Mutex<Int32?>(nil)
@@ -42,10 +45,44 @@ final class WorkJournal: Sendable {
         }
     }
 
+    // MARK: The whole job
+
+    /// Keeps the job's progress up to date on a terminal. A log gets a line for each tenth of it.
+    func watchJob(at client: ClusterClient) async {
+        var (pause, told): (Duration, Int?) = (.seconds(2), nil)
+        while !json, (try? await Task.sleep(for: pause)) != nil {
+            pause = .seconds(10)
+            guard let totals = latest.withLock({ $0 }), totals.leases > 0 else { continue }
+            await readJob(at: client)
+            Terminal.progress(progress(totals))
+            guard !Terminal.canRewriteLines(of: STDERR_FILENO), let job = job.withLock({ $0 }), job.percent / 10 != told
+            else { continue }
+            told = job.percent / 10
+            Terminal.printError("dmcheck: \(job.summary)")
+        }
+    }
+
+    /// An older node has no such figures, and a slow one must not delay the end.
+    func readJob(at client: ClusterClient) async {
+        guard !json, latest.withLock({ $0?.leases ?? 0 }) > 0 else { return }
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                if let found = try? await client.send(.progress()) { self.job.withLock { $0 = found } }
+            }
+            group.addTask { try? await Task.sleep(for: .seconds(1)) }
+            await group.next()
+            group.cancelAll()
+        }
+    }
+
+    private func progress(_ totals: VolunteerTotals) -> String {
+        ownWork(totals) + (job.withLock { $0 }.map { "; \($0.summary)" } ?? "")
+    }
+
     /// In US dollars. An upper bound: missing accounts and lost answers count too.
     private func cost(of totals: VolunteerTotals) -> Double { Double(totals.checked * centsPerUser) / 100 }
 
-    private func progress(_ totals: VolunteerTotals) -> String {
+    private func ownWork(_ totals: VolunteerTotals) -> String {
         var line = "\(totals.leases) leases, \(totals.checked) users checked, \(totals.accepted) reported"
         if totals.relations > 0 { line += ", \(totals.relations) relations" }
         return centsPerUser == 0 ? line : line + String(format: ", cost up to %.2f USD", cost(of: totals))
@@ -60,13 +97,25 @@ final class WorkJournal: Sendable {
         if failed { stop() }
     }
 
-    /// Shows what a paid run has cost. Exits if a write to standard output has failed.
+    /// Sums the run up. Exits if a write to standard output has failed.
     func end() {
         Terminal.endProgress()
-        if !json, centsPerUser > 0, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {
-            Terminal.printError("dmcheck: \(progress(totals))")
+        if !json, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {
+            let time: String = Wording.duration(seconds: (ContinuousClock.now - began) / .seconds(1))
+            Terminal.printError(
+                "dmcheck: thank you for \(time) of work" + (job.withLock { $0 }.map { "; \($0.summary)" } ?? ""))
+            Terminal.printError("dmcheck: \(ownWork(totals))")
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }
+    }
+}
+
+extension PublicProgress {
+    fileprivate var percent: Int { 100 * finished / max(1, finished + remaining) }
+
+    fileprivate var summary: String {
+        "the whole job: \(percent) % (\(finished) of \(finished + remaining) checks)"
+            + (timeLeftSeconds.map { ", about \(Wording.duration(seconds: $0)) left" } ?? "")
     }
 }
 

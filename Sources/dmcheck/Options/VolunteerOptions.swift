@@ -63,7 +63,9 @@ struct VolunteerOptions: ParsableArguments {
             if profile == nil, node.urls == nil, localNode(node).urls.isEmpty { throw noNode }
             return
         }
-        guard node.url.isEmpty, node.ca == nil, invite == nil, local.data == nil else {
+        // A proxy's certificate may be from an authority that the system does not know.
+        let takesAuthority: Bool = (try? InviteLink(link)).map { $0.fingerprint == nil } ?? false
+        guard node.url.isEmpty, node.ca == nil || takesAuthority, invite == nil, local.data == nil else {
             throw ValidationError("An invite link cannot be combined with --url, --ca, --data or --invite.")
         }
         do { _ = try InviteLink(link) } catch { throw ValidationError("\(error)") }
@@ -71,7 +73,7 @@ struct VolunteerOptions: ParsableArguments {
 
     /// Opens or makes the profile. The first start with a link also downloads the authority's certificate.
     func open(_ node: NodeOptions) async throws -> Access {
-        if let link { return try await open(InviteLink(link)) }
+        if let link { return try await open(InviteLink(link), authority: node.ca) }
         let location = localNode(node)
         let path = try profile ?? Self.defaultProfile(Profile.key(of: NodeAddress.given(location.urls)))
         let (profile, invite) = (try openProfile(path), invite.map(InviteLink.invite(in:)))
@@ -99,10 +101,10 @@ struct VolunteerOptions: ParsableArguments {
                 + "machine with --data.")
     }
 
-    private func open(_ link: InviteLink) async throws -> Access {
+    private func open(_ link: InviteLink, authority: String?) async throws -> Access {
         let path = try profile ?? Self.defaultProfile(link.fingerprint ?? Profile.key(of: link.nodes))
         var nodes = link.nodes
-        var trust = Trust.system
+        var trust: Trust = authority.map { .authority(file: $0) } ?? .system
         if let fingerprint = link.fingerprint {
             let file = profile == nil ? "\(path).pem" : "\(path).\(fingerprint).pem"
             try await link.saveAuthority(to: file, proxies: NodeOptions.proxies)

@@ -43,6 +43,13 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The host name that other nodes and clients use (127.0.0.1).", valueName: "host"))
     var advertise: String?
 
+    @Option(
+        name: .customLong("public-url"),
+        help: ArgumentHelp(
+            "The proxy or tunnel through which people reach it; loopback then grants nothing. See --trusted-proxy.",
+            valueName: "url"))
+    var publicURL: String?
+
     @Option(help: "Replicas of a shard go to different zones.")
     var zone: String?
 
@@ -82,7 +89,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("bluesky-url"),
         help: ArgumentHelp(
-            "Where the page for volunteers looks accounts up (\(PlatformAddress.bluesky.base)).", valueName: "url"))
+            "Where the page for volunteers looks accounts up (\(WebAddress.bluesky.base)).", valueName: "url"))
     var blueskyURL: String?
 
     @Option(help: ArgumentHelp("A JSON file with these settings.", valueName: "file"), completion: .file())
@@ -97,6 +104,7 @@ struct StartCommand: AsyncParsableCommand {
         let texts = [
             "data": data, "name": name, "http": http, "peer": peer, "advertise": advertise, "zone": zone,
             "joinTokenFile": joinTokenFile, "httpCertificate": httpCertificate, "httpKey": httpKey,
+            "publicURL": publicURL,
         ]
         for (name, text) in texts { flags[name] = text.map(StartFlag.text) }
         for (name, number) in ["weight": weight, "shards": shards, "replicas": replicas, "memory": memory] {
@@ -115,8 +123,11 @@ struct StartCommand: AsyncParsableCommand {
         if let wrong = trustedProxies.first(where: { TrustedProxies([$0]) == nil }) {
             throw ValidationError("--trusted-proxy takes an address or a range such as 10.0.0.0/8, not '\(wrong)'.")
         }
-        if let blueskyURL, PlatformAddress(blueskyURL) == nil {
-            throw ValidationError("--bluesky-url takes \(PlatformAddress.rule).")
+        if let blueskyURL, WebAddress(blueskyURL) == nil {
+            throw ValidationError("--bluesky-url takes \(WebAddress.rule).")
+        }
+        if let publicURL, StartSettings.publicAddress(publicURL) == nil {
+            throw ValidationError("--public-url takes \(StartSettings.publicRule).")
         }
         if let name, !StartSettings.isLabel(name) { throw ValidationError("--name is \(StartSettings.labelRule).") }
         if let zone, !StartSettings.isZone(zone) { throw ValidationError("--zone is \(StartSettings.labelRule).") }
@@ -138,6 +149,10 @@ struct StartCommand: AsyncParsableCommand {
         // Log to standard error. Standard output is reserved for command results.
         LoggingSystem.bootstrap { LogStream.handler(label: $0) }
         SignalMask.clear()
+        if settings.publicURL != nil, settings.trustedProxies.isEmpty {
+            Logger(label: "dmcheck").warning(
+                "without --trusted-proxy, all volunteers behind the proxy count as one network and share its limits")
+        }
         try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck")) { http in
             guard Terminal.isWatched else { return }
             let hasToken = FileManager.default.fileExists(atPath: "\(configuration.dataFolder)/operator.token")

@@ -17,6 +17,7 @@ package struct StartSettings: Hashable, Sendable {
     var httpKey: String?
     package var peer: String
     var advertise: String
+    var publicURL: String?
     package var zone: String
     package var weight: Int
     package var shards: Int
@@ -35,6 +36,7 @@ package struct StartSettings: Hashable, Sendable {
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey", "memory",
+        "publicURL",
     ]
 
     /// Merges and validates the settings.
@@ -63,6 +65,7 @@ package struct StartSettings: Hashable, Sendable {
         httpKey = try await reader.text("httpKey")
         peer = try await reader.text("peer") ?? "127.0.0.1:7481"
         advertise = try await reader.text("advertise") ?? "127.0.0.1"
+        publicURL = try await reader.text("publicURL").flatMap { $0.isEmpty ? nil : $0 }
         zone = try await reader.text("zone") ?? ""
         weight = try await reader.number("weight", in: CommonLimits.weights) ?? 1
         shards = try await reader.number("shards", in: CommonLimits.shardCounts) ?? 16
@@ -163,6 +166,14 @@ extension StartSettings {
 
     static let labelRule = NodeConfiguration.nameRule
 
+    static let publicRule: String = "https://HOST[:PORT], without a path"
+
+    /// Tokens are sent there, so plain HTTP is for loopback only.
+    static func publicAddress(_ text: String) -> WebAddress? {
+        guard let address = WebAddress(text), address.base == address.origin else { return nil }
+        return text.hasPrefix("https:") || InternetAddress.isLoopback(host: address.host[...]) ? address : nil
+    }
+
     static func name(ofHost host: String) -> String { NodeConfiguration.name(ofHost: host) }
 
     /// Builds the node's configuration.
@@ -176,10 +187,16 @@ extension StartSettings {
             insecureHTTP: insecureHTTP, join: try join.map { try Self.address($0, "join") }, joinToken: try joinToken())
         configuration.memory = memory
         if let blueskyURL, !blueskyURL.isEmpty {
-            guard let address = PlatformAddress(blueskyURL) else {
-                throw CommandFailure("blueskyURL is '\(blueskyURL)'; write it as \(PlatformAddress.rule)")
+            guard let address = WebAddress(blueskyURL) else {
+                throw CommandFailure("blueskyURL is '\(blueskyURL)'; write it as \(WebAddress.rule)")
             }
             configuration.bluesky = address
+        }
+        configuration.publicURL = try publicURL.map {
+            guard let address = Self.publicAddress($0) else {
+                throw CommandFailure("publicURL is '\($0)'; write it as \(Self.publicRule)")
+            }
+            return address
         }
         guard let proxies = TrustedProxies(trustedProxies) else {
             throw CommandFailure(

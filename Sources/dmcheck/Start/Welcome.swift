@@ -1,6 +1,7 @@
 import CheckClient
 import Foundation
 import Node
+import Pages
 import Values
 
 /// What a node tells the person who has started it on a terminal.
@@ -14,15 +15,20 @@ package enum Welcome {
         let folder = configuration.dataFolder
         let isDefault = folder == DataOption.defaultFolder && environment["DMCHECK_DATA"] == nil
         let data = isDefault ? "" : " --data \(folder.shellWord)"
-        let page = ClusterLocation.url(ofListener: http.description, isPlain: configuration.insecureHTTP)
+        let page =
+            configuration.publicURL?.origin
+            ?? ClusterLocation.url(ofListener: http.description, isPlain: configuration.insecureHTTP)
         var lines = ["", "The node runs until Ctrl-C. Its page is \(page)/"]
-        if !configuration.insecureHTTP, configuration.publicCertificate == nil {
+        if !configuration.insecureHTTP, configuration.publicCertificate == nil, configuration.publicURL == nil {
             lines.append("A browser warns about its certificate, unless it trusts \(folder)/certs/ca.pem.")
+        }
+        if hasToken {
+            lines.append("Sign in there with the token in \(folder)/operator.token, or run: dmcheck open\(data)")
         }
         let adding = "dmcheck dataset add FILE" + (hasToken ? data : "\(data) --token-file TOKEN_FILE")
         return
             (lines + [
-                "Next, in another terminal\(folder.hasPrefix("/") ? "" : ", from this folder"):",
+                "Or go on in another terminal\(folder.hasPrefix("/") ? "" : ", from this folder"):",
                 "  add a spreadsheet of accounts:  \(adding)",
                 "  check its Bluesky accounts:     dmcheck work\(data)", "",
             ]).joined(separator: "\n")

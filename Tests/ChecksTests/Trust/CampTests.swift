@@ -11,6 +11,7 @@ struct CampTests {
     func N14_minority() throws {
         let campaign = try Campaign(shards: 16)
         let all = try campaign.volunteers(1...5)
+        try campaign.finish(all)
         try campaign.add(300)
         try campaign.finish([], liars: Array(all[3...]))
         #expect(try !all.contains(where: campaign.isTrusted))

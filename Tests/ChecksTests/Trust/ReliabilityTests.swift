@@ -8,8 +8,11 @@ struct ReliabilityTests {
     func N14_liar(honest: Int, shards: Int) throws {
         let campaign = try Campaign(shards: shards)
         let (liars, others) = (try campaign.volunteers(9...9), try campaign.volunteers(1...UInt64(honest)))
-        try campaign.add(200)
-        try campaign.finish(others, liars: liars)
+        // In one fixed order the liar would meet only two of the others, who may be no majority.
+        for order in [others, others.reversed()] {
+            try campaign.add(100)
+            try campaign.finish(order, liars: liars)
+        }
         #expect(try (liars + others).filter(campaign.isQuarantined) == liars)
         #expect(try campaign.isAllTrue())
     }

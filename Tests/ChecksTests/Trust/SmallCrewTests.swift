@@ -104,7 +104,7 @@ private struct SmallCrew {
 
     private func turns(of volunteer: Volunteer, in round: Int) -> Int {
         if cell.lying == .faster, liars.contains(volunteer.id) { return 3 }
-        if cell.lying == .faster, round < 2 { return 0 }
+        if cell.lying == .faster, round < 2, users == cell.users { return 0 }
         return volunteer == all[0] && cell.isRootScarce && lookUps.root * 5 > lookUps.all ? 0 : 1
     }
 

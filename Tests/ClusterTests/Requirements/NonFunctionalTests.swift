@@ -279,7 +279,7 @@ struct NonFunctionalTests {
                 #expect(metrics.contains("# TYPE dmcheck_store_\(name)_total counter\n"), "\(name)")
                 #expect(!metrics.contains("dmcheck_store_\(name)_total 0\n"), "\(name)")
             }
-            let page = try await node.api.call(.GET, "/").text
+            let page = try await node.api.call(.GET, "/dashboard/cluster").text
             for tile in ["statements a user", "rows a user", "bytes written a user", "fsyncs a user"] {
                 #expect(page.contains("<span>\(tile)</span>"), "\(tile)")
                 #expect(!page.contains("<b>0</b><span>\(tile)</span>"), "\(tile)")

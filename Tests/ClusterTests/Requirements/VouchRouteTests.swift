@@ -26,6 +26,7 @@ struct VouchRouteTests {
             ] {
                 #expect(try await reasons().contains(part))
             }
+            #expect(try await node.api.operate(.GET, "/v1/stats").json["waitingFor"] == node.counts()["waitingFor"])
             let path = "/v1/clients/\(volunteer.id)/vouch"
             #expect(try await volunteer.call(.POST, path).status == 403)
             #expect(try await node.api.operate(.POST, path).json["vouched"] == true)

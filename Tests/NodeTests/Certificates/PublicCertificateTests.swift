@@ -72,7 +72,7 @@ final class PublicCertificateTests {
         let node = try pair.forTLS()
         let served = try ServedCertificate(
             HTTPServerConfiguration.tls(certificates: [node.certificate], key: node.key), publicCertificate: open())
-        let links = InviteLinks()
+        let links = PublicAddress()
         links.setAddress(HostPort(host: "a", port: 1), certificate: served)
         let link = links.link(invite: "x", fingerprint: [1, 255], members: ["[::2]:2", "a:1"])
         #expect(link == "https://public.example:1/volunteer#invite=x,ca=01ff,node=a:1,node=%5B::2%5D:2")

@@ -218,11 +218,13 @@ struct CallTests {
     func leaderless() async throws {
         try await TestServer.run { server in
             server.coordinator.isLeaderless.withLock { $0 = true }
-            let page = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
+            let page = try #require(
+                try await server.send("GET", "/dashboard/cluster", token: StandInCoordinator.operatorToken))
             #expect(page.status == 200)
             #expect(page.text.contains("<h2>Nodes</h2>") && page.text.contains("<h2>Shards</h2>"))
             #expect(page.text.contains("Not every shard has a leader"))
-            #expect(!page.text.contains("<h2>Verdicts</h2>"))
+            let first = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
+            #expect(first.text.contains("Not every shard has a leader") && !first.text.contains("<h2>Verdicts</h2>"))
         }
     }
 

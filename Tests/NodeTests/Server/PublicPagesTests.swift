@@ -59,7 +59,7 @@ struct PublicPagesTests {
         private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         private let table: RouteTable
 
-        init(_ cluster: Cluster = Cluster(), bluesky: PlatformAddress = .bluesky) {
+        init(_ cluster: Cluster = Cluster(), bluesky: WebAddress = .bluesky) {
             var environment = HTTPEnvironment(
                 performer: cluster, settings: { [settings] in settings.value }, now: { StandInRecords.now },
                 monotonicMilliseconds: { [milliseconds] in milliseconds.value }, ownCaller: .node,
@@ -138,13 +138,13 @@ struct PublicPagesTests {
                 if target.hasPrefix("/volunteer/assets/"), seen.insert(target).inserted { open.append(target) }
             }
         }
-        #expect(seen.count == 7)
+        #expect(seen.count == 11)
         #expect(try await site.get("/volunteer/assets/volunteer.html").status == 404)
     }
 
     @Test("the policy allows the node and the one platform address")
     func policy() async throws {
-        let site = Site(bluesky: try #require(PlatformAddress("http://127.0.0.1:9/api/")))
+        let site = Site(bluesky: try #require(WebAddress("http://127.0.0.1:9/api/")))
         let page = try await site.get("/volunteer")
         let policy = """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
@@ -162,7 +162,7 @@ struct PublicPagesTests {
             "https://a\r\nb", "https://u@a", "https://a:", "https://:1", "https://a:65536", "https://a/?b",
             "http://[::1]",
         ])
-    func wrongAddress(text: String) { #expect(PlatformAddress(text) == nil) }
+    func wrongAddress(text: String) { #expect(WebAddress(text) == nil) }
 
     @Test("the figures have progress, curve and ranking as documented, and no client id")
     func content() async throws {

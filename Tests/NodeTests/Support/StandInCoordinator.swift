@@ -114,9 +114,11 @@ final class StandInCoordinator: CallPerforming {
             return receipt
         case let call as ClientCall: return StandInRecords.client(call.client, "someone")
         case is CommandCall<RevertRecord>, is QueryCall<RevertRecord>: return StandInRecords.revert
-        case is CommandCall<DatasetStep>, is QueryCall<DatasetRecord?>,
-            is QueryCall<(records: [DatasetRecord], hasMore: Bool)>:
+        case is CommandCall<DatasetStep>, is QueryCall<DatasetRecord?>:
             throw .internalError("there are no datasets here")
+        case is QueryCall<(records: [DatasetRecord], hasMore: Bool)>:
+            return (records: [DatasetRecord](), hasMore: false)
+        case is QueryCall<[DatasetProgress?]>: return [DatasetProgress?]()
         case is WorkCountCall: return WorkCounts()
         case is QueryCall<VerdictOrigin>: return StandInRecords.origin(details)
         case let call as AddUsersCall: return try add(call.users, isMarked: call.marking != nil)

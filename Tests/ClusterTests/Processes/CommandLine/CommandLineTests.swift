@@ -172,6 +172,10 @@ extension RealNodes {
                 #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
             } else if line.starts(with: ["invite", "create"]) {
                 #expect(run.errorOutput.contains("word is final") && run.errorOutput.contains("trust=sampled"))
+                #expect(
+                    ["this machine only", "publicPage=true", "enrollment=invite"].allSatisfy(run.errorOutput.contains))
+            } else if line.starts(with: ["invite", "list"]) {
+                #expect(run.errorOutput.contains("enrollment is open"))
             } else {
                 #expect(run.errorOutput.isEmpty || isNotice, "\(line)")
             }

@@ -66,6 +66,8 @@ struct CommandLines {
                 service revoke kind-\(mark)
                 service discover followings
                 invite create --uses 2 --expires 1d
+                invite list
+                open
                 join-token create
                 operator create night-\(mark)
                 operator list
@@ -83,6 +85,7 @@ struct CommandLines {
                 backup --out \(backup)
                 """)
             + [
+                ["ready", "--data", data],
                 ["restore", backup, "--data", restored],
                 ["shard", "recover", "--accept-data-loss", "--data", restored],
             ]

@@ -1,15 +1,17 @@
 import Values
 
-/// The base address of a platform's API, as a browser calls it.
+/// The base address of a site, as a browser calls it: a platform's API, or the proxy in front of this node.
 ///
 /// It contains no character that has a meaning in HTML or in a content security policy.
-package struct PlatformAddress: Hashable, Sendable {
+package struct WebAddress: Hashable, Sendable {
     /// Scheme, host and port.
     package let origin: String
     /// The origin and the path, without a final slash.
     package let base: String
 
-    package static let bluesky = PlatformAddress(origin: BlueskyPlatform.terms.address, path: [])
+    package var host: String { String(origin.split { $0 == "/" || $0 == ":" }.dropFirst().first ?? "") }
+
+    package static let bluesky = WebAddress(origin: BlueskyPlatform.terms.address, path: [])
 
     /// A content security policy cannot name an IPv6 address.
     package static let rule = "http(s)://HOST[:PORT][/PATH], where HOST is a name or an IPv4 address"

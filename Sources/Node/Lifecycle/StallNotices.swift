@@ -1,0 +1,37 @@
+import Checks
+import Coordinator
+import Logging
+import ServiceLifecycle
+
+/// Says in the log when results wait for a confirmation that nobody gives. Only the first shard's leader looks.
+struct StallNotices: ServiceLifecycle.Service {
+    private static let interval: Duration = .seconds(20)
+
+    let environment: HTTPEnvironment
+
+    func run() async throws {
+        try? await cancelWhenGracefulShutdown {
+            var (before, told): ([String], [String]) = ([], [])
+            while true {
+                try await Task.sleep(for: Self.interval)
+                let sentences: [String] = await reasons()
+                // The same numbers twice mean that nothing moves.
+                if sentences == before, sentences != told {
+                    for sentence in sentences { environment.logger.notice("\(sentence)") }
+                    told = sentences
+                }
+                before = sentences
+            }
+        }
+    }
+
+    private func reasons() async -> [String] {
+        guard let registry = environment.registry(), !environment.leaders().hasRemoteLeader(DatasetID.catalog),
+            registry.services.contains(where: { $0.settings.trust == .sampled }),
+            let totals = try? await environment.performer.run(QueryCall.statistics(), for: .node, stale: StaleRead())
+                .totals
+        else { return [] }
+        let stalled: [ServiceTrust] = totals.trust.services.filter { $0.awaitingSecond + $0.awaitingThird > 0 }
+        return stalled.flatMap { WaitingReasons(registry: registry, totals: totals).sentences(for: $0.service) }
+    }
+}

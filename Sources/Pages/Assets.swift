@@ -1,0 +1,35 @@
+import API
+import HTTPServer
+
+/// The files in `Assets`, which are compiled into the program.
+package enum Assets {
+    package static func page(at path: RoutePath, _ summary: String) -> WebPage {
+        WebPage(path: path, summary: summary, reply: .text("*/*", "A script, a style sheet or an image")) { visit in
+            guard let asset = all[visit.parameters[0]] else { throw HTTPProblem.notFound() }
+            return asset
+        }
+    }
+
+    private static let all: [String: Answer] = {
+        let (script, style): (String, String) = ("text/javascript; charset=utf-8", "text/css; charset=utf-8")
+        return [
+            "actions.js": .text(200, script, PackageResources.actions_js),
+            "answers.js": .text(200, script, PackageResources.answers_js),
+            "api.js": .text(200, script, PackageResources.api_js),
+            "bluesky.js": .text(200, script, PackageResources.bluesky_js),
+            "client.js": .text(200, script, PackageResources.client_js),
+            "common.js": .text(200, script, PackageResources.common_js),
+            "console.js": .text(200, script, PackageResources.console_js),
+            "curve.js": .text(200, script, PackageResources.curve_js),
+            "identity.js": .text(200, script, PackageResources.identity_js),
+            "lists.js": .text(200, script, PackageResources.lists_js),
+            "live.js": .text(200, script, PackageResources.live_js),
+            "thanks.js": .text(200, script, PackageResources.thanks_js),
+            "upload.js": .text(200, script, PackageResources.upload_js),
+            "volunteer.js": .text(200, script, PackageResources.volunteer_js),
+            "icon.svg": .text(200, "image/svg+xml", PackageResources.icon_svg),
+            "console.css": .text(200, style, PackageResources.console_css),
+            "style.css": .text(200, style, PackageResources.style_css),
+        ]
+    }()
+}

@@ -1,0 +1,112 @@
+// What the console's scripts share: calls of the API with the session, elements, and the line for errors.
+
+// Good news goes away by itself.
+const noticeSeconds = 8;
+let noticeTimer = 0;
+
+/** An answer that is not a success. */
+export class Problem extends Error {
+  /** @param {number} status @param {string} detail */
+  constructor(status, detail) {
+    super(detail);
+    this.status = status;
+  }
+}
+
+/**
+ * Returns the answer's JSON, or null if it has none.
+ * @param {string} method
+ * @param {string} path
+ * @param {{ body?: object, signal?: AbortSignal, token?: string }} [options] A body that is a `Blob` is sent as a file.
+ * @returns {Promise<any>}
+ */
+export async function call(method, path, { body, signal, token } = {}) {
+  const headers = new Headers(token ? { Authorization: `Bearer ${token}` } : {});
+  if (body) headers.set("Content-Type", body instanceof Blob ? "application/octet-stream" : "application/json");
+  const sent = fetch(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
+  const response = await sent.catch(() => {
+    signal?.throwIfAborted();
+    throw new Problem(0, "The node cannot be reached.");
+  });
+  const json = await response.json().catch(() => null);
+  signal?.throwIfAborted();
+  if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
+  if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`);
+  if (json === null && response.status !== 204) throw new Problem(0, "The node's answer was cut short.");
+  return json;
+}
+
+/**
+ * The element with this id, which the page must have.
+ * @template {Element} Kind
+ * @param {string} id
+ * @param {new () => Kind} kind
+ * @returns {Kind}
+ */
+export function find(id, kind) {
+  const found = document.getElementById(id);
+  if (found instanceof kind) return found;
+  throw new TypeError(`the page has no ${kind.name} "${id}"`);
+}
+
+/** @param {string} id @returns {HTMLElement} */
+export const part = id => find(id, HTMLElement);
+
+/** @param {string} id @returns {HTMLInputElement} */
+export const input = id => find(id, HTMLInputElement);
+
+/** @param {string} text @param {"failed" | "done" | "waiting"} [state] @returns {void} */
+export function tell(text, state = "failed") {
+  part("notice").dataset.state = state;
+  part("notice").textContent = text;
+  clearTimeout(noticeTimer);
+  if (state === "done") noticeTimer = setTimeout(() => tell(""), noticeSeconds * 1000);
+}
+
+/**
+ * Runs `steps` on each event of this kind, one at a time, and shows what goes wrong.
+ * @param {EventTarget} target
+ * @param {string} kind
+ * @param {() => Promise<void>} steps
+ * @returns {void}
+ */
+export function on(target, kind, steps) {
+  let isBusy = false;
+  target.addEventListener(kind, async event => {
+    event.preventDefault();
+    if (isBusy) return;
+    isBusy = true;
+    await attempt(steps);
+    isBusy = false;
+  });
+}
+
+/** @param {() => Promise<void>} steps @returns {Promise<void>} */
+export async function attempt(steps) {
+  tell("");
+  try {
+    await steps();
+  } catch (error) {
+    if (error instanceof Error && error.name !== "AbortError") tell(error.message);
+  }
+}
+
+/**
+ * A table whose cells are text.
+ * @param {string[]} headings
+ * @param {string[][]} rows
+ * @param {number} [marked] The position of a column to highlight.
+ * @returns {HTMLTableElement}
+ */
+export function textTable(headings, rows, marked) {
+  const table = document.createElement("table");
+  for (const [number, texts] of [headings, ...rows].entries()) {
+    const row = (number === 0 ? table.createTHead() : (table.tBodies[0] ?? table.createTBody())).insertRow();
+    for (const position of headings.keys()) {
+      const cell = row.appendChild(document.createElement(number === 0 ? "th" : "td"));
+      cell.textContent = texts[position] || (number === 0 ? `column ${position + 1}` : "");
+      if (position === marked) cell.className = "marked";
+    }
+  }
+  return table;
+}

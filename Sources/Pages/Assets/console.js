@@ -1,0 +1,95 @@
+// The console's script. It brings to life the parts that the page has.
+
+import { enableButtons, enableInvites, enableRules, enableSignIn } from "./actions.js";
+import { enableAnswers } from "./answers.js";
+import { call, on, part } from "./api.js";
+import { Client, newCredential } from "./client.js";
+import { number, timeLeft } from "./common.js";
+import { showCurve } from "./curve.js";
+import { claim, Identities } from "./identity.js";
+import { keepUpToDate } from "./live.js";
+import { enableUpload } from "./upload.js";
+
+/** @param {HTMLElement} section @returns {void} */
+function enableHistory(section) {
+  async function show() {
+    // The page as a whole says when it cannot be updated.
+    const figures = await call("GET", `/v1/progress?since=${section.dataset.since}`).catch(() => null);
+    if (!figures) return;
+    showCurve(figures.curve);
+    part("time-left").textContent = part("state").dataset.waiting === "0" ? "Done" : timeLeft(figures);
+  }
+  document.addEventListener("refreshed", show);
+  show();
+}
+
+/** The organiser's own volunteer. @param {HTMLElement} section @returns {void} */
+function enableChecking(section) {
+  const identities = new Identities("dmcheck.organiser");
+  /** @type {import("./identity.js").Identity & { invite?: string } | undefined} */
+  let identity;
+  /** @type {Client | null} */
+  let client = null;
+  let checked = 0;
+
+  /** @param {string} state @param {string} [text] @returns {void} */
+  function show(state, text) {
+    part("check").textContent = client ? "Stop" : "Start checking";
+    part("status").dataset.state = state === "idle" ? "done" : state;
+    const usual = state === "idle" ? "Nothing is free for this tab now. It keeps asking." : "Checking accounts.";
+    const whole = (text ?? usual) + (checked > 0 ? ` ${number(checked)} checked here.` : "");
+    if (part("status").textContent !== whole) part("status").textContent = whole;
+  }
+
+  /** @param {string} state @param {string} text @returns {void} */
+  function stop(state, text) {
+    client?.stop();
+    client = null;
+    show(state, text);
+  }
+
+  on(part("check"), "click", async () => {
+    if (client) return stop("stopped", "Stopped.");
+    identity ??= await identities.takeFree();
+    if (!identity) {
+      identity = { ...newCredential(), name: "organiser" };
+      await claim(identity.id);
+    }
+    const own = identity;
+    const isNew = await call("GET", `/v1/clients/${own.id}`).then(
+      () => false,
+      () => true,
+    );
+    if (isNew && (await call("GET", "/v1/settings")).enrollment === "invite") {
+      own.invite = (await call("POST", "/v1/invites", { body: { uses: 1, expiresInSeconds: 600 } })).invite;
+    }
+    client = new Client(own, section.dataset.bluesky, {
+      async onRegistered() {
+        identities.keep(own);
+        await call("POST", `/v1/clients/${own.id}/vouch`);
+      },
+      onStatus: show,
+      onResults(/** @type {unknown} */ _, /** @type {number} */ count) {
+        checked += count;
+        show("working");
+      },
+    });
+    show("working", "Starting…");
+    client.run().catch(error => stop("failed", error.message));
+  });
+  addEventListener("pagehide", () => stop("stopped", "Stopped."));
+}
+
+const parts = {
+  "sign-in": enableSignIn,
+  upload: enableUpload,
+  history: enableHistory,
+  checking: enableChecking,
+  "invite-form": enableInvites,
+  "rules-form": enableRules,
+  answers: enableAnswers,
+};
+for (const [id, enable] of Object.entries(parts)) if (document.getElementById(id)) enable(part(id));
+for (const link of document.querySelectorAll("nav a")) if (link.getAttribute("href") === location.pathname) link.ariaCurrent = "page";
+enableButtons();
+if (document.querySelector("[data-live]")) keepUpToDate();

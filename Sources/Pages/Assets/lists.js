@@ -1,0 +1,67 @@
+// Reads whom an account follows, or who follows it, and makes the rows of a report of that.
+
+import { hasOptedOut, isDID, nameOf } from "./bluesky.js";
+
+/**
+ * @typedef {import("./bluesky.js").Bluesky} Bluesky
+ * @typedef {{ screenName: string, accountID?: string, nextPart?: number }} User
+ * @typedef {{ direction: string, maxConnections: number, takesIDs?: boolean }} Lease
+ * @typedef {{ screenName?: string, accountID?: string }} Entry
+ * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number }} Finding
+ * @typedef {Finding & { related?: Entry[], part?: number, complete?: boolean }} Row
+ */
+
+// After this many empty pages in a row, the list is left to another volunteer.
+const emptyPages = 100;
+
+/** Lists are normally a few per cent below the profile's count. @param {number} read @param {number} size @returns {boolean} */
+const isShort = (read, size) => 4 * read < 3 * size && size - read >= 10;
+
+/** @param {{ did: string, handle: string }[]} profiles @param {Lease} lease @returns {Entry[]} */
+function entries(profiles, lease) {
+  return profiles
+    .filter(profile => !hasOptedOut(profile))
+    .map(profile => ({ screenName: nameOf(profile), accountID: isDID(profile.did) ? profile.did : undefined }))
+    .filter(entry => entry.screenName || (entry.accountID && lease.takesIDs));
+}
+
+/**
+ * Yields a row for each page. Unless the last one is complete or has an outcome, the list could not be read.
+ * @param {Bluesky} bluesky
+ * @param {User} user
+ * @param {Lease} lease
+ * @returns {AsyncGenerator<Row, void>}
+ */
+export async function* readList(bluesky, user, lease) {
+  const { screenName } = user;
+  const { profile, verdict } = await bluesky.lookUp(user);
+  if (!profile) return verdict && (yield { screenName, outcome: verdict });
+  const owner = { screenName, accountID: isDID(profile.did) ? profile.did : undefined, currentName: nameOf(profile) };
+  if (hasOptedOut(profile)) return yield { ...owner, outcome: "protected", flags: ["optedOut"] };
+  const size = (lease.direction === "followers" ? profile.followersCount : profile.followsCount) ?? 0;
+  if (size > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: size };
+
+  const seen = new Set([profile.did]);
+  let part = user.nextPart ?? 0;
+  // Bluesky sometimes ends a list early. A second reading adds to the first, because the node ignores repeated names.
+  for (const isRepeated of [false, true]) {
+    const pages = new Set();
+    for (let cursor = "", read = 0, empty = 0, isLast = false; !isLast; ) {
+      const page = await bluesky.page(lease.direction, profile.did, cursor);
+      if (!page.profiles) return page.verdict && (yield { screenName, outcome: page.verdict });
+      const key = page.profiles.map((/** @type {{ did: string }} */ other) => other.did).join();
+      const isCircle = key !== "" && pages.has(key);
+      pages.add(key);
+      if (!isCircle) read += page.profiles.length;
+      empty = key === "" ? empty + 1 : 0;
+      if (page.cursor && (page.cursor === cursor || empty === emptyPages)) return;
+      [cursor, isLast] = [page.cursor, !page.cursor || isCircle];
+      const related = entries(page.profiles, lease).filter(entry => seen.size < seen.add(entry.accountID ?? entry.screenName).size);
+      if (seen.size - 1 > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: Math.max(size, seen.size - 1) };
+      const complete = isLast && (isRepeated || !isShort(read, size));
+      const flags = complete && isShort(read, size) ? ["listShort"] : undefined;
+      if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags };
+      if (complete) return;
+    }
+  }
+}

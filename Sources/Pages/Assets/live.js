@@ -1,0 +1,63 @@
+// Keeps a page up to date. It reads the page again and changes only what differs, so the focus and selections stay.
+
+import { part, tell } from "./api.js";
+import { sleep } from "./common.js";
+
+const refreshSeconds = 3;
+const outdated = "This page cannot be updated right now.";
+let latestRequest = 0;
+
+/** @param {Node} one @param {Node} other @returns {boolean} */
+const isSamePlace = (one, other) =>
+  one.nodeName === other.nodeName && (!(one instanceof Element && other instanceof Element) || one.id === other.id);
+
+/** @param {Node} shown @param {Node} fresh @returns {void} */
+function update(shown, fresh) {
+  if (!(shown instanceof Element && fresh instanceof Element)) {
+    if (shown.nodeValue !== fresh.nodeValue) shown.nodeValue = fresh.nodeValue;
+    return;
+  }
+  if (shown.hasAttribute("data-own") || shown.isEqualNode(fresh)) return;
+  for (const name of shown.getAttributeNames()) if (!fresh.hasAttribute(name)) shown.removeAttribute(name);
+  for (const { name, value } of fresh.attributes) if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
+  // A node that stays is never moved, because that would take its focus.
+  const rest = [...shown.childNodes];
+  const wanted = [...fresh.childNodes];
+  for (const [index, child] of wanted.entries()) {
+    const isNeededLater = (/** @type {Node} */ node) =>
+      node instanceof Element && node.id !== "" && wanted.slice(index + 1).some(later => isSamePlace(node, later));
+    const position = rest.findIndex(node => isSamePlace(node, child) || isNeededLater(node));
+    if (position < 0 || !isSamePlace(rest[position], child)) {
+      shown.insertBefore(child, rest[0] ?? null);
+      continue;
+    }
+    for (const passed of rest.splice(0, position)) passed.remove();
+    update(rest.splice(0, 1)[0], child);
+  }
+  for (const node of rest) node.remove();
+}
+
+/** Reads the page once. Afterwards the document gets the event `refreshed`. @returns {Promise<void>} */
+export async function refresh() {
+  const request = ++latestRequest;
+  const options = { headers: { Accept: "text/html" }, signal: AbortSignal.timeout(30_000) };
+  const response = await fetch(location.href, options).catch(() => null);
+  const text = response?.ok ? await response.text().catch(() => "") : "";
+  if (request !== latestRequest) return;
+  const shown = document.querySelector("main");
+  // The session has ended, or what the page was about is gone.
+  if (response && [401, 404].includes(response.status)) return location.reload();
+  const fresh = new DOMParser().parseFromString(text, "text/html").querySelector("main");
+  if (!shown || !fresh) return tell(outdated, "waiting");
+  if (part("notice").textContent === outdated) tell("");
+  update(shown, fresh);
+  document.dispatchEvent(new Event("refreshed"));
+}
+
+/** @returns {Promise<never>} */
+export async function keepUpToDate() {
+  for (;;) {
+    await sleep(refreshSeconds);
+    if (!document.hidden) await refresh();
+  }
+}

@@ -1,0 +1,139 @@
+// The form for a new dataset: it shows how the node reads a file, and then sends the file.
+
+import { call, find, input, on, Problem, part, textTable } from "./api.js";
+
+/** @typedef {{ columns: string[], column: number, otherSheets: number, rows: { cells: string[], account?: string }[] }} Preview */
+
+// The node chooses the column by the first megabyte.
+const sampleBytes = 2 << 20;
+
+/** A workbook or a gzip file can only be read whole. @param {File} file @returns {Promise<Blob>} */
+async function beginning(file) {
+  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
+  return (first === 0x50 && second === 0x4b) || (first === 0x1f && second === 0x8b) ? file : file.slice(0, sampleBytes);
+}
+
+/** A valid name that no dataset has. @param {string} title @returns {Promise<string>} */
+async function freeName(title) {
+  const words =
+    title
+      .normalize("NFKD")
+      .replace(/\p{M}/gu, "")
+      .toLowerCase()
+      .match(/[a-z0-9]+/g) ?? [];
+  const stem =
+    words
+      .join("-")
+      .replace(/^[^a-z]+/, "")
+      .slice(0, 27) || "dataset";
+  const { items } = await call("GET", "/v1/datasets?limit=1000");
+  const taken = new Set(items.map((/** @type {{ name: string }} */ dataset) => dataset.name));
+  let name = stem;
+  for (let count = 2; taken.has(name); count++) name = `${stem}-${count}`;
+  return name;
+}
+
+class UploadForm {
+  #column = find("column", HTMLSelectElement);
+  #reading = new AbortController();
+
+  /** @returns {File | undefined} */
+  get #file() {
+    return input("file").files?.[0];
+  }
+
+  /** @param {string} column @returns {URLSearchParams} */
+  #options(column) {
+    const sheet = input("sheet").value.trim();
+    return new URLSearchParams({ ...(column && { column }), ...(sheet && { sheet }) });
+  }
+
+  /** @returns {Promise<void>} */
+  takeFile() {
+    input("title").value = this.#file?.name.replace(/(\.\w+)+$/, "") ?? "";
+    input("sheet").value = "";
+    part("sheets").hidden = true;
+    return this.preview("");
+  }
+
+  /** @param {string} column Its number; empty to let the node choose. @returns {Promise<void>} */
+  async preview(column) {
+    this.#reading.abort();
+    this.#reading = new AbortController();
+    const { signal } = this.#reading;
+    // Start must not send one file with the column of another.
+    if (!column) part("preview").hidden = true;
+    if (!this.#file) return;
+    this.#say("Reading…");
+    const body = await beginning(this.#file);
+    const read = (/** @type {string} */ number) => call("POST", `/v1/dataset-previews?${this.#options(number)}`, { body, signal });
+    try {
+      this.#show(await read(column), true);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof Problem)) return;
+      // A file whose column is unclear can be read with any column.
+      const unclear = error.status === 422 && !column ? await read("1").catch(() => null) : null;
+      if (unclear) this.#show(unclear, false);
+      else if (!signal.aborted) this.#say(error.message, "failed");
+      if (!unclear && this.#file.name.endsWith(".xlsx")) part("sheets").hidden = false;
+    }
+  }
+
+  /** @param {Preview} preview @param {boolean} isChosen @returns {void} */
+  #show({ columns, column, otherSheets, rows }, isChosen) {
+    const headings = columns.map((heading, index) => heading || `column ${index + 1}`);
+    const choices = headings.map((heading, index) => new Option(heading, String(index + 1)));
+    this.#column.replaceChildren(...(isChosen ? [] : [new Option("Please choose", "")]), ...choices);
+    this.#column.value = isChosen ? String(column) : "";
+    const cells = rows.map(row => [...(isChosen ? [row.account ?? "no account"] : []), ...row.cells]);
+    part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
+    if (otherSheets > 0) part("sheets").hidden = false;
+    part("preview").hidden = false;
+    const valid = rows.filter(row => row.account).length;
+    if (isChosen) this.#say(`The column “${headings[column - 1]}” names an account in ${valid} of the first ${rows.length} rows.`);
+    else this.#say("It is not clear which column has the accounts. Please choose it.", "waiting");
+  }
+
+  /** @param {string} text @param {string} [state] @returns {void} */
+  #say(text, state = "") {
+    part("reading").dataset.state = state;
+    part("reading").textContent = text;
+  }
+
+  /** @returns {Promise<void>} */
+  async start() {
+    const questions = new FormData(find("upload-form", HTMLFormElement)).getAll("ask");
+    if (part("preview").hidden) return;
+    if (questions.length === 0) return this.#say("Please tick at least one question.", "failed");
+    const options = this.#options(this.#column.value);
+    options.set("ask", questions.join(","));
+    options.set("title", input("title").value);
+    this.#say("Adding the rows. Please keep this page open.", "waiting");
+    try {
+      const name = await freeName(input("title").value);
+      await call("PUT", `/v1/datasets/${name}?${options}`, { body: this.#file });
+      location.assign(`/dashboard/datasets/${name}`);
+    } catch (error) {
+      this.#say(error instanceof Error ? error.message : "", "failed");
+    }
+  }
+}
+
+/** @param {HTMLElement} section @returns {void} */
+export function enableUpload(section) {
+  const form = new UploadForm();
+  input("file").addEventListener("change", () => form.takeFile());
+  input("sheet").addEventListener("change", () => form.preview(""));
+  part("column").addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
+  // A browser keeps the chosen file when the page is reloaded.
+  if (input("file").files?.length) form.takeFile();
+  on(section, "submit", () => form.start());
+  // A file that is dropped beside the field would replace the page.
+  document.addEventListener("dragover", event => event.preventDefault());
+  document.addEventListener("drop", event => {
+    if (!event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    input("file").files = event.dataTransfer.files;
+    form.takeFile();
+  });
+}

@@ -1,0 +1,38 @@
+import API
+import HTTPServer
+
+/// What a browser gets instead of a problem in JSON.
+extension Dashboard {
+    package static func signIn(status: Int, after fault: String? = nil) -> Answer {
+        // The field has no name, so that a browser without scripts sends the token nowhere.
+        let form: HTML = """
+            <section class="card narrow">\(fault.map { "<p data-state=\"failed\">\($0)</p>" as HTML } ?? "")
+            <form id="sign-in"><label for="token">An operator's token</label><div class="controls">
+            <input id="token" type="password" required autocomplete="current-password" placeholder="op-…" \
+            aria-describedby="token-hint"><button>Sign in</button></div></form>
+            <p id="token-hint" class="note">The first one is in the file <code>operator.token</code> of the node's data \
+            folder. The command <code>dmcheck open</code> gives a link instead.</p>
+            <noscript><p>This form needs JavaScript.</p></noscript></section>
+            """
+        return DashboardPage(title: "Sign in", sections: [form], isLive: false).answer(status)
+    }
+
+    /// The same answer as a page, if it is a problem.
+    package static func page(for answer: Answer, to target: String) -> Answer {
+        guard answer.status >= 400, let problem = try? JSONCoding.decode(Problem.self, from: answer.bytes) else {
+            return answer
+        }
+        var page: Answer
+        if answer.status == 401 {
+            let isLink: Bool = target.hasPrefix("/signin?")
+            page = signIn(
+                status: 401, after: isLink ? "This link was used already, or is more than ten minutes old." : nil)
+        } else {
+            let text: HTML = "<section class=\"card narrow\"><p>\(problem.detail ?? "")</p></section>"
+            let title: String = answer.status == 404 ? "There is no such page" : "This page is not available now"
+            page = DashboardPage(title: title, sections: [text], isLive: false).answer(answer.status)
+        }
+        page.headers += answer.headers
+        return page
+    }
+}

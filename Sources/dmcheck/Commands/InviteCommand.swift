@@ -1,0 +1,136 @@
+import ArgumentParser
+import CheckClient
+
+struct InviteCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "invite", abstract: "Invite volunteers.", subcommands: [Create.self, List.self, Revoke.self])
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create an invite link, for dmcheck work or a browser.")
+
+        @Option(help: "The number of registrations that it allows.")
+        var uses = 1
+
+        @Option(help: ArgumentHelp("How long it lasts, as in 12h or 7d.", valueName: "age"))
+        var expires = LengthOfTime.day
+
+        @Flag(help: "Vouch for those who use it: their results decide, and measure the other volunteers.")
+        var vouch: Bool = false
+
+        @OptionGroup var secret: SecretOutput
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            let call: Call<Invite> =
+                vouch
+                ? .createVouchingInvite(uses: uses, expiresInSeconds: expires.seconds)
+                : .createInvite(uses: uses, expiresInSeconds: expires.seconds)
+            var made: Invite = Invite()
+            try await secret.write(asJSON: cluster.json, \.linkOrInvite) {
+                let answer: Verbatim<Invite> = try await cluster.answer(to: call)
+                made = answer.value
+                return answer
+            }
+            // The invite is made, so a failure here must not look like its own.
+            for note in notes(on: made, try? await cluster.answer(to: .settings).value) {
+                Terminal.printError("dmcheck: \(note)")
+            }
+            guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
+            Terminal.printError(
+                "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because sampling is off. "
+                    + "For strangers, turn it on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
+            )
+        }
+
+        /// Who can reach the link, whether its page is on, and whether people need it.
+        private func notes(on invite: Invite, _ settings: Settings?) -> [String] {
+            var notes: [String] = []
+            if invite.localOnly == true {
+                notes.append(
+                    "the link works on this machine only; for others, start the node with --public-url, or with --http and --advertise"
+                )
+            } else if let link = invite.link {
+                notes.append(
+                    "the link works for everybody who can reach \(link.split(separator: "/").prefix(2).joined(separator: "//"))"
+                )
+            }
+            if settings?.publicPage == false {
+                notes.append(
+                    "its page is off, so it is only for \"dmcheck work LINK\"; for browsers: \(cluster.advice("settings set publicPage=true"))"
+                )
+            } else if settings?.publicPage == true {
+                notes.append(
+                    "its page is on"
+                        + (invite.browsersWarn == true
+                            ? ", but browsers warn about its certificate; see --public-url" : ""))
+            }
+            if settings?.enrollment == "open" {
+                notes.append(cluster.openEnrollment)
+            } else if settings != nil {
+                notes.append("nobody can join without an invite")
+            }
+            return notes
+        }
+
+        /// The services in which one result decides: those with unfinished tasks, or all if none has any.
+        private func uncheckedServices() async throws -> [String] {
+            try await cluster.connected { client in
+                var (all, busy): ([Service], [Service]) = ([], [])
+                for try await service in client.items(of: .services) where service.state != "revoked" {
+                    all.append(service)
+                    if try await client.send(.counts(service: service.name)).unfinished > 0 { busy.append(service) }
+                }
+                return (busy.isEmpty ? all : busy)
+                    .filter { $0.settings["trust"] != .string("sampled") && $0.settings["redundancy"] == .integer(1) }
+                    .map(\.name)
+            }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the open invites, and the latest ones that have ended.")
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            try await cluster.list(.invites, TextTable("ID", "STATE", "USED", "ENDS", "VOUCHES")) {
+                [$0.id, $0.state, "\($0.used) of \($0.uses)", Wording.time($0.expiresAt), $0.vouch ? "yes" : "no"]
+            }
+            await cluster.warnIfEnrollmentIsOpen()
+        }
+    }
+
+    struct Revoke: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Withdraw an invite. Those who have joined with it stay.")
+
+        @Argument(help: "The invite's id (dmcheck invite list).")
+        var id: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            try await cluster.perform(.revokeInvite(id), "invite \(id) is revoked")
+            await cluster.warnIfEnrollmentIsOpen()
+        }
+    }
+}
+
+extension ClusterOptions {
+    fileprivate func warnIfEnrollmentIsOpen() async {
+        guard (try? await answer(to: .settings))?.value.enrollment == "open" else { return }
+        Terminal.printError("dmcheck: \(openEnrollment)")
+    }
+
+    fileprivate var openEnrollment: String {
+        "enrollment is open, so anybody can join without an invite, or with one that has ended; to require one: "
+            + advice("settings set enrollment=invite")
+    }
+}
+
+extension Invite {
+    /// An older node sends no link.
+    fileprivate var linkOrInvite: String { link ?? invite }
+}

@@ -1,0 +1,233 @@
+// An organiser's whole way in a real browser, against three nodes. Scripts/test-browser runs this.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { dirname } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "./chromium.mjs";
+import { binary, bluesky, checkLayout, folder, freePorts, listen, openBrowser, run, signIn, step, takePart } from "./rig.mjs";
+
+const hostile = "<img src=x onerror=alert(1)>";
+const ports = await freePorts(6);
+const bases = [0, 1, 2].map(index => `http://127.0.0.1:${ports[index]}`);
+const command = (...words) => execFileSync(binary, [...words, "--data", `${folder}/n0`], { encoding: "utf8" }).trim();
+
+async function startNode(index, ...options) {
+  const addresses = ["--http", `127.0.0.1:${ports[index]}`, "--peer", `127.0.0.1:${ports[3 + index]}`, "--insecure-http"];
+  const node = run(`n${index}`, binary, ["start", "--data", `${folder}/n${index}`, "--name", `n${index}`, ...addresses, ...options]);
+  await until("the node is ready", async () => (await fetch(`${bases[index]}/readyz`)).ok);
+  return node;
+}
+
+function writeWorkbook(path, rows) {
+  const main = 'xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"';
+  const kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+  const link = (kind, target) => `<Relationships><Relationship Id="a" Type="${kinds}/${kind}" Target="${target}"/></Relationships>`;
+  const cell = text => `<c t="inlineStr"><is><t>${text.replaceAll("<", "&lt;")}</t></is></c>`;
+  const files = {
+    "_rels/.rels": link("officeDocument", "xl/workbook.xml"),
+    "xl/_rels/workbook.xml.rels": link("worksheet", "sheet.xml"),
+    "xl/workbook.xml": `<workbook ${main} xmlns:r="${kinds}"><sheets><sheet name="People" sheetId="1" r:id="a"/></sheets></workbook>`,
+    "xl/sheet.xml": `<worksheet ${main}><sheetData>${rows.map(row => `<row>${row.map(cell).join("")}</row>`).join("")}</sheetData></worksheet>`,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(`${folder}/book/${name}`), { recursive: true });
+    writeFileSync(`${folder}/book/${name}`, text);
+  }
+  execFileSync("python3", ["-m", "zipfile", "-c", path, "_rels", "xl"], { cwd: `${folder}/book` });
+}
+
+step("three nodes start");
+const nodes = [await startNode(0, "--shards", "4")];
+writeFileSync(`${folder}/join`, command("join-token", "create", "--uses", "2"), { mode: 0o600 });
+for (const index of [1, 2]) nodes.push(await startNode(index, "--join", `127.0.0.1:${ports[3]}`, "--join-token-file", `${folder}/join`));
+const token = readFileSync(`${folder}/n0/operator.token`, "utf8").trim();
+
+bluesky.add(420, 41);
+const everybody = bluesky.accounts.filter(account => !account.error && !account.shownHandle);
+const people = bluesky.accounts.slice(0, 160).filter(account => !account.shownHandle);
+for (const [index, account] of people.entries()) {
+  const others = everybody.filter(other => other !== account);
+  account.follows = account.error ? [] : others.slice(index, index + (index % 20 === 1 ? 230 : index % 4));
+}
+const rows = people.map(({ name }, index) => [index === 2 ? hostile : `Person ${index}`, `@${name}`, `@office${index}.example.com`]);
+writeWorkbook(`${folder}/Members of parliament.xlsx`, [["Name", "Handle", "Office"], ...rows, ["Nobody", "n/a", ""]]);
+
+step("a wrong token is refused, the right one signs in, and scripts cannot read the session");
+const browser = openBrowser();
+await browser.send("Browser.setDownloadBehavior", { behavior: "allow", downloadPath: `${folder}/downloads` });
+const tab = await browser.open(`${bases[0]}/dashboard/datasets`);
+await checkLayout(tab, "sign-in");
+await signIn(tab, `${token}x`);
+await tab.shows("#notice", /not the token/);
+await signIn(tab, token);
+await tab.shows("h1", /Datasets/);
+assert.equal(await tab.evaluate("document.cookie"), "");
+
+step("a workbook is shown, its column is corrected, and the work starts");
+await tab.choose("#file", `${folder}/Members of parliament.xlsx`);
+await tab.shows("#first-rows", /user1\.example\.com/);
+await tab.fill("#column", "3");
+await tab.shows("#first-rows tbody td", /^office0/);
+await tab.fill("#column", "2");
+await tab.shows("#reading", /“Handle” names an account in 8 of the first 8/);
+await tab.click("[value=followings]");
+await checkLayout(tab, "upload");
+await tab.click("#start");
+await tab.shows("#waiting", /none is checking them/);
+await tab.shows("#state", new RegExp(`0 of ${people.length} accounts`));
+
+step("the organiser says who asks, and makes a link");
+const volunteers = await browser.open(`${bases[1]}/dashboard/clients`);
+await volunteers.fill("#public-title", "Open Parliament <b>asks</b>");
+await volunteers.fill("#public-about", "We want to write to our members.\nThank you!");
+await volunteers.click("#by-invite");
+await volunteers.click("#rules-form button");
+await volunteers.shows("#saved", /Saved/);
+await tab.fill("#uses", "4");
+await tab.click("#invite-form button");
+await tab.shows("#invite-notes", /own machine only[\s\S]*Nobody can join without/);
+const link = await tab.evaluate("document.querySelector('#link').value");
+const cluster = await browser.open(`${bases[2]}/dashboard/cluster`);
+await cluster.shows("main", /\sbalanced[\s\S]*\s1\s+failures that it survives/);
+await until("the replicas are in place", () => cluster.evaluate("!/not balanced|under-replicated/.test(document.body.innerText)"));
+await checkLayout(cluster, "cluster");
+await cluster.close();
+
+step("two tabs and a terminal check it, a node is killed, and the page keeps its focus");
+await tab.fill("#search", "");
+const anna = await browser.open(link);
+await anna.shows("main", /Open Parliament <b>asks<\/b>\s+We want to write to our members\.\s+Thank you!/);
+await checkLayout(anna, "invited");
+await takePart(anna, "Anna Müller");
+const ben = await takePart(await browser.open(link, "", true), "ben");
+for (const friend of [anna, ben]) await friend.shows("#recent", /list read/);
+nodes[2].kill("SIGKILL");
+await tab.shows("#time-left", /min/);
+await checkLayout(tab, "dataset-running");
+const terminal = run("work", binary, ["work", link, "--display-name", "Carla at home"]);
+await tab.shows("#state", new RegExp(`100\\.0%\\s+${people.length} of ${people.length} accounts`));
+assert.equal(await tab.evaluate("document.activeElement.id"), "search");
+await anna.shows("#totals", new RegExp(`about ${people.length} accounts`));
+terminal.kill();
+await until("the terminal sums up", () => /the whole job: \d+ %[\s\S]*users checked/.test(readFileSync(`${folder}/work.log`, "utf8")));
+
+step("the downloads equal the truth");
+async function download(name) {
+  await tab.click(`a[download="members-of-parliament${name}"]`);
+  return until(`${name} is there`, () => readFileSync(`${folder}/downloads/members-of-parliament${name}`, "utf8"));
+}
+const lines = text => text.trim().split(/\r?\n/).slice(1);
+const table = lines(await download("-answers.csv")).map(line => line.split(","));
+assert.deepEqual(
+  table.map(cells => [cells[1], cells[5], cells[6]]),
+  [...people.map(({ name, verdict, follows, error }) => [`@${name}`, verdict, error ? "" : String(follows.length)]), ["n/a", "", ""]],
+);
+const edges = people.flatMap(({ name, follows }) => follows.map(other => `${name},${other.name}`));
+assert.deepEqual(lines(await download("-follows.csv")).sort(), edges.sort());
+assert.equal((await download(".graphml")).match(/<edge /g).length, edges.length);
+assert.match(await download("-answers.xlsx"), /^PK/);
+
+step("the answers can be searched and filtered, and every cell stays text");
+await tab.shows("#rows", new RegExp(hostile.replace(/[()]/g, "\\$&")));
+await tab.shows("#time-left", /Done/);
+await checkLayout(tab, "dataset");
+await tab.click("#later");
+await tab.shows("#found", /Rows 26 to 50/);
+await tab.fill("#search", "person 15");
+await tab.fill("#only", "dm");
+const matching = people.filter(({ verdict }, index) => verdict === "dm" && String(index).startsWith("15"));
+await tab.shows("#found", new RegExp(`Rows 1 to ${matching.length}\\.`));
+await tab.fill("#search", "");
+await tab.fill("#only", "");
+
+step("a tab reads followers too, and a list that Bluesky cuts short twice is flagged");
+const [once, twice] = everybody.slice(-2);
+Object.assign(once, { followers: everybody.slice(0, 250), cutShort: 1 });
+Object.assign(twice, { followers: everybody.slice(0, 250), cutShort: 2 });
+const found = await anna.evaluate(`(async () => {
+  const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
+  const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
+  const read = async (screenName, maxConnections) => {
+    const rows = await Array.fromAsync(readList(platform, { screenName }, { direction: "followers", maxConnections, takesIDs: true }));
+    return [rows.flatMap(row => row.related ?? []).length, rows.at(-1).flags ?? rows.at(-1).outcome ?? rows.at(-1).complete];
+  };
+  return [await read("${once.name}", 1000), await read("${twice.name}", 1000), await read("${once.name}", 249)];
+})()`);
+assert.deepEqual(found, [
+  [250, true],
+  [100, ["listShort"]],
+  [0, "skipped"],
+]);
+
+step("a browser comes back without its link, and a withdrawn invite admits nobody");
+await Promise.all([anna.close(), ben.close()]);
+await volunteers.shows("#invites", /open\s+3 of 4/);
+await volunteers.click("#invites button");
+await volunteers.shows("#invites", /revoked\s+3 of 4/);
+const late = await takePart(await browser.open(link, "", true), "late");
+await late.shows("#status", /need a valid invite/);
+const again = await browser.open(`${bases[0]}/volunteer`);
+await until("the name is remembered", async () => (await again.evaluate("document.querySelector('#name').value")) === "Anna Müller");
+await again.click("#button");
+await again.shows("#status", /No Bluesky accounts are left/);
+await again.close();
+
+step("a volunteer is vouched for, another is quarantined and reverted after a preview");
+await volunteers.click('[aria-label="Vouch: Anna Müller"]');
+await volunteers.shows("#clients", /Anna Müller\s+\d+\s+\w+ vouched for/);
+await volunteers.click('[aria-label="Quarantine: ben"]');
+await volunteers.fill("dialog input", "a test");
+await volunteers.click("dialog button");
+await volunteers.shows("#clients", /ben\s+\d+\s+(quarantined|unregistered)[\s\S]*Reinstate/);
+await volunteers.click('[aria-label="Revert: ben"]');
+await volunteers.shows("dialog", /takes back [1-9]\d* results of ben/);
+await checkLayout(volunteers, "revert");
+await volunteers.click("dialog button");
+await checkLayout(volunteers, "volunteers");
+await tab.shows("#state", /[1-9]\d* waiting/);
+
+step("the organiser's own tab checks again, and the change is shown");
+// A reverted verdict is no previous one, so the account is first given an answer that counts.
+await tab.click("#check");
+await tab.shows("#state", /100\.0%/);
+const changed = people.find(({ verdict }) => verdict === "dm");
+changed.allowIncoming = "none";
+await tab.click("[data-action=recheck]");
+await tab.click("dialog button");
+await tab.shows("#notice", /wait for a new check/);
+await tab.click("#changed");
+await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\snon_dm\\sdm\\s[^\\n]*\\n?$`));
+await volunteers.shows("#clients", /organiser\s+\d+\s+active vouched for/);
+await tab.click("#check");
+
+step("another site cannot use the session");
+const site = await listen(createServer((_, response) => response.end("<title>Another site</title>")));
+const other = await browser.open(`http://127.0.0.1:${site}/`);
+await other.evaluate(
+  `fetch("${bases[0]}/v1/services/dmcheck/pause", { method: "POST", mode: "no-cors", credentials: "include" }).then(() => 0)`,
+);
+assert.equal(await tab.evaluate("fetch('/v1/services/dmcheck').then(answer => answer.json()).then(found => found.state)"), "active");
+
+step("the dataset is deleted; a link signs in once; signing out ends the session");
+await tab.send("Page.navigate", { url: bases[0] });
+await tab.shows("main", /Members of parliament/);
+await checkLayout(tab, "first-page");
+await tab.click('a[href$="members-of-parliament"]');
+await tab.click("[data-action=delete]");
+await tab.click("dialog button");
+await tab.shows("#datasets", /none/);
+const door = command("open");
+await (await browser.open(door, "", true)).shows("nav", /Sign out/);
+await (await browser.open(door.replace(bases[0], bases[1]), "", true)).shows("main", /used already/);
+await tab.click("[data-action=leave]");
+await tab.shows("h1", /Sign in/);
+await volunteers.shows("main", /Sign in to invite/);
+assert.deepEqual(browser.errors, []);
+
+await browser.close();
+await sleep(100);
+step("passed");
+process.exit(0);
