@@ -138,7 +138,7 @@ absolute() {
 #
 # Suites that occupy all threads for a minute. Network tests beside them would time out.
 # shellcheck disable=SC2034  # the scripts' own
-long_computations='^(ConsensusTests|MembershipTests|HashRingTests|ClusterSimulationTests)\.'
+long_computations='^(ConsensusTests|MembershipTests|HashRingTests|ClusterSimulationTests|ChecksTests)\.|^WireTests\.HourTests'
 # Suites that start real nodes or depend on real time. They run one at a time.
 # shellcheck disable=SC2034  # the scripts' own
 real_processes='^(ChaosTests|ClusterTests\.RealNodes|NodeTests\.SlowSenderTests)'

@@ -59,8 +59,10 @@ package enum Limits {
     /// A crowd is this many clients at work, or among a shard's ``recentLeases``.
     static let crowd = 12
     static let recentLeases = 64
-    /// A client is at work for this long after it has registered, was vouched for or has asked for a lease.
+    /// A client is at work for this long after it has registered or asked for a lease.
     static let presenceSeconds: Int = 3600
+    /// How long a client that was vouched for is waited for in a service.
+    static let arrivalSeconds: Int = 300
     /// The users of one dispute or spot check that a vouched client gets. That many are enough to find a liar out. While
     /// others are at work, it gets no more new users at a time either.
     static let vouchedSample: Int = 20

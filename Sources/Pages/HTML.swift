@@ -140,7 +140,7 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
     }
 
     static func escaped(_ text: String) -> String {
-        text.shown().unicodeScalars.reduce(into: "") { html, scalar in
+        text.shown(keepingJoiners: true).unicodeScalars.reduce(into: "") { html, scalar in
             switch scalar {
             case "&": html += "&amp;"
             case "<": html += "&lt;"

@@ -4,12 +4,16 @@ extension StringProtocol {
     /// Control characters can move the cursor or send commands to a terminal. Other characters are invisible or change
     /// the text direction. All are written as JSON escapes (`\u001b`), so JSON text keeps its meaning.
     ///
-    /// - Parameter keepingLines: Whether to leave line feeds and tabs unescaped.
-    package func shown(keepingLines: Bool = false) -> String {
+    /// - Parameters:
+    ///   - keepingLines: Whether to leave line feeds and tabs unescaped.
+    ///   - keepingJoiners: The same for the two joiners, which emoji and Persian need.
+    package func shown(keepingLines: Bool = false, keepingJoiners: Bool = false) -> String {
         var text = ""
         text.reserveCapacity(utf8.count)
         for scalar in unicodeScalars {
-            if keepingLines && (scalar == "\n" || scalar == "\t") || !scalar.isHidden {
+            if keepingLines && (scalar == "\n" || scalar == "\t")
+                || keepingJoiners && (0x200C...0x200D).contains(scalar.value) || !scalar.isHidden
+            {
                 text.unicodeScalars.append(scalar)
             } else {
                 for unit in String(scalar).utf16 {

@@ -202,6 +202,18 @@ await tab.click("#changed");
 await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\snon_dm\\sdm\\s[^\\n]*\\n?$`));
 await volunteers.shows("#clients", /organiser\s+\d+\s+active vouched for/);
 await tab.click("#check");
+await volunteers.shows("#clients", /organiser\s+\d+\s+(active|unregistered)\s+–/);
+
+step("a number keeps its digits");
+const upload = { method: "PUT", headers: { authorization: `Bearer ${token}` } };
+await fetch(`${bases[0]}/v1/datasets/numbers`, {
+  ...upload,
+  body: '[{"handle":"@a1","xid":1234567890123456789,"price":1.50,"note":"\\" 7"}]',
+});
+const numbers = await browser.open(`${bases[0]}/dashboard/datasets/numbers`);
+await numbers.shows("#rows", /1234567890123456789\s+1\.50\s+" 7/);
+await numbers.close();
+await fetch(`${bases[0]}/v1/datasets/numbers`, { ...upload, method: "DELETE" });
 
 step("another site cannot use the session");
 const site = await listen(createServer((_, response) => response.end("<title>Another site</title>")));

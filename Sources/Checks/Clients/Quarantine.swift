@@ -76,7 +76,13 @@ extension ClientStore {
             client.counters.agreeing += evidence.total.agreed
             client.counters.judged += evidence.total.compared
         }
-        switch try reputations.add(evidence, about: id, hasRoot: hasRoot) {
+        let contestedSince: Timestamp? = try reputations.startOfContest(of: id)
+        let finding: TrackRecord.Finding? = try reputations.add(evidence, about: id, hasRoot: hasRoot)
+        // Its verdicts lose their flag, although nobody was found out. Being right now says nothing about them.
+        if let contestedSince, try reputations.startOfContest(of: id) == nil {
+            try requeueUnconfirmed(of: id, since: contestedSince)
+        }
+        switch finding {
         case nil: break
         case .trusted: try activity.add("trusted", of: id, at: context.now, service: evidence.service)
         case .trustLost(let since):
@@ -142,6 +148,12 @@ extension ClientStore {
         guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         if try reputations.vouch(vouching, for: id) {
             try activity.add(vouching == .withdrawn ? "unvouched" : "vouched", of: id, at: context.now)
+        }
+        // The operator's word outweighs that of other clients.
+        if vouching == .given,
+            context.configuration.services.contains(where: { client.reason == Self.unreliable(in: $0.name) })
+        {
+            return try reinstate(id)
         }
         return .done
     }

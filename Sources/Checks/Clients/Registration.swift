@@ -216,6 +216,7 @@ extension ClientStore {
             try reputations.clear(id, keepingVouch: false)
         }
         try clients.save(client)
+        try reputations.noteLeaving(of: id)
         try activity.add(client.endsInReset ? "reset" : "unregistered", of: id, at: context.now)
         return .done
     }

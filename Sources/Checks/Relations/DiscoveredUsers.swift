@@ -80,7 +80,7 @@ final class DiscoveredUsers {
             return try graph.hides(name, listed.accountID) || users.tombstones.generation(of: name) > 0
                 ? .deleted : nil
         }
-        try withdrawals.claim(user, as: listed.accountID, for: targets)
+        try withdrawals.claim(user, as: listed.accountID)
         let marked = try targets.filter { try tasks.isMarked(user, for: $0) }
         for service in marked { try discovery.lowerDepth(of: user.uid, in: service, to: depth) }
         return marked.count == targets.count ? .alreadyMarked : nil
@@ -106,7 +106,7 @@ final class DiscoveredUsers {
 
 extension ShardContext {
     /// The services that can take the users which `name` finds.
-    func discoveryTargets(of name: ServiceName) -> [ServiceName] {
+    fileprivate func discoveryTargets(of name: ServiceName) -> [ServiceName] {
         guard let source = service(name) else { return [] }
         return source.discoversFor.compactMap(service).filter { $0.state != .revoked && $0.platform == source.platform }
             .map(\.name)

@@ -139,7 +139,8 @@ final class DiscoveryLedger {
         return allowed
     }
 
-    func refund(_ count: Int, to service: ServiceName) throws {
+    /// A negative count charges the budget, also beyond its end.
+    func refund(_ count: Int64, to service: ServiceName) throws {
         try sql.run(
             "UPDATE discovery_budgets SET used = max(0, used - ?) WHERE service = ? AND day = ?", count, service,
             Self.day(of: context.now))
@@ -161,6 +162,12 @@ final class DiscoveryLedger {
             "DELETE FROM discovery_stops WHERE owner = ? AND list = ? AND reason = ? RETURNING count", list.owner,
             list.number, reason
         ) { try $0.count(0) }.first ?? 0
+    }
+
+    func hasStop(_ reason: DiscoveryStop, on list: ListID) throws -> Bool {
+        try sql.exists(
+            "SELECT 1 FROM discovery_stops WHERE owner = ? AND list = ? AND reason = ?", list.owner, list.number, reason
+        )
     }
 
     func deleteStops(of owner: OwnerID) throws { try sql.run("DELETE FROM discovery_stops WHERE owner = ?", owner) }

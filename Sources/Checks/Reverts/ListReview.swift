@@ -75,12 +75,13 @@ final class ListReview {
         rows += 1
         guard owner.lists > 0, owner.depth != ListOwner.outsideCrawl,
             try stage == .claiming || graph.lists.hasRevertedLease(owner.id),
-            let history = try ListHistory(owner, in: lists),
-            stage == .doubting || owner.depth < history.service.settings.maxDepth
+            let history = try ListHistory(owner, in: lists)
         else { return nil }
         let numbers: [Int] = try (1...owner.lists).filter { number in
-            let state: StoredList.State? = try graph.lists.list(ListID(owner: owner.id, number: number))?.state
-            return try (state == .followed || state == .interrupted) && history.counts(number) == (stage == .claiming)
+            let id: ListID = ListID(owner: owner.id, number: number)
+            let state: StoredList.State? = try graph.lists.list(id)?.state
+            return try (state == .followed || state == .interrupted) && !graph.ledger.hasStop(.maxDepth, on: id)
+                && history.counts(number) == (stage == .claiming)
         }
         defer { rows += owner.lists * Limits.rowsPerListHistory }
         guard !numbers.isEmpty else { return nil }

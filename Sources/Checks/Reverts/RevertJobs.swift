@@ -165,6 +165,7 @@ final class RevertJobs {
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in
                 try source.client != lease.client && (!crew.hasRoot || crew.trusted.contains(source.client))
+                    && !statuses.contested.contains(source.client)
                     && find(source.client, nil)?.work.includes(source) != true
             }
             // Where one other client agrees with a liar, that client has probably erred.

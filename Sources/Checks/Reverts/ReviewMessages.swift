@@ -26,8 +26,8 @@ package enum ReviewEvent: Hashable, Sendable, Coded {
     case listed([UserReference], ServiceName, doubtedBy: RevertID?)
     /// The answer to that, with the number of users.
     case taken(Int)
-    /// To the shard of the budgets: this many users that were discovered today are withdrawn.
-    case budgetReturned(ServiceName, Int)
+    /// To the shard of the budgets: this many users that were discovered today are withdrawn, or if it is negative, back.
+    case budgetReturned(ServiceName, Int64)
 
     /// The approximate number of rows that the event touches.
     var rows: Int { if case .listed(let users, _, _) = self { users.count } else { 1 } }

@@ -52,38 +52,45 @@ final class Withdrawals {
     private var tasks: TaskStore { lists.tasks }
 
     func take(_ listed: [UserReference], of service: ServiceName, doubtedBy revert: RevertID?) throws {
-        let targets: [ServiceName] = context.discoveryTargets(of: service)
+        var restored: Int64 = 0
         for entry in listed {
             guard let user = try lists.users.find(keys.user(forListed: entry).screenName) else { continue }
             guard let revert else {
-                try claim(user, as: entry.accountID, for: targets)
-                if user.marks.contains(.withdrawn) { try markAgain(user, for: targets) }
+                try claim(user, as: entry.accountID)
+                if user.marks.contains(.withdrawn), try markAgain(user) { restored += 1 }
                 continue
             }
             let isOfID: Bool = user.marks.contains(.listedID) && user.account == entry.accountID
-            for target in (isOfID ? [""] : []) + targets.map(\.text) {
+            for target in try (isOfID ? [""] : []) + services(of: user).map(\.text) {
                 try add(user.uid, target, revert.rawValue, service)
             }
         }
+        if restored > 0 { channels.emit(.review(.budgetReturned(service, -restored)), to: DiscoveryLedger.budgetShard) }
     }
 
     /// Notes that a counting list names the user.
-    func claim(_ user: UserRow, as account: AccountID?, for targets: [ServiceName]) throws {
+    func claim(_ user: UserRow, as account: AccountID?) throws {
         if let account, account == user.past.withdrawnID { try found.restoreListedID(of: user) }
         guard mayHaveDoubts else { return }
-        for target in (account == user.account ? [""] : []) + targets.map(\.text) {
-            try sql.run("DELETE FROM doubts WHERE uid = ? AND target = ?", user.uid, target)
-        }
+        try sql.run("DELETE FROM doubts WHERE uid = ? AND (target != '' OR ?)", user.uid, account == user.account)
     }
 
-    private func markAgain(_ user: UserRow, for targets: [ServiceName]) throws {
-        for service in targets {
+    /// The services for which the user may have been discovered. The settings may have changed since, to stop a flood.
+    private func services(of user: UserRow) throws -> [ServiceName] {
+        try lists.graph.lists.owners(of: user.uid).compactMap { lists.graph.service(of: $0.id) }.filter {
+            $0.state != .revoked
+        }.map(\.name)
+    }
+
+    /// Returns whether a task of the user was withdrawn.
+    private func markAgain(_ user: UserRow) throws -> Bool {
+        try services(of: user).count { service in
             guard let current = try lists.users.find(uid: user.uid),
                 let last = try tasks.latest(of: current, service: service), try tasks.isWithdrawn(last, of: current)
-            else { continue }
+            else { return false }
             let marking: Marking = Marking(service: service, lane: .normal)
-            _ = try marker.recheck(current, marking, tasks.queues.queue(marking))
-        }
+            return try marker.recheck(current, marking, tasks.queues.queue(marking))
+        } > 0
     }
 
     /// Withdraws some of what a revert has left in doubt. Returns whether that was all.
@@ -108,7 +115,7 @@ final class Withdrawals {
     }
 
     private func withdraw(_ doubts: [Doubt], of revert: Int64) throws {
-        var refunds: [ServiceName: Int] = [:]
+        var refunds: [ServiceName: Int64] = [:]
         for doubt in doubts {
             try sql.run(
                 "DELETE FROM doubts WHERE uid = ? AND target = ? AND revert = ?", doubt.uid, doubt.target?.text ?? "",
@@ -138,7 +145,8 @@ final class Withdrawals {
 
     /// The user's task, if only discovery has asked for it, and it has no verdict. One that has failed is taken too.
     private func discoveredTask(of user: UserRow, in service: ServiceName) throws -> TaskStatus? {
-        guard let last = try tasks.latest(of: user, service: service), case let status = try tasks.status(of: last),
+        guard !user.marks.contains(.rechecked), let last = try tasks.latest(of: user, service: service),
+            case let status = try tasks.status(of: last),
             status.outcome.isWaiting || status.state == .failed,
             let owner = try lists.graph.lists.owner(lists.graph.ownerID(user.uid, service)), owner.depth > 0,
             owner.depth != ListOwner.outsideCrawl,

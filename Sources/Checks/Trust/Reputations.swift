@@ -141,7 +141,7 @@ final class Reputations {
             return false
         }
         try update(client) {
-            $0.roots.isWithdrawn = !isVouched
+            ($0.roots.isWithdrawn, $0.roots.status.wasVouched, $0.roots.status.hasLeft) = (!isVouched, true, false)
             ($0.roots.status.vouchedAt, $0.roots.status.visits) = (isVouched ? context.now : nil, [])
         }
         return true
@@ -149,12 +149,23 @@ final class Reputations {
 
     /// Lets the shards know that a vouched client is still at work.
     func noteVisit(of client: ClientID, to service: ServiceName) throws {
-        guard statuses.isVouched(client), let last = try find(client)?.roots.status.lastVisit(to: service),
-            last.adding(seconds: Limits.presenceSeconds / 4) <= context.now
+        guard statuses.isVouched(client), let status = try find(client)?.roots.status,
+            status.hasLeft
+                || !status.visits.contains(where: {
+                    $0.service == service && $0.at.adding(seconds: Limits.presenceSeconds / 4) > context.now
+                })
         else { return }
         try update(client) {
+            $0.roots.status.hasLeft = false
             $0.roots.status.visits.removeAll { $0.service == service }
             $0.roots.status.visits.append(RootStatus.Visit(service: service, at: context.now))
+        }
+    }
+
+    /// Nobody waits for a vouched client that has unregistered.
+    func noteLeaving(of client: ClientID) throws {
+        if try isVouched(client) {
+            try update(client) { ($0.roots.status.hasLeft, $0.roots.status.visits) = (true, []) }
         }
     }
 
@@ -164,7 +175,8 @@ final class Reputations {
     /// begins; `nil` if it keeps its trust.
     func withdrawBorrowedTrust(of client: ClientID) throws -> Timestamp? {
         guard let reputation = try find(client), !reputation.isQuarantined else { return nil }
-        var (own, borrowed): (Int, Int) = (reputation.reliability.known.agreed, 0)
+        let fallen: Agreement = statuses.withFallenRoots(among: reputation.reliability.partners)
+        var (own, borrowed): (Int, Int) = (max(0, reputation.reliability.known.agreed - fallen.agreed), 0)
         // The comparisons with vouched clients are among those with known answers.
         for partner in reputation.reliability.partners where !statuses.isVouched(partner.client) {
             if statuses.quarantined.contains(partner.client) {
@@ -195,8 +207,16 @@ final class Reputations {
             let rivalry: Rivalry = rivalry(of: reputation)
             let doubted: Set<ClientID> =
                 statuses.quarantined.union(rivalry.isCrewSmall && !rivalry.isOutnumbered ? statuses.contested : [])
-            return reputation.tracks.first { $0.isAccused(mostlyBy: doubted) }.map { (client, $0.service) }
+            let excused: Int = statuses.withFallenRoots(among: reputation.reliability.partners).disagreed
+            return reputation.tracks.first { $0.isAccused(mostlyBy: doubted, excused: excused) }.map {
+                (client, $0.service)
+            }
         }
+    }
+
+    /// When the record of a contested client begins; `nil` for any other.
+    func startOfContest(of client: ClientID) throws -> Timestamp? {
+        context.hasRoots ? try find(client).flatMap { $0.roots.status.camp == .contested ? $0.clearedAt : nil } : nil
     }
 
     /// Looks at this shard's contested clients again, after one of their opponents may have been quarantined.

@@ -22,7 +22,11 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
 
     /// `nil` unless it is vouched for.
     package var vouchedAt: Timestamp?
+    /// Whether it ever was, so that others may have been judged by its results.
+    var wasVouched: Bool = false
     var visits: [Visit] = []
+    /// Whether it has unregistered since its last visit.
+    var hasLeft: Bool = false
     /// The services in which it has earned trust against the roots, or against clients that have done so.
     package var earnedFor: [ServiceName] = []
     /// When it last registered or asked for work with sampling on, as exact as a visit.
@@ -33,7 +37,12 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
 
     package init() {}
 
-    func lastVisit(to service: ServiceName) -> Timestamp? { visits.first { $0.service == service }?.at ?? vouchedAt }
+    /// Whether it is at work in a service. A client that was just vouched for is expected in all.
+    func isPresent(in service: ServiceName, at now: Timestamp) -> Bool {
+        guard let vouchedAt, !hasLeft else { return false }
+        return vouchedAt.adding(seconds: Limits.arrivalSeconds) > now
+            || visits.contains { $0.service == service && $0.at.adding(seconds: Limits.presenceSeconds) > now }
+    }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var status: Self = Self()
@@ -43,6 +52,8 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
         status.seenAt = try coder.next(\.seenAt)
         status.hasAskedForWork = try coder.next(\.hasAskedForWork)
         status.camp = try coder.next(\.camp)
+        status.wasVouched = try coder.next(\.wasVouched)
+        status.hasLeft = try coder.next(\.hasLeft)
         return status
     }
 }

@@ -51,8 +51,11 @@ struct TrackRecord: PackedRecord {
     var hasCredit: Bool { credit > 0 }
 
     /// Whether it is unreliable only on the word of other clients, and most of them are among `clients`.
-    func isAccused(mostlyBy clients: Set<ClientID>) -> Bool {
-        isUnreliable && wrongKnown == 0 && accusers.count(where: clients.contains) * 2 > accusers.count
+    ///
+    /// - Parameter excused: its disagreements with roots that were found out. Its accusers were trusted through those.
+    func isAccused(mostlyBy clients: Set<ClientID>, excused: Int) -> Bool {
+        isUnreliable
+            && (wrongKnown > 0 ? wrongKnown <= excused : accusers.count(where: clients.contains) * 2 > accusers.count)
     }
 
     mutating func withdrawTrust(keeping agreed: Int) { (isTrusted, credit) = (false, min(credit, agreed)) }

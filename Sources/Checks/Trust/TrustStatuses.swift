@@ -33,6 +33,7 @@ final class TrustStatuses {
     private var seen: [ClientID: (at: Timestamp, isWorker: Bool)] = [:]
     private var trusted: [ServiceName: Set<ClientID>] = [:]
     private var vouched: [ClientID: RootStatus] = [:]
+    private var everVouched: Set<ClientID> = []
     private var earned: [ServiceName: Set<ClientID>] = [:]
     private let sql: StatementCache
 
@@ -44,10 +45,16 @@ final class TrustStatuses {
 
     func isVouched(_ client: ClientID) -> Bool { vouched[client] != nil && !quarantined.contains(client) }
 
+    /// The comparisons with partners that were vouched for and are now quarantined. They were counted as known answers.
+    func withFallenRoots(among partners: [ClientAgreement]) -> Agreement {
+        partners.reduce(into: Agreement()) {
+            if everVouched.contains($1.client), quarantined.contains($1.client) { $0 += $1.agreement }
+        }
+    }
+
     func crew(of service: ServiceName, at now: Timestamp) -> Crew {
         let roots: Set<ClientID> = Set(vouched.keys.filter(isVouched))
-        let since: Timestamp = now.adding(seconds: -Limits.presenceSeconds)
-        let hasRoot: Bool = roots.contains { vouched[$0]?.lastVisit(to: service).map { $0 > since } == true }
+        let hasRoot: Bool = roots.contains { vouched[$0]?.isPresent(in: service, at: now) == true }
         let relied: Set<ClientID> = hasRoot ? earned[service] ?? [] : trusted(for: service)
         return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
     }
@@ -82,6 +89,7 @@ final class TrustStatuses {
 
     private func index(root status: RootStatus, of client: ClientID) {
         if status.vouchedAt != nil { vouched[client] = status }
+        if status.wasVouched { everVouched.insert(client) } else { everVouched.remove(client) }
         if status.camp == .contested { contested.insert(client) } else { contested.remove(client) }
         if status.camp == .majority { majority.insert(client) } else { majority.remove(client) }
         seen[client] = status.seenAt.map { ($0, status.hasAskedForWork) }

@@ -237,6 +237,7 @@ final class AddingUsers {
                 tally.unsuitable.append(name)
                 continue
             }
+            if graph.isInUse, context.hasRoots { try users.mark(user.uid, .rechecked) }
             if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }
         return .rechecked(tally)

@@ -31,6 +31,8 @@ struct UserRow {
         static let listedID: Marks = Marks(rawValue: 32)
         /// One of its tasks was withdrawn, now or earlier.
         static let withdrawn: Marks = Marks(rawValue: 64)
+        /// An operator has had it checked again by name, so it is not withdrawn.
+        static let rechecked: Marks = Marks(rawValue: 128)
     }
 
     var possiblyRenamed: Bool { marks.contains(.mismatch) }

@@ -11,6 +11,8 @@ struct Findings {
     private(set) var state: TaskState = .unmarked
     /// Whether the latest verdict rests on one of two camps.
     private var isContested: Bool = false
+    /// Whether all its clients are quarantined.
+    private var isDiscredited: Bool = false
     /// Reads the decisions, starting with `decision`.
     private var past: DecisionReader?
 
@@ -36,6 +38,9 @@ struct Findings {
         for task in check.tasks {
             for observation in task.observations where counts(observation) {
                 if let agreeing = quorum.add(observation, redundancy: task.redundancy) {
+                    isDiscredited =
+                        !statuses.quarantined.isEmpty
+                        && agreeing.allSatisfy { statuses.quarantined.contains($0.client) }
                     isContested = statuses.areContested(agreeing.lazy.map(\.client))
                     (decision, conditional, undecided) = (observation, nil, [])
                 } else if observation.row.isConditional {
@@ -71,6 +76,7 @@ struct Findings {
         if state == .failed { flags.insert(.failed) }
         if conditional != nil { flags.insert(.conditional) }
         if !undecided.isEmpty { flags.insert(isDisputed ? .disputed : .unconfirmed) }
+        if isDiscredited, state != .done { flags.insert(.unconfirmed) }
         if isContested, conditional == nil { flags.insert(.disputed) }
         if shown?.row.verdict == .skipped { flags.insert(.listSkipped) }
         return flags

@@ -8,8 +8,8 @@ import Tables
 
 /// Datasets: adding them, and reading their progress, their answer tables and their graphs.
 extension Endpoints {
-    /// A filtered page of rows ends after this many reads of the shards, even if it is short: 20,000 rows at most.
-    private static let readsPerPage: Int = 8
+    /// A filtered page of rows ends after this many reads of the shards, even if it is short: 12,000 rows at most.
+    private static let readsPerPage: Int = 6
     private static let previewRows: Int = 8
     /// A page of rows also ends at this size.
     private static let bytesPerPage: Int = 4 << 20

@@ -122,7 +122,7 @@ struct PublicFigures: Sendable {
             $0.allVolunteersCounted = hasAllClients
             $0.volunteers = ranking.prefix(Self.volunteersShown).map { volunteer in
                 .with {
-                    $0.name = volunteer.name.shown()
+                    $0.name = volunteer.name.shown(keepingJoiners: true)
                     $0.results = shown(volunteer.results)
                     $0.active = volunteer.isActive
                 }

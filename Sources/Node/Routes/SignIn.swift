@@ -33,7 +33,8 @@ extension Endpoints {
             replies: [.text("text/html", "The form"), .text("text/html", "Signed in by the link", status: 303)],
             problems: [.unauthenticated, .conflict, .unavailable, .timeout]
         ) { call in
-            guard let text = call.query["link"] else { return Dashboard.signIn(status: 200) }
+            // A program that only checks the link must not spend it.
+            guard let text = call.query["link"], !call.isHead else { return Dashboard.signIn(status: 200) }
             guard let sessions = Sessions(environment), let ticket = sessions.open(text, as: .link) else {
                 throw HTTPProblem.unauthenticated
             }

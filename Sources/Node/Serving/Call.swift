@@ -21,6 +21,7 @@ package struct Call: Sendable {
     /// The token as it came, for sealing it into a ``Ticket``.
     var authorization: String?
     var session: Ticket?
+    var isHead: Bool = false
     /// Set if the call accepts stale data.
     var stale: StaleRead?
     private let performer: any CallPerforming

@@ -83,9 +83,13 @@ final class Gatekeeper: Sendable {
             caller: exchange.caller, parameters: parameters, query: try QueryValues([], for: []),
             idempotencyKey: request.idempotencyKey, peer: exchange.peer, trace: exchange.trace,
             performer: environment.performer, logger: environment.logger)
-        (call.authorization, call.session) = (exchange.authorization, exchange.session)
+        (call.authorization, call.session, call.isHead) = (
+            exchange.authorization, exchange.session, request.method == .HEAD
+        )
         do throws(HTTPProblem) {
-            call.query = try QueryValues(target.query, for: route.query)
+            // Social networks and newsletters add parameters to the links that people share.
+            let given = target.query.filter { item in !route.isPage || route.query.contains { $0.name == item.name } }
+            call.query = try QueryValues(given, for: route.query)
             if let rejection = route.body.rejection(to: request) { throw rejection }
         } catch {
             try await authenticateMalformed(exchange.caller, route)

@@ -41,6 +41,8 @@ package struct Route: Sendable {
     /// Whether the route accepts `consistency=stale`.
     var mayReadStale: Bool { method == .GET && path.text.hasPrefix("/v1/") }
 
+    var isPage: Bool { replies.first?.contentType == "text/html" }
+
     /// The media type of an answer that is streamed.
     var streams: String? {
         replies.compactMap(\.contentType).first { $0 == "application/x-ndjson" }

@@ -31,6 +31,8 @@ function ask(question, yes, fieldLabel) {
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string) => Promise<void>>} */
 const actions = {
   async leave(send) {
+    // The organiser's own volunteer ends first, while there is a session.
+    dispatchEvent(new Event("pagehide"));
     await send();
     location.assign("/signin");
   },
@@ -56,7 +58,13 @@ const actions = {
     tell(`${number((await send({})).requeued)} accounts wait for a new check.`, "done");
   },
   async delete(send, title) {
-    if (!(await ask(`The rows and columns of “${title}” are erased for good. The accounts and their results stay.`, "Delete"))) return;
+    if (
+      !(await ask(
+        `The rows and columns of “${title}” are erased for good. The accounts and their results stay, and those that wait are still checked.`,
+        "Delete",
+      ))
+    )
+      return;
     await send();
     location.assign("/dashboard/datasets");
   },

@@ -14,6 +14,9 @@ class AnswerTable {
   #next = null;
   /** @type {AbortController | null} */
   #search = null;
+  /** Whether the reader waits for that search, and whether the rows have changed since it began. */
+  #isAsked = false;
+  #isOutdated = false;
   #shown = "";
   /** @type {{ columns: string[], accountColumn: string } | undefined} */
   #dataset;
@@ -45,15 +48,16 @@ class AnswerTable {
 
   /** @param {1 | -1} step @returns {void} */
   turn(step) {
-    if (this.#search || (step > 0 ? !this.#next : this.#cursors.length === 1)) return;
+    if ((this.#search && this.#isAsked) || (step > 0 ? !this.#next : this.#cursors.length === 1)) return;
     if (step > 0) this.#cursors.push(this.#next ?? "");
     else this.#cursors.pop();
     this.#read(true);
   }
 
-  /** Reads the same page again, unless a search is under way. @returns {void} */
+  /** Reads the same page again, after the search that is under way. @returns {void} */
   update() {
-    if (!this.#search) this.#read(false);
+    if (this.#search) this.#isOutdated = true;
+    else this.#read(false);
   }
 
   /**
@@ -64,6 +68,7 @@ class AnswerTable {
   async #read(showsSteps) {
     this.#search?.abort();
     this.#search = new AbortController();
+    [this.#isAsked, this.#isOutdated] = [showsSteps, false];
     const { signal } = this.#search;
     const query = this.#filters;
     if (input("search").value.trim()) query.set("q", input("search").value.trim());
@@ -77,7 +82,7 @@ class AnswerTable {
         if (showsSteps) this.#say(`Searching… ${number(rows.length)} found so far.`);
         query.set("limit", String(pageRows - rows.length));
         if (cursor) query.set("cursor", cursor);
-        const page = await call("GET", `${this.#path}/rows?${query}`, { signal });
+        const page = await call("GET", `${this.#path}/rows?${query}`, { signal, keepsDigits: true });
         rows.push(...page.items);
         cursor = page.nextCursor;
         if (showsSteps) this.#show(rows);
@@ -95,6 +100,7 @@ class AnswerTable {
       this.#say(error instanceof Error ? error.message : "");
     }
     this.#search = null;
+    if (this.#isOutdated) setTimeout(() => this.update(), 1000);
   }
 
   /** Replacing the table would clear the reader's selection. @param {Record<string, unknown>[]} rows @returns {void} */

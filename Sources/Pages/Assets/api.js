@@ -13,14 +13,18 @@ export class Problem extends Error {
   }
 }
 
+/** JavaScript would round a long id. @param {string} json @returns {string} */
+const quoteNumbers = json => json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, token => (token[0] === '"' ? token : `"${token}"`));
+
 /**
  * Returns the answer's JSON, or null if it has none.
  * @param {string} method
  * @param {string} path
- * @param {{ body?: object, signal?: AbortSignal, token?: string }} [options] A body that is a `Blob` is sent as a file.
+ * @param {{ body?: object, signal?: AbortSignal, token?: string, keepsDigits?: boolean }} [options] A body that is a `Blob` is
+ *   sent as a file. With `keepsDigits`, numbers come as the text that they were written as.
  * @returns {Promise<any>}
  */
-export async function call(method, path, { body, signal, token } = {}) {
+export async function call(method, path, { body, signal, token, keepsDigits } = {}) {
   const headers = new Headers(token ? { Authorization: `Bearer ${token}` } : {});
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/octet-stream" : "application/json");
   const sent = fetch(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
@@ -28,7 +32,10 @@ export async function call(method, path, { body, signal, token } = {}) {
     signal?.throwIfAborted();
     throw new Problem(0, "The node cannot be reached.");
   });
-  const json = await response.json().catch(() => null);
+  const json = await response
+    .text()
+    .then(text => JSON.parse(keepsDigits ? quoteNumbers(text) : text))
+    .catch(() => null);
   signal?.throwIfAborted();
   if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
   if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`);

@@ -43,6 +43,8 @@ function enableChecking(section) {
 
   /** @param {string} state @param {string} text @returns {void} */
   function stop(state, text) {
+    // The browser keeps its identity, which must not keep an operator's word for longer than it works.
+    if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
     client?.stop();
     client = null;
     show(state, text);

@@ -50,7 +50,7 @@ class UploadForm {
 
   /** @returns {Promise<void>} */
   takeFile() {
-    input("title").value = this.#file?.name.replace(/(\.\w+)+$/, "") ?? "";
+    input("title").value = this.#file?.name.replace(/\.\w+(\.gz)?$/, "") ?? "";
     input("sheet").value = "";
     part("sheets").hidden = true;
     return this.preview("");
@@ -81,6 +81,7 @@ class UploadForm {
 
   /** @param {Preview} preview @param {boolean} isChosen @returns {void} */
   #show({ columns, column, otherSheets, rows }, isChosen) {
+    if (rows.length === 0) return this.#say("This file has no rows below its headings.", "failed");
     const headings = columns.map((heading, index) => heading || `column ${index + 1}`);
     const choices = headings.map((heading, index) => new Option(heading, String(index + 1)));
     this.#column.replaceChildren(...(isChosen ? [] : [new Option("Please choose", "")]), ...choices);

@@ -52,7 +52,7 @@ struct DashboardPage {
         <link rel="stylesheet" href="/assets/console.css"><script type="module" src="/assets/console.js"></script></head>
         <body><header><span class="brand"><img src="/assets/icon.svg" alt="">dmcheck</span>\(menu)</header>
         <main\(isLive ? " data-live" : "")><div class="title"><h1>\(title)</h1>\(labels)</div>
-        <p id="notice" role="alert" data-own></p>\(sections)</main></body></html>
+        <p id="notice" role="alert" data-own></p>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>
 
         """
     }

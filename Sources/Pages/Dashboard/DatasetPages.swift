@@ -120,13 +120,17 @@ struct DatasetPages {
 
     private static func waiting(_ dataset: Dataset) -> HTML {
         let reasons: [HTML] = dataset.waitingFor.map { "<p>\($0)</p>" }
-        return reasons.isEmpty ? "" : "<section id=\"waiting\" class=\"card\"><h2>Why it waits</h2>\(reasons)</section>"
+        let hint: HTML = .note(
+            "You need no terminal for Bluesky: check in this tab, or invite friends. Vouching and sampling are under Volunteers."
+        )
+        return reasons.isEmpty
+            ? "" : "<section id=\"waiting\" class=\"card\"><h2>Why it waits</h2>\(reasons)\(hint)</section>"
     }
 
     private static func checking(at bluesky: WebAddress) -> HTML {
         """
         <section id="checking" class="card half" data-own data-bluesky="\(bluesky.base)"><h2>Check in this tab</h2>
-        <p>This browser looks Bluesky accounts up, for all datasets, while the page is open. Its results are vouched for.</p>
+        <p>This browser looks Bluesky accounts up, for all datasets, while the page is open. It is vouched for while it works.</p>
         <div class="buttons"><button id="check" type="button">Start checking</button></div>
         <p id="status" role="status" data-state="stopped">Nothing is checked until you start.</p></section>
         """
@@ -149,7 +153,7 @@ struct DatasetPages {
         return """
             <section id="answers" class="card" data-own data-path="\(path)"><h2>Answers</h2>
             <form id="filter" class="fields" role="search"><div><label for="search">Search your columns</label>\
-            <input id="search" type="search"></div>\(dataset.questions.contains("dm") ? filters : "")</form>
+            <input id="search" type="search" maxlength="200"></div>\(dataset.questions.contains("dm") ? filters : "")</form>
             <p class="links">Download: <a data-format="xlsx" href="\(path)/export?format=xlsx" download="\(dataset.name)-answers.xlsx">Table (Excel)</a>
             <a data-format="csv" href="\(path)/export?format=csv" download="\(dataset.name)-answers.csv">Table (CSV)</a>
             \(dataset.questions == ["dm"] ? "" : graph)</p>

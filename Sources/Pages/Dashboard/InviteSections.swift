@@ -52,7 +52,9 @@ struct InviteSections {
         func box(_ id: String, _ label: String, _ isOn: Bool) -> HTML {
             "<label class=\"check\"><input id=\"\(id)\" type=\"checkbox\"\(isOn ? " checked" : "")>\(label)</label>"
         }
-        let lines: [HTML] = (settings.publicAbout ?? "").split(whereSeparator: \.isNewline).map { "\(String($0))\n" }
+        let lines: [HTML] = (settings.publicAbout ?? "").split(
+            omittingEmptySubsequences: false, whereSeparator: \.isNewline
+        ).enumerated().map { "\($0 == 0 ? "" : "&#10;" as HTML)\(String($1))" }
         return """
             <section id="rules" class="card half" data-own><h2>The page for volunteers</h2>
             <form id="rules-form" data-services="\(services.map(\.name).joined(separator: " "))">

@@ -25,10 +25,26 @@ struct WorkOverview {
 
     var sections: [HTML] {
         [
-            "<section class=\"card\"><h2>All work</h2>\(progress)\(figures)</section>", waiting,
+            "<section class=\"card\"><h2>\(heading)</h2>\(progress)\(otherWork)\(figures)</section>", waiting,
             "<section class=\"card half\"><h2>Verdicts</h2>\(verdicts)</section>",
             "<section class=\"card half\"><h2>Volunteers</h2>\(clients)</section>", byService, discovery,
         ]
+    }
+
+    private var isAboutDM: Bool {
+        services.contains {
+            totals.servicesOfDM.contains($0.name) && $0.counts.unfinished + $0.counts.done + $0.counts.failed > 0
+        }
+    }
+    private var heading: String { isAboutDM ? "Who accepts messages" : "Work" }
+
+    /// The tasks of other questions that are not finished, while the bar leaves them out.
+    private var otherTasks: Int {
+        isAboutDM ? services.reduce(0) { $0 + (totals.servicesOfDM.contains($1.name) ? 0 : $1.counts.unfinished) } : 0
+    }
+
+    private var otherWork: HTML {
+        otherTasks == 0 ? "" : "<p>Still open for other questions: \(otherTasks). See Services below.</p>"
     }
 
     private var waiting: HTML {
@@ -91,7 +107,7 @@ struct WorkOverview {
     private var timeLeft: String {
         let left = counts.pending + counts.bucketed + counts.leased
         let rate = stats.resultsPerSecond
-        guard left > 0, rate > 0 else { return "" }
+        guard left > 0, rate > 0, otherTasks == 0 else { return "" }
         return ", about \(HTML.duration(Double(left) / rate)) to go at this rate"
     }
 

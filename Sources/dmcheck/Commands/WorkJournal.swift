@@ -51,7 +51,7 @@ final class WorkJournal: Sendable {
     func watchJob(at client: ClusterClient) async {
         var (pause, told): (Duration, Int?) = (.seconds(2), nil)
         while !json, (try? await Task.sleep(for: pause)) != nil {
-            pause = .seconds(10)
+            pause = .seconds(Terminal.canRewriteLines(of: STDERR_FILENO) ? 10 : 30)
             guard let totals = latest.withLock({ $0 }), totals.leases > 0 else { continue }
             await readJob(at: client)
             Terminal.progress(progress(totals))

@@ -22,6 +22,10 @@ struct ManualLinkTests {
                 let parts = link.components(separatedBy: "#")
                 let file =
                     parts[0].isEmpty ? page.file : page.file.deletingLastPathComponent().appending(path: parts[0])
+                if file.pathExtension == "png", file.deletingLastPathComponent().path == ManualPage.folder.path {
+                    #expect(FileManager.default.fileExists(atPath: file.path), "\(page.name): \(link)")
+                    continue
+                }
                 guard let target = pages.first(where: { $0.file.path == file.path }) else {
                     Issue.record("\(page.name): \(link) is no page of the manual")
                     continue

@@ -94,6 +94,18 @@ struct WithdrawalTests {
         #expect(try shards.user("checked")?.verdicts.map(\.validTo) == [nil])
     }
 
+    @Test("settings that were changed to stop a flood change nothing, and an operator's recheck stays")
+    func N15_changedSettings() throws {
+        try list("liar", ["junk": nil, "shared": nil, "wanted": nil], by: crawl.eve)
+        try list("honest", ["shared": nil], by: crawl.ann)
+        try shards.configure(.followings) { ($0.settings.maxDepth, $0.settings.discoverFor) = (0, []) }
+        try crawl.apply(.recheck([name("wanted")], Marking(service: .followings, lane: .normal)), at: "wanted")
+        let revert = try shards.revert(crawl.eve)
+        #expect(try waiting() == ["liar", "shared", "wanted"])
+        try shards.undo(revert)
+        #expect(try waiting() == ["junk", "shared", "wanted"])
+    }
+
     @Test("a right result is accepted once the false id is gone")
     func N15_falseID() throws {
         try list("seed", ["real": "666"], by: crawl.eve)

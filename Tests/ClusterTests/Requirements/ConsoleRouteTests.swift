@@ -44,10 +44,13 @@ struct ConsoleRouteTests {
             #expect(try await register(1, [:], node).json["displayName"] == "Anna Müller")
             #expect(try await register(1, ["displayName": ""], node).json["displayName"] == .null)
             #expect(try await register(2, ["screenName": "Anna Müller"], node).status == 422)
-            let settings: JSON = ["publicPage": true, "publicTitle": "<i>{{about}}", "publicAbout": "One\nTwo & three"]
+            let settings: JSON = [
+                "publicPage": true, "publicTitle": "<i>{{about}}", "publicAbout": "One\nTwo & th\u{200D}ree",
+            ]
             #expect(try await node.api.operate(.PATCH, "/v1/settings", settings).json["publicTitle"] == "<i>{{about}}")
-            let page = try await node.api.call(.GET, "/volunteer").text
-            #expect(["<h1>&lt;i&gt;{{about}}</h1>", ">One</p>", ">Two &amp; three</p>"].allSatisfy(page.contains))
+            let page = try await node.api.call(.GET, "/volunteer?fbclid=1").text
+            #expect(
+                ["<h1>&lt;i&gt;{{about}}</h1>", ">One</p>", ">Two &amp; th\u{200D}ree</p>"].allSatisfy(page.contains))
         }
     }
 

@@ -61,7 +61,9 @@ struct SessionTests {
                 return String(link.trimmingPrefix(node.api.base))
             }
             let (first, second) = (try await path(), try await path())
-            #expect(try await node.api.call(.GET, first, headers: page).status == 200)
+            for method in [HTTPMethod.HEAD, .GET] {
+                #expect(try await node.api.call(method, first, headers: page).status == 200)
+            }
             #expect(try await node.api.call(.GET, first, headers: page).text.contains("used already"))
             node.clock.advance(by: .seconds(601))
             #expect(try await node.api.call(.GET, second, headers: page).status == 401)
@@ -81,7 +83,8 @@ struct SessionTests {
             }
             #expect(try await node.api.operate(.GET, "/").text.contains("&lt;b&gt;Private"))
             for (path, status) in [
-                ("/dashboard/datasets/people", 401), ("/volunteer", 404), ("/nothing", 404), ("/?a=1", 400),
+                ("/dashboard/datasets/people", 401), ("/volunteer", 404), ("/nothing", 404),
+                ("/dashboard/users?service=%21", 400),
             ] {
                 let answer = try await node.api.call(.GET, path, headers: page)
                 #expect(answer.status == status && answer.text.hasPrefix("<!doctype html>"), "\(path)")
