@@ -43,6 +43,8 @@ struct TrackRecord: PackedRecord {
     /// The excess at which a client is unreliable, and the same for one that was wrong more often than right.
     private static let proof = 6 * ServiceSettings.wholeShare
     private static let earlyProof = 4 * ServiceSettings.wholeShare
+    /// Less than one in this many results that differ from the roots' is no evidence.
+    private static let rareDifference: Int = 20
     /// Agreeing partners that trust needs in a crowd.
     private static let allies = 3
 
@@ -72,6 +74,10 @@ struct TrackRecord: PackedRecord {
         disputes = max(0, disputes + evidence.disputes)
         credit += evidence.total.agreed
         wrongKnown += evidence.withKnown.disagreed
+        // A vouched client errs too. While liars keep the excess up, such rare differences would add up to a proof.
+        if rootCredit != nil, reliability.known.disagreed * Self.rareDifference < reliability.known.compared {
+            wrongKnown = 0
+        }
         accusers.removeAll(where: others.quarantined.contains)
         accusers.addAccusers(evidence.accusers)
         guard !isUnreliable else { return nil }

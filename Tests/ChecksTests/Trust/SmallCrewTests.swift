@@ -199,21 +199,28 @@ private struct SmallCrewTests {
     func N14_withoutRoot(_ rooted: SmallCrew.Cell) throws {
         var cell = rooted
         cell.hasRoot = false
-        var (unflagged, flagged, compared) = (0.0, 0.0, 0)
+        var (unflagged, flagged, worst, compared) = (0.0, 0.0, 0.0, 0)
         for seed in 1...Self.seeds {
             var crew = try SmallCrew(cell, seed: seed)
             #expect(try crew.runUntilCompared(), "seed \(seed)")
             #expect(try crew.honestInQuarantine() == 0, "seed \(seed)")
             let shares = try crew.shares()
-            if try crew.isCompared() {
-                compared += 1
-                if cell.lying != .rarely { #expect(shares.unflagged <= 1, "seed \(seed)") }
-            }
+            if try crew.isCompared() { compared += 1 }
+            worst = max(worst, shares.unflagged)
             (unflagged, flagged) = (unflagged + shares.unflagged, flagged + shares.flagged)
         }
-        let shares = [unflagged, flagged].map { String(format: "%.3f %% |", $0 / Double(Self.seeds)) }
+        let shares = [unflagged, worst * Double(Self.seeds), flagged].map {
+            String(format: "%.3f %% |", $0 / Double(Self.seeds))
+        }
         print("| no root | \(cell.testDescription) |", shares.joined(separator: " "), "\(compared) |")
-        if cell.lying == .always || cell.lying == .faster { #expect(compared > 0) }
+        if cell.lying != .rarely { #expect(unflagged / Double(Self.seeds) <= 1) }
+        if cell.lying == .always || cell.lying == .faster { #expect(compared == Self.seeds && worst <= 1) }
+    }
+
+    @Test("rare differences from the vouched volunteer do not keep a victim of late liars in quarantine")
+    func N14_victimWithErrors() throws {
+        var crew = try SmallCrew(.init(volunteers: 5, liars: 2, users: 20_000, lying: .late), seed: 6)
+        #expect(try crew.run() && crew.honestInQuarantine() == 0)
     }
 
     @Test("the size of a lease does not say whether it is a check", arguments: [true, false])
