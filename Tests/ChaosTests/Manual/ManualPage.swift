@@ -28,7 +28,8 @@ struct ManualPage {
 
     /// The README first.
     static func all() throws -> [ManualPage] {
-        try (["README.md"] + FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()).map(ManualPage.init)
+        let pages = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".md") }
+        return try (["README.md"] + pages.sorted()).map(ManualPage.init)
     }
 
     var name: String { file.lastPathComponent }
