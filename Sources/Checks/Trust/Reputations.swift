@@ -102,6 +102,7 @@ final class Reputations {
             // The accusers of a quarantined client are kept, in case they are found out.
             if context.hasRoots, reputation.tracks[index].isUnreliable { return }
             if context.hasRoots {
+                reputation.tracks[index].dismissAccusers(among: statuses.quarantined, settings: settings)
                 reputation.roots[credit: index] += (hasRoot ? evidence.total : evidence.withKnown).agreed
             }
             let rivalry: Rivalry = rivalry(of: reputation)

@@ -60,6 +60,22 @@ struct TrackRecord: PackedRecord {
             && (wrongKnown > 0 ? wrongKnown <= excused : accusers.count(where: clients.contains) * 2 > accusers.count)
     }
 
+    /// Drops the accusers that are quarantined, and their share of the disagreements behind the excess. Otherwise the
+    /// client's own rare errors would find new accusers for an excess that liars have caused.
+    mutating func dismissAccusers(among quarantined: Set<ClientID>, settings: ServiceSettings) {
+        let dismissed: Int = accusers.count(where: quarantined.contains)
+        guard dismissed > 0 else { return }
+        let suspect: Range<Int> = excess(settings).start..<periods.count
+        let disagreed: Int = periods[suspect].reduce(0) { $0 + $1.agreement.disagreed }
+        var excused: Int = max(0, disagreed - wrongKnown) * dismissed / accusers.count
+        for index in suspect {
+            let share: Int = min(excused, periods[index].agreement.disagreed)
+            periods[index].agreement.compared -= share
+            excused -= share
+        }
+        accusers.removeAll(where: quarantined.contains)
+    }
+
     mutating func withdrawTrust(keeping agreed: Int) { (isTrusted, credit) = (false, min(credit, agreed)) }
 
     /// - Parameters:

@@ -84,6 +84,24 @@ struct VouchingTests {
         #expect(try !campaign.isQuarantined(victim))
     }
 
+    @Test("a victim that was not quarantined has nothing to make up for once its accusers are found out")
+    func N14_dismissedAccusers() throws {
+        let campaign = try Campaign(shards: 1)
+        let crew = try campaign.volunteers(1...7)
+        let (liars, victim) = ([crew[0], crew[1]], crew[2])
+        try campaign.add(40)
+        try campaign.finish([], liars: liars)
+        try campaign.add(40)
+        try campaign.finish([victim])
+        try campaign.finish([], liars: liars)
+        let record = try #require(try campaign.record(victim))
+        try #require(record.reliability?.agreement.disagreed ?? 0 >= 20 && record.state != .quarantined)
+        for liar in liars { try campaign.order(.quarantine(liar.id, reason: "lies"), about: liar) }
+        try campaign.add(40)
+        try campaign.finish([victim, crew[3]])
+        #expect(try campaign.isTrusted(victim))
+    }
+
     @Test(
         "turning sampling off accepts waiting and failed results, and those of a live lease", arguments: [false, true])
     func turningOff(haveFailed: Bool) throws {
