@@ -15,6 +15,8 @@ package struct Scenario {
     package var redundancy = 1
     /// Whether verdicts are confirmed by sampling. The first volunteer then lies about every user.
     package var samplesTrust = false
+    /// Whether an operator vouches for the second volunteer and takes that back, over and over.
+    package var vouches = false
     /// Whether lists are reported, users discovered and liars reverted, next to the other work.
     package var crawls = false
     /// Whether datasets are added, replaced, exported, rechecked and deleted, next to the other work.
@@ -93,6 +95,8 @@ package struct RunCounters: Hashable, Sendable {
     package var forbiddenCalls = 0
     /// Volunteers that sampled trust has quarantined.
     package var quarantines = 0
+    /// Orders to vouch for a volunteer, or to take that back, that were carried out.
+    package var vouchings = 0
     /// Exports of datasets that were read to their end and compared.
     package var exports = 0
     /// Uploads that were given up, with or without a word to the catalog.
@@ -241,6 +245,13 @@ extension Scenario {
     package static var trust: Scenario {
         var scenario = Scenario.rough
         scenario.samplesTrust = true
+        return scenario
+    }
+
+    /// The same with a root of trust that comes and goes.
+    package static var vouching: Scenario {
+        var scenario = Scenario.trust
+        scenario.vouches = true
         return scenario
     }
 

@@ -107,6 +107,7 @@ final class ScenarioRun {
         cluster.add(reader)
         for volunteer in volunteers { cluster.add(volunteer, after: cluster.draw(0...500)) }
         cluster.add(adversary)
+        if scenario.vouches { startVouching(for: volunteers[1]) }
         crawl?.start(in: cluster)
         datasets?.start()
         accounts?.start()
@@ -121,6 +122,19 @@ final class ScenarioRun {
             cluster.auditPlacement()
             try datasets?.auditCounts()
         }
+    }
+
+    private func startVouching(for volunteer: Volunteer) {
+        let organiser = ScriptedActor(pause: 1000...8000)
+        organiser.plan = { [unowned self] actor in
+            guard !volunteer.isSteady else { return }
+            let order: Vouching = cluster.counters.vouchings % 3 == 2 ? .withdrawn : .given
+            actor.send(CommandCall(.vouch(volunteer.id, order), to: .client(volunteer.id)).by(caller)) {
+                [unowned self] in
+                if case .success = $0 { cluster.counters.vouchings += 1 }
+            }
+        }
+        cluster.add(organiser)
     }
 
     // MARK: Settling

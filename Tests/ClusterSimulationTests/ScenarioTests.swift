@@ -184,6 +184,11 @@ struct ScenarioTests {
         if seed == 11_001 { #expect(result.counters.quarantines == 1) }
     }
 
+    @Test("the same holds while a root of trust comes and goes", arguments: Seeds.some(2, from: 11_001))
+    func vouching(seed: UInt64) throws {
+        #expect(try run(.vouching, seed: seed, atLeast: Floor(grants: 30, reports: 100)).counters.vouchings >= 2)
+    }
+
     @Test("every export of a dataset has each row once, in order", arguments: Seeds.some(2, from: 12_001))
     func datasets(seed: UInt64) throws {
         let counters = try run(.datasets, seed: seed, atLeast: Floor(grants: 10, reports: 30)).counters
