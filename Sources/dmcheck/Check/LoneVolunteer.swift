@@ -34,7 +34,7 @@ final class LoneVolunteer: Sendable {
         AsyncStream.makeStream()
 
     init(_ platform: Platform, _ command: CheckCommand, socket: String) throws {
-        let addresses = WebAddresses(environment: ProcessInfo.processInfo.environment)
+        let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
         let api = WatchedPlatform(
             try PlatformConnection(
                 base: addresses[platform], proxies: addresses.proxies,

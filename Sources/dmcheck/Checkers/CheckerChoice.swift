@@ -39,7 +39,7 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
     ///
     /// - Throws: If a URL or the token file cannot be used.
     func checker(environment: [String: String], tokenFile: String?) throws -> any Checker {
-        let addresses = WebAddresses(environment: environment)
+        let addresses = PlatformAddresses(environment: environment)
         switch self {
         case .platform(let platform):
             // A bad file should show before a lease is taken.
@@ -56,7 +56,7 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
 }
 
 /// The base addresses of the platforms, and the proxies that lead there.
-struct WebAddresses {
+struct PlatformAddresses {
     let environment: [String: String]
 
     subscript(platform: Platform) -> String { replacement(for: platform) ?? platform.definition.terms.address }
