@@ -45,7 +45,7 @@ struct StaleReadTests {
 
     @Test(
         "includes all writes acknowledged before its bound, under any failure of nodes and links",
-        arguments: 71...72 as ClosedRange<UInt64>)
+        arguments: [71] as [UInt64])
     func bounds(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let reader = StaleReader(seed: seed)

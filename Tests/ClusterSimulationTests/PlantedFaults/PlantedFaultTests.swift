@@ -6,7 +6,7 @@ import Testing
 @Suite("Planted faults")
 struct PlantedFaultTests {
     /// The seed to try first, for faults that few seeds show. An outdated entry only makes the search slower.
-    private static let hints: [PlantedFault: UInt64] = [.forgetTombstone: 5, .ignoreUndo: 3, .revertTooLittle: 3]
+    private static let hints: [PlantedFault: UInt64] = [.ignoreUndo: 6, .revertTooLittle: 3, .trustOlderLists: 2]
 
     /// The detectors and seeds whose control has begun. Many faults share one.
     private static let controls = Mutex<Set<String>>([])

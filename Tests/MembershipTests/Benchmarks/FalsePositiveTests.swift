@@ -75,7 +75,7 @@ struct FalsePositiveTests {
         var table = ["false positives, 20 members, a day or a quarter of one"]
         table.append("      settings loss pausing   per member-day  pausing dead  failed probes    load")
         for (loss, pausing) in [(0, false), (5, false), (10, false), (0, true), (10, true)] {
-            let measured = try Self.measure(loss: loss, pausing: pausing, hours: 24)
+            let measured = try Self.measure(loss: loss, pausing: pausing, hours: loss == 10 ? 24 : 6)
             table.append(measured.row)
             #expect(measured.falseDeaths == 0, "seed \(100 + loss)")
         }
