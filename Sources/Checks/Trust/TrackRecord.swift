@@ -89,7 +89,9 @@ struct TrackRecord: PackedRecord {
         file(evidence.total, at: evidence.granted)
         disputes = max(0, disputes + evidence.disputes)
         credit += evidence.total.agreed
-        wrongKnown += evidence.withKnown.disagreed
+        let (excess, start) = excess(settings)
+        // A vouched client settles old disputes in batches. Errors from before the excess began say nothing about it.
+        if rootCredit == nil || evidence.granted >= periods[start].start { wrongKnown += evidence.withKnown.disagreed }
         // A vouched client errs too. While liars keep the excess up, such rare differences would add up to a proof.
         if rootCredit != nil, reliability.known.disagreed * Self.rareDifference < reliability.known.compared {
             wrongKnown = 0
@@ -97,7 +99,6 @@ struct TrackRecord: PackedRecord {
         accusers.removeAll(where: others.quarantined.contains)
         accusers.addAccusers(evidence.accusers)
         guard !isUnreliable else { return nil }
-        let (excess, start) = excess(settings)
         if excess == 0 { (wrongKnown, accusers) = (0, []) }
         let partners = reliability.partners.filter { !others.quarantined.contains($0.client) }
         let allies = partners.count { $0.agreement.agreed > $0.agreement.disagreed && !accusers.contains($0.client) }

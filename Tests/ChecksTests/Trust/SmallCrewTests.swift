@@ -217,9 +217,13 @@ private struct SmallCrewTests {
         if cell.lying == .always || cell.lying == .faster { #expect(compared == Self.seeds && worst <= 1) }
     }
 
-    @Test("rare differences from the vouched volunteer do not keep a victim of late liars in quarantine")
-    func N14_victimWithErrors() throws {
-        var crew = try SmallCrew(.init(volunteers: 5, liars: 2, users: 20_000, lying: .late), seed: 6)
+    /// Among 40, the vouched one settles the disputes about the victim's old errors just after liars have outvoted it.
+    @Test(
+        "rare differences from the vouched volunteer do not keep a victim of late liars in quarantine",
+        arguments: [5, 40])
+    func N14_victimWithErrors(volunteers: Int) throws {
+        var crew = try SmallCrew(
+            .init(volunteers: volunteers, liars: volunteers * 2 / 5, users: 20_000, lying: .late), seed: 6)
         #expect(try crew.run() && crew.honestInQuarantine() == 0)
     }
 
