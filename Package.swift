@@ -8,7 +8,7 @@ let language: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
-/// Limits the package to these targets and their dependencies. `Scripts/sanitize` and `Scripts/fuzz` use it.
+/// Limits the package to these targets and their dependencies. `Scripts/test SUITE`, `sanitize` and `fuzz` use it.
 let part = Context.environment["DMCHECK_PART"]?.split(separator: " ").map { String($0) }
 
 /// libFuzzer needs to see which edges and comparisons an input reaches.
@@ -168,7 +168,7 @@ let package = Package(
                 "Checks", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults",
                 "ShardStore",
             ],
-            path: "Tests/ClusterSimulation",
+            path: "Tests/Simulation/ClusterSimulation",
             swiftSettings: strict
         ),
         .target(name: "LocalCluster", swiftSettings: strict),
@@ -194,26 +194,29 @@ let package = Package(
                 "CSQLite",
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
-            path: "Tests/Benchmarks",
+            path: "Tests/Tools/Benchmarks",
             swiftSettings: strict
         ),
         .target(
             name: "PlantedFaults", dependencies: ["Checks", "Consensus", "Coordinator", "HashRing", "ShardStore"],
-            path: "Tests/PlantedFaults", swiftSettings: strict),
+            path: "Tests/Simulation/PlantedFaults", swiftSettings: strict),
         // Compiled as another package would compile it: it sees only public names.
         .target(
-            name: "ReleasedNames", dependencies: ["CheckClient"], path: "Tests/Releases/Names", packageAccess: false,
+            name: "ReleasedNames", dependencies: ["CheckClient"], path: "Tests/Fixtures/Releases/Names",
+            packageAccess: false,
             swiftSettings: unoptimized),
-        .target(name: "SeededRandom", path: "Tests/SeededRandom", swiftSettings: strict),
-        .target(name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/CrawlModel", swiftSettings: strict),
-        .target(name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/ChaosChecker", swiftSettings: strict),
+        .target(name: "SeededRandom", path: "Tests/Tools/SeededRandom", swiftSettings: strict),
+        .target(
+            name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/Tools/CrawlModel", swiftSettings: strict),
+        .target(
+            name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/Tools/ChaosChecker", swiftSettings: strict),
         .target(
             name: "PacketFaults",
             dependencies: [
                 "SeededRandom",
                 nio("NIOCore"), nio("NIOPosix"),
             ],
-            path: "Tests/PacketFaults",
+            path: "Tests/Tools/PacketFaults",
             swiftSettings: strict
         ),
         .executableTarget(
@@ -224,49 +227,64 @@ let package = Package(
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
             ],
-            path: "Tests/Chaos",
+            path: "Tests/Tools/Chaos",
             swiftSettings: strict
         ),
         .testTarget(
-            name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"], swiftSettings: unoptimized),
-        .testTarget(name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], swiftSettings: unoptimized),
+            name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"],
+            path: "Tests/Unit/ChaosCheckerTests", swiftSettings: unoptimized),
+        .testTarget(
+            name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], path: "Tests/Unit/ChaosScheduleTests",
+            swiftSettings: unoptimized),
         .testTarget(
             name: "PacketFaultsTests",
             dependencies: [
                 "PacketFaults",
                 nio("NIOCore"), nio("NIOPosix"),
-            ],
+            ], path: "Tests/Unit/PacketFaultsTests",
             swiftSettings: unoptimized
         ),
-        .testTarget(name: "CodingTests", dependencies: ["Coding"], swiftSettings: unoptimized),
-        .testTarget(name: "CryptographyTests", dependencies: ["Cryptography"], swiftSettings: unoptimized),
-        .testTarget(name: "MembershipTests", dependencies: ["Membership"], swiftSettings: strict),
+        .testTarget(
+            name: "CodingTests", dependencies: ["Coding"], path: "Tests/Unit/CodingTests", swiftSettings: unoptimized),
+        .testTarget(
+            name: "CryptographyTests", dependencies: ["Cryptography"], path: "Tests/Unit/CryptographyTests",
+            swiftSettings: unoptimized),
+        .testTarget(
+            name: "MembershipTests", dependencies: ["Membership"], path: "Tests/Unit/MembershipTests",
+            swiftSettings: strict),
         .testTarget(
             name: "CoordinatorTests",
             dependencies: [
                 "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
-            ],
+            ], path: "Tests/Unit/CoordinatorTests",
             swiftSettings: unoptimized
         ),
         .testTarget(
             name: "ClusterSimulationTests",
             dependencies: [
                 "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
-            ],
+            ], path: "Tests/Simulation/ClusterSimulationTests",
             swiftSettings: unoptimized),
         .testTarget(
             name: "WireTests", dependencies: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
+            path: "Tests/Unit/WireTests",
             swiftSettings: unoptimized),
-        .testTarget(name: "ShardStoreTests", dependencies: ["ShardStore"], swiftSettings: unoptimized),
+        .testTarget(
+            name: "ShardStoreTests", dependencies: ["ShardStore"], path: "Tests/Unit/ShardStoreTests",
+            swiftSettings: unoptimized),
         .testTarget(
             name: "ChecksTests", dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore"],
+            path: "Tests/Unit/ChecksTests",
             swiftSettings: unoptimized),
         .testTarget(
-            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"], swiftSettings: unoptimized
+            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"],
+            path: "Tests/Unit/TablesTests", swiftSettings: unoptimized
         ),
-        .testTarget(name: "HashRingTests", dependencies: ["HashRing"], swiftSettings: strict),
         .testTarget(
-            name: "ConsensusTests", dependencies: ["Consensus"], resources: [.copy("Scenarios")],
+            name: "HashRingTests", dependencies: ["HashRing"], path: "Tests/Unit/HashRingTests", swiftSettings: strict),
+        .testTarget(
+            name: "ConsensusTests", dependencies: ["Consensus"], path: "Tests/Unit/ConsensusTests",
+            resources: [.copy("Scenarios")],
             swiftSettings: strict),
         .testTarget(
             name: "NodeTests",
@@ -278,7 +296,7 @@ let package = Package(
                 .product(name: "Metrics", package: "swift-metrics"),
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ],
+            ], path: "Tests/Unit/NodeTests",
             exclude: ["Corpus"],
             swiftSettings: unoptimized
         ),
@@ -287,11 +305,12 @@ let package = Package(
             dependencies: [
                 "CheckClient", "Values",
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-            ],
+            ], path: "Tests/Unit/CheckClientTests",
             swiftSettings: unoptimized
         ),
         .testTarget(
-            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"], swiftSettings: unoptimized
+            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"],
+            path: "Tests/Unit/dmcheckTests", swiftSettings: unoptimized
         ),
         .target(
             name: "FuzzedDecoders",
@@ -301,11 +320,12 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
             ],
-            path: "Tests/Fuzzers/Decoders",
+            path: "Tests/Tools/Fuzzers/Decoders",
             swiftSettings: strict
         ),
         .testTarget(
             name: "FuzzerTests", dependencies: ["Checks", "FuzzedDecoders", "HashRing", "Node"],
+            path: "Tests/Unit/FuzzerTests",
             swiftSettings: unoptimized),
         .target(
             name: "TestSupport",
@@ -314,7 +334,7 @@ let package = Package(
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nio("NIOCore"), nio("NIOHTTP1"),
             ],
-            path: "Tests/TestSupport",
+            path: "Tests/EndToEnd/TestSupport",
             swiftSettings: unoptimized
         ),
         .testTarget(
@@ -325,7 +345,7 @@ let package = Package(
                 nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOHTTP1"), tls,
-            ],
+            ], path: "Tests/EndToEnd/ClusterTests",
             swiftSettings: unoptimized
         ),
         .testTarget(
@@ -334,7 +354,7 @@ let package = Package(
                 "Checks", "dmcheck", "LocalCluster", "SeededRandom", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nio("NIOCore"), nio("NIOHTTP1"), tls,
-            ],
+            ], path: "Tests/EndToEnd/ChaosTests",
             swiftSettings: unoptimized
         ),
     ]
@@ -343,7 +363,7 @@ let package = Package(
 if isFuzzing {
     package.targets.append(
         .executableTarget(
-            name: "Fuzzer", dependencies: ["FuzzedDecoders"], path: "Tests/Fuzzers/Fuzzer", swiftSettings: strict,
+            name: "Fuzzer", dependencies: ["FuzzedDecoders"], path: "Tests/Tools/Fuzzers/Fuzzer", swiftSettings: strict,
             // The other linkers of the toolchain cannot handle the instrumentation's sections.
             linkerSettings: [.unsafeFlags(instrumentation + ["-use-ld=lld"], .when(platforms: [.linux]))]))
 }

@@ -81,17 +81,47 @@ build() {
     [[ -x $binary ]] || fail "no program at $binary"
 }
 
+require_swift() {
+    command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
+}
+
+# `swift build` with the settings that all scripts share, so that none of them builds again what another has built.
+# DMCHECK_BUILD_LIMIT: the seconds that it may take.
+swift_build() {
+    # SwiftPM looks for the toolchain's libraries beside its compiler.
+    local toolchain=$root/.build/toolchain libraries
+    libraries=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/swift".*|\1|p')
+    mkdir -p "$toolchain/bin"
+    ln -sfn "$libraries" "$toolchain/lib"
+    cmp -s "$root/Scripts/lib-swiftc" "$toolchain/bin/swiftc" || cp "$root/Scripts/lib-swiftc" "$toolchain/bin/swiftc"
+    # A plan that is kept from a build with `--product` would build every product of every dependency.
+    SWIFT_EXEC=$toolchain/bin/swiftc SWIFT_EXEC_MANIFEST=$(command -v swiftc) DMCHECK_SOURCES=$root/Sources \
+        timeout --foreground "${DMCHECK_BUILD_LIMIT:-0}" \
+        swift build --package-path "$root" -c release -debug-info-format none --disable-build-manifest-caching "$@"
+}
+
+# announce_build SECONDS: before a first build, says how long it takes. SECONDS is its processor time on a fast machine.
+announce_build() {
+    [[ ! -e $root/.build/release/dmcheck ]] || return 0
+    # The largest modules are built one after the other, so more than three cores hardly help.
+    local cores minutes
+    cores=$(nproc)
+    minutes=$(($1 / 60 / (cores < 3 ? cores : 3) + 1))
+    say "The first build takes $minutes to $((2 * minutes)) minutes on this machine. Later runs start at once."
+}
+
 # Builds only if a source has changed, because even an empty build reads all packages first.
 build_product() {
     # Package.resolved is not a source: the first build writes it.
     local stamp=$root/.build/built-$1 sources=("$root/Package.swift" "$root/Sources")
     [[ $1 == dmcheck ]] || sources+=("$root/Tests")
     if [[ -x $root/.build/release/$1 && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]; then return; fi
+    require_swift
+    announce_build 900
     install_missing
-    command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
     mkdir -p "$root/.build"
     touch "$stamp.new"
-    swift build --package-path "$root" -c release --product "$1" 2>&1 | show_build "$1" "$root/.build/$1.log" \
+    swift_build --product "$1" 2>&1 | show_build "$1" "$root/.build/$1.log" \
         || fail "the build failed; its output is in $root/.build/$1.log"
     mv "$stamp.new" "$stamp"
 }
@@ -118,6 +148,15 @@ show_build() {
         fi
     done
     [[ -z $terminal ]] || write_over '' >&2
+}
+
+# The paths of the shared libraries of `binary` that match a pattern.
+libraries() { ldd "$binary" | awk '$2 == "=>" { print $3 }' | grep -E "$1"; }
+
+# Those that come with Swift.
+swift_runtime() {
+    local core
+    core=$(libraries '/libswiftCore\.so$') && libraries . | grep -F "${core%/*}/"
 }
 
 # The value of an option: value_of "$@".

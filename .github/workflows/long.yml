@@ -11,9 +11,9 @@ on:
       seed:
         description: seed of the chaos run; drawn if empty
         default: ""
-      seeds:
-        description: seeds of each simulated scenario
-        default: "2000"
+      seconds:
+        description: seconds for each simulated scenario
+        default: "480"
 
 permissions:
   contents: read
@@ -50,14 +50,14 @@ jobs:
     timeout-minutes: 350
     steps:
       - uses: actions/checkout@v4
-      - name: thousands of seeds
+      # About thirty scenarios of eight minutes each take four hours, however fast the machine is.
+      - name: as many seeds as fit
         env:
-          DMCHECK_SEEDS: ${{ inputs.seeds || '2000' }}
-          DMCHECK_TEST_LIMIT: "18000"
+          BUDGET: ${{ inputs.seconds || '480' }}
           DMCHECK_TRACES: .build/traces
           # Other seeds every time.
           RUN: ${{ github.run_number }}
-        run: DMCHECK_FIRST_SEED=$((RUN * 10000)) Scripts/test --filter ClusterSimulationTests
+        run: DMCHECK_FIRST_SEED=$((RUN * 10000)) Scripts/test --long "$BUDGET"
       - name: traces of failing seeds
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
@@ -102,6 +102,8 @@ jobs:
           - Scripts/sanitize address
           - Scripts/fuzz --seconds 300
           - Scripts/planted-faults
+          - Scripts/test --days-ahead 100
+          - Scripts/test --days-ahead 4018
     runs-on: ubuntu-latest
     container:
       image: swift:6.3

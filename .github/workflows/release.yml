@@ -45,7 +45,9 @@ jobs:
             cp -r packages previous
           fi
       - name: install, upgrade and remove
-        run: Scripts/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
+        run: |
+          Scripts/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
+          Scripts/test-package packages/*.deb packages/*.tar.gz --suite trixie
       - name: run the image
         run: Scripts/test-image packages/*.image.tgz
       - uses: actions/upload-artifact@v4

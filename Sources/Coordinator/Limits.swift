@@ -92,6 +92,10 @@ package enum Limits {
     static let waitWatch = Duration.seconds(60)
     /// How often a shard is purged at most.
     static let purgeInterval = Duration.seconds(1)
+
+    /// How long a new leader delays its first purge while the state version is old. The nodes of a cluster that was off
+    /// may start one after the other.
+    static let raisingTime: Duration = .seconds(600)
     /// Queries for one page of a listing before a partial page is returned.
     static let queriesPerPage = 256
     /// The relations that the record of a user shows, as the interface promises.

@@ -158,7 +158,8 @@ struct NodeState: ClusterFacts, Sendable {
         case .touches(let home):
             if let command = batches.takeTouches(of: home, in: &agenda) { propose(command, to: home) }
         case .expiry(let shard): duties[shard.index].expire(&groups[shard.index + 1], in: &agenda)
-        case .purge(let shard): duties[shard.index].purge(&groups[shard.index + 1], in: &agenda)
+        case .purge(let shard):
+            duties[shard.index].purge(&groups[shard.index + 1], stateVersion: registry.stateVersion, in: &agenda)
         case .job(let shard): scheduleUpkeep(shard)
         case .call(let id): giveUp(router.take(id))
         case .abandonedCall(let id, let place): giveUp(router.take(id, at: place))

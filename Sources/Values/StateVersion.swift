@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 7
+    package static let newest: UInt32 = 8
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -26,4 +26,6 @@ package enum StateVersion {
     package static let roots: UInt32 = 7
     /// Added spent sign-in tickets, revoked invites, display names, and the settings `publicTitle` and `publicAbout`.
     package static let console: UInt32 = 7
+    /// From this version on, time in which a shard was off fails no task.
+    package static let downtime: UInt32 = 8
 }

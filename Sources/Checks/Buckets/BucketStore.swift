@@ -171,7 +171,7 @@ final class BucketStore {
                 queue.role == .held
                 ? ready[queue.id]?.entries.first.map { Timestamp(milliseconds: $0.epoch) }
                 : isolated[queue.id]?.firstIsolated
-            return since?.adding(seconds: service.settings.maxWaitSeconds)
+            return since.map { context.endOfWait(for: service.name, since: $0) }
         }.min()
     }
 
@@ -180,11 +180,13 @@ final class BucketStore {
     func giveUpApart() throws {
         for queue in tasks.queues.all where queue.role != .held || !context.hasRoots {
             guard let service = context.service(queue.service), service.state == .active else { continue }
-            let due = context.now.adding(seconds: -service.settings.maxWaitSeconds)
+            func isOver(_ start: Timestamp) -> Bool {
+                context.endOfWait(for: service.name, since: start) <= context.now
+            }
             let entries =
                 queue.role == .held
-                ? (ready[queue.id]?.entries ?? []).filter { $0.epoch <= due.milliseconds }
-                : (isolated[queue.id]?.entries ?? []).filter { $0.isolatedSince.map { $0 <= due } ?? false }
+                ? (ready[queue.id]?.entries ?? []).filter { isOver(Timestamp(milliseconds: $0.epoch)) }
+                : (isolated[queue.id]?.entries ?? []).filter { $0.isolatedSince.map(isOver) ?? false }
             for entry in entries.prefix(Limits.purgeRows) {
                 guard var bucket = try table.bucket(at: entry.first) else { continue }
                 fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)

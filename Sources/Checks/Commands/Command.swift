@@ -173,11 +173,14 @@ extension Command {
 extension ShardMachine {
     /// Dispatches a command to the store that handles it.
     package func apply(_ entry: CommandEnvelope) throws -> Outcome {
+        try parts.noteSilence(until: entry.stamp)
         context.begin(stamp: entry.stamp, seed: entry.seed)
         switch entry.command {
         case .configure(let configuration):
             let sampled: [ServiceName] = context.sampledServices
+            let notedDowntime: Bool = context.notesDowntime
             try context.configure(configuration)
+            if context.notesDowntime, !notedDowntime { try parts.restartWaits() }
             try parts.trust.review(sampled.filter { !context.sampledServices.contains($0) })
             parts.leases.noteAllLive()
             return .done

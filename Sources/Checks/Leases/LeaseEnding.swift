@@ -121,6 +121,7 @@ final class LeaseEnding {
         switch how {
         case .live: break
         case .done: if left > 0 { bucket.rounds += 1 }
+        case .expired where expiredInDowntime(lease): break
         case .expired: if lease.isProven { bucket.attempts += 1 } else { bucket.unproven += 1 }
         case .givenBack, .releasedByReport, .cancelled:
             if lease.isProven {
@@ -129,6 +130,12 @@ final class LeaseEnding {
                 bucket.unproven += 1
             }
         }
+    }
+
+    /// A shard that is on ends a lease within seconds of its grace period. If it was off, the client could not report.
+    private func expiredInDowntime(_ lease: Lease) -> Bool {
+        let grace: Int = context.settings(tasks.service(of: lease.first)).graceSeconds
+        return context.notesDowntime && context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
     }
 
     /// Whether a bucket's users must be leased one by one. Any of these is enough:

@@ -33,6 +33,7 @@ final class ShardContext {
     private(set) var seed = RandomSeed(rawValue: 0)
     private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
     private var services: [ServiceName: Service] = [:]
+    private var downtime = Downtime()
     private var timeChanged = false
     private var credentialChanges: [CredentialChange] = []
 
@@ -45,6 +46,7 @@ final class ShardContext {
         sql = file.sql
         time = try load("time") ?? time
         configuration = try load("configuration") ?? configuration
+        downtime = try load("downtime") ?? downtime
         index()
     }
 
@@ -59,6 +61,17 @@ final class ShardContext {
             time = stamp
             timeChanged = true
         }
+    }
+
+    /// Records that the shard was off while users waited.
+    func noteDowntime(from start: Timestamp, to end: Timestamp) throws {
+        downtime.add(from: start, to: end)
+        try store("downtime", downtime)
+    }
+
+    /// When a user that has waited since `start` reaches the service's `maxWaitSeconds`. Downtime does not count.
+    func endOfWait(for service: ServiceName, since start: Timestamp) -> Timestamp {
+        downtime.end(ofWait: settings(service).maxWaitSeconds, since: start)
     }
 
     /// Records a change for the leader's credential cache.
@@ -111,6 +124,9 @@ final class ShardContext {
     /// Whether state version 7 is in force.
     var hasAccounts: Bool { configuration.stateVersion >= StateVersion.accounts }
     var hasRoots: Bool { configuration.stateVersion >= StateVersion.roots }
+
+    /// Whether state version 8 is in force.
+    var notesDowntime: Bool { configuration.stateVersion >= StateVersion.downtime }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -189,11 +189,27 @@ final class ShardParts {
         try users.flush()
     }
 
-    /// When ``purge()`` next has work to do.
+    /// Notes the silence before an entry with this stamp, if it shows that the shard was off.
+    func noteSilence(until stamp: Timestamp) throws {
+        guard stamp > context.now.adding(seconds: Downtime.silenceSeconds), context.notesDowntime,
+            buckets.nextGivingUp != nil
+        else { return }
+        try context.noteDowntime(from: context.now, to: stamp)
+    }
+
+    /// Lets all waits begin again. Before state version 8, nobody has noted how much of them was downtime.
+    func restartWaits() throws {
+        if buckets.nextGivingUp != nil { try context.noteDowntime(from: Timestamp(milliseconds: 0), to: context.now) }
+    }
+
+    /// When ``purge()`` next has work to do, or must show that the shard is on.
     func nextPurge() throws -> Timestamp? {
-        [
+        let givingUp: Timestamp? = buckets.nextGivingUp
+        let pulse: Timestamp? =
+            givingUp != nil && context.notesDowntime ? context.now.adding(seconds: Downtime.pulseSeconds) : nil
+        return [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
-            buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), buckets.nextGivingUp,
+            buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,
             graph.ledger.nextWakeUp, discovery.nextResumption,
         ].compactMap { $0 }.min()
     }

@@ -52,8 +52,9 @@ final class Acceptance {
         var rows: Int = 0
         for queue in tasks.queues.all where queue.role == .held && context.hasRoots {
             guard let service = context.service(queue.service), service.state == .active else { continue }
-            let due: Int64 = context.now.adding(seconds: -service.settings.maxWaitSeconds).milliseconds
-            for entry in (buckets.ready[queue.id]?.entries ?? []).prefix(while: { $0.epoch <= due }) {
+            for entry in buckets.ready[queue.id]?.entries ?? [] {
+                let start = Timestamp(milliseconds: entry.epoch)
+                guard context.endOfWait(for: service.name, since: start) <= context.now else { break }
                 guard rows < Limits.rowsPerEntry, var bucket = try buckets.table.bucket(at: entry.first) else { return }
                 rows += try 1 + accept(in: &bucket, isOverdue: true)
                 buckets.fail(&bucket, .noAgreement)

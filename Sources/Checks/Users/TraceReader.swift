@@ -111,8 +111,9 @@ final class TraceReader {
                 mismatches.count { $0.account == mismatch.account } >= Limits.agreeingMismatches
             }
             let isAtOnce = failure == .attempts || failure == .accountMismatch && isAgreed
-            let end = (isHeld ? bucket.formed : bucket.isolatedSince)?.adding(
-                seconds: context.settings(service).maxWaitSeconds)
+            let end = (isHeld ? bucket.formed : bucket.isolatedSince).map {
+                context.endOfWait(for: service, since: $0)
+            }
             events.append(
                 EventRecord(
                     at: isAtOnce ? last : max(last, end ?? last), kind: "failed", service: service,

@@ -11,6 +11,7 @@ struct ShardDuties: Sendable {
     /// A durable job is being stepped.
     private var isStepping = false
     private var awaitingJobs: [Ticket] = []
+    private var firstPurge: Duration?
     private var lastPurge: Duration?
     private var purgeTimer = EarliestTimer()
 
@@ -63,12 +64,19 @@ struct ShardDuties: Sendable {
         purgeTimer.set(.purge(shard), at: max(byWall, earliest), in: &agenda)
     }
 
-    mutating func purge(_ group: inout HostedGroup, in agenda: inout Agenda) {
+    mutating func purge(_ group: inout HostedGroup, stateVersion: UInt32, in agenda: inout Agenda) {
         guard purgeTimer.fire(at: agenda.now.monotonic), case .serving = group.leaderState,
             let due = group.summary?.nextPurge
         else { return }
         guard due <= agenda.now.wall else { return schedulePurge(due: due, in: &agenda) }
         lastPurge = agenda.now.monotonic
+        // An older state version would fail every user whose wait has ended while the cluster was off. So a cluster that
+        // starts from older data gets time to raise the version.
+        let first: Duration = firstPurge ?? agenda.now.monotonic
+        firstPurge = first
+        if stateVersion < StateVersion.downtime, agenda.now.monotonic < first + Limits.raisingTime {
+            return schedulePurge(due: due, in: &agenda)
+        }
         group.propose(.shard(.purge), ticket: nil, in: &agenda)
     }
 }

@@ -39,7 +39,8 @@ final class Archive {
         while true {
             var count = 0
             let piece = [UInt8](unsafeUninitializedCapacity: pieceBytes) { buffer, filled in
-                count = Int(zip_fread(part, buffer.baseAddress, zip_uint64_t(pieceBytes)))
+                guard let start = buffer.baseAddress else { return }
+                count = Int(zip_fread(part, start, zip_uint64_t(pieceBytes)))
                 filled = max(count, 0)
             }
             guard count >= 0 else { throw Self.damaged }

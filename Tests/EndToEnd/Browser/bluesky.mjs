@@ -1,0 +1,92 @@
+// A stand-in for Bluesky's public API, written from the lexicons of getProfile, getProfiles, getFollows and getFollowers.
+
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+
+/** Every kind of answer, and its result. BlueskyAnswerTests puts the same table to the command line's checker. */
+export const answers = JSON.parse(readFileSync(new URL("../../Tools/StandIns/bluesky-answers.json", import.meta.url)));
+
+const usual = [
+  { allowIncoming: "all", verdict: "dm" }, { allowIncoming: "none", verdict: "non_dm" },
+  { allowIncoming: "following", verdict: "non_dm" }, { verdict: "non_dm" },
+];
+const odd = [
+  { error: "AccountTakedown", message: "Account has been suspended", verdict: "suspended" },
+  { error: "AccountDeactivated", message: "Account is deactivated", verdict: "nonexistent" },
+  { error: "InvalidRequest", message: "Profile not found", verdict: "nonexistent" },
+  { shownHandle: "renamed.example.com", isFoundOnlyByDID: true, allowIncoming: "all", verdict: "dm" },
+  { shownHandle: "handle.invalid", isFoundOnlyByDID: true, allowIncoming: "all", verdict: "dm" },
+  { shownHandle: "handle.invalid", allowIncoming: "all", verdict: "dm" },
+];
+
+const profile = ({ did, name, shownHandle, allowIncoming, follows, followers }) =>
+  ({ did, handle: shownHandle ?? name, followsCount: follows?.length, followersCount: followers?.length, associated: allowIncoming && { chat: { allowIncoming } } });
+
+export class BlueskyStandIn {
+  /** Each has the verdict that a checker must report. */
+  accounts = [];
+  /** When the requests of browsers came. */
+  times = [];
+  /** The next answers to browsers, each `[status, text, headers]`. */
+  faults = [];
+  #byActor = new Map();
+  #gate = null;
+  server = createServer((request, response) => this.#serve(request, response));
+
+  /** Makes accounts, one in `oddEvery` an odd case, and returns them as rows for an import. */
+  add(count, oddEvery) {
+    return Array.from({ length: count }, () => {
+      const index = this.accounts.length;
+      const kind = index % oddEvery === 0 ? odd[index / oddEvery % odd.length] : usual[index % usual.length];
+      const letters = String(index).padStart(24, "0").replace(/\d/g, digit => "abcdefghij"[digit]);
+      const account = { name: `user${index}.example.com`, did: `did:plc:${letters}`, ...kind };
+      this.accounts.push(account);
+      this.#byActor.set(account.did, account);
+      if (account.isFoundOnlyByDID) return { screenName: account.name, accountID: account.did };
+      this.#byActor.set(account.name, account);
+      return { screenName: account.name };
+    });
+  }
+
+  /** Delays all answers until the returned function is called. */
+  hold() {
+    let release;
+    this.#gate = new Promise(resolve => { release = resolve; });
+    return release;
+  }
+
+  async #serve(request, response) {
+    const isBrowser = "origin" in request.headers;
+    if (isBrowser) this.times.push(Date.now());
+    await this.#gate;
+    const [status, body, headers] = isBrowser && this.faults.shift() || this.#answer(new URL(request.url, "http://host"));
+    response.writeHead(status, {
+      "content-type": "application/json", "access-control-allow-origin": "*", "access-control-expose-headers": "*", ...headers,
+    }).end(typeof body === "string" ? body : JSON.stringify(body));
+  }
+
+  /** An account's lists are its `follows` and `followers`. While it has `cutShort`, that many readings end after one page. */
+  #page(key, searchParams) {
+    const account = this.#byActor.get(searchParams.get("actor"));
+    const [all, start] = [account[key] ?? [], Number(searchParams.get("cursor"))];
+    const end = start + Number(searchParams.get("limit"));
+    const goesOn = end < all.length && !(account.cutShort-- > 0);
+    return [200, { [key]: all.slice(start, end).map(profile), cursor: goesOn ? String(end) : undefined }];
+  }
+
+  #answer({ pathname, searchParams }) {
+    if (pathname.includes("graph.")) return this.#page(pathname.endsWith("getFollows") ? "follows" : "followers", searchParams);
+    const asked = answers.filter(({ user }) => [...searchParams.values()].includes(user.toLowerCase()));
+    const alone = asked.findLast(row => row.failsBatch || searchParams.has("actor"));
+    if (alone) return [alone.status ?? 200, alone.profile ?? alone.refusal];
+    if (asked.length > 0) return [200, { profiles: asked.flatMap(row => row.profile ?? []) }];
+    if (pathname === "/xrpc/app.bsky.actor.getProfile") {
+      const account = this.#byActor.get(searchParams.get("actor")) ?? odd[2];
+      return account.error ? [400, { error: account.error, message: account.message }] : [200, profile(account)];
+    }
+    const actors = searchParams.getAll("actors");
+    if (pathname !== "/xrpc/app.bsky.actor.getProfiles" || actors.length > 25) throw new Error(`a wrong request to ${pathname}`);
+    const found = actors.map(actor => this.#byActor.get(actor)).filter(account => account && !account.error);
+    return [200, { profiles: found.map(profile).reverse() }];
+  }
+}

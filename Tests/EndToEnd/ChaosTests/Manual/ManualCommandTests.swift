@@ -1,0 +1,130 @@
+import Foundation
+import TestSupport
+import Testing
+
+@Suite("The commands of the README and the manual give the right answers, as they are written")
+struct ManualCommandTests {
+    @Test("from a spreadsheet to its answers, and then to three nodes")
+    func readme() async throws {
+        try await ManualReader.follow("README.md") { reader in
+            try await reader.next("Scripts/check")
+            try reader.expect("answers.csv", has: reader.world.rows())
+
+            let picture = reader.page.prose.drop { !$0.hasPrefix("| Name") }.prefix { !$0.isEmpty }.map {
+                $0.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
+            }
+            let answers = try CSVTable(reader.file("answers.csv")).rows.map { row in picture[0].map { row[$0] ?? "?" } }
+            #expect(picture.count > 2)
+            for row in picture.dropFirst(2) { #expect(answers.contains(row)) }
+
+            try await reader.nextUntilDone("cluster-up 3") { try await reader.isAnswered() }
+            try await reader.next("kill-node")
+            try reader.expect("people.csv", has: reader.world.rows())
+        }
+    }
+
+    @Test("checking a list")
+    func checking() async throws {
+        try await ManualReader.follow("Checking.md") { reader in
+            try await reader.next("-o answers.csv")
+            try reader.expect("answers.csv", has: reader.world.rows())
+            try await reader.next("--only dm")
+            try reader.expect("open.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            try await reader.next("--graph")
+            #expect(try reader.edges("follows.graphml") == reader.world.follows())
+
+            try reader.change("nature.com", to: "all")
+            try await reader.next("check answers.xlsx")
+            let rows = try reader.world.rows().map { row in
+                row.merging(["previousVerdict": row["Name"] == "Nature" ? "non_dm" : ""]) { $1 }
+            }
+            try reader.expect("later.csv", has: rows)
+
+            // The list has no account of X, so the token is never sent.
+            try reader.write("unused", to: "x.token")
+            try await reader.next("x.token")
+            try reader.expect("answers.csv", has: reader.world.rows())
+        }
+    }
+
+    @Test("organising with volunteers")
+    func organising() async throws {
+        try await ManualReader.follow("Organising.md") { reader in
+            try await reader.nextInBackground("dmcheck start") { try await reader.succeeds("dmcheck counts") }
+            try await reader.next("dataset add")
+            try await reader.nextInBackground("dmcheck work") { try await reader.isAnswered() }
+            try await reader.next("dataset show")
+            let rows = try reader.world.rows(withFollowings: true)
+            try reader.expect("answers.csv", has: rows)
+            #expect(try reader.edges("follows.graphml") == reader.world.follows())
+            let sheet = try await reader.run("python3 -m zipfile -e open.xlsx open && cat $(find open -name '*.xml')")
+            for row in rows { #expect(sheet.contains(">\(row["Name"] ?? "")<") == (row["verdict"] == "dm")) }
+
+            try reader.change("nature.com", to: "all")
+            try await reader.next("dataset recheck")
+            try await eventually("the recheck has ended") { try await reader.isAnswered() }
+            try await reader.next("--changed-since")
+            try reader.expect("changed.csv", has: [["Name": "Nature", "verdict": "dm", "previousVerdict": "non_dm"]])
+
+            try await reader.next("maxDepth=1")
+            try await eventually("the crawl has ended") { try await reader.isIdle("followings-bluesky") }
+            try await reader.next("--what follows")
+            let crawled = SampleWorld.handles + ["bsky.app", "near.example"]
+            #expect(try reader.edges("crawl.graphml") == reader.world.follows(of: crawled))
+
+            try await reader.next("users delete")
+            let remaining = try reader.world.rows().filter { $0["Bluesky"] != "@esa.int" }
+            try reader.expect("remaining.csv", has: remaining)
+            #expect(try await !reader.run("dmcheck dataset graph people").contains("esa.int"))
+
+            try await reader.next("trust=sampled")
+            let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
+            #expect(try await reader.next("users origin").contains(client))
+            try await reader.run("export ID=\(client)")
+            try await reader.next("client revert")
+            try reader.expect("reverted.csv", has: remaining.map { ["Name": $0["Name"] ?? "", "verdict": ""] })
+        }
+    }
+
+    @Test("volunteering")
+    func volunteering() async throws {
+        try await ManualReader.follow("Volunteering.md") { reader in
+            try await reader.keepRunning("dmcheck start") { try await reader.succeeds("dmcheck counts") }
+            try await reader.run(
+                """
+                dmcheck dataset add cluster/sample-list.csv --name people
+                dmcheck users add --user ann --user zoe --mark
+                export LINK="$(dmcheck invite create)"
+                """)
+            try await reader.nextUntilDone("--name ann") { try await reader.isAnswered() }
+            try await reader.run("dmcheck dataset export people -o answers.csv")
+            try reader.expect("answers.csv", has: reader.world.rows())
+
+            try reader.write(reader.page.blocks("python").joined(), to: "check.py")
+            try await reader.nextUntilDone("check.py") { try await reader.isIdle("dmcheck") }
+            for (name, verdict) in ["ann": "dm", "zoe": "non_dm"] {
+                #expect(
+                    try await reader.json("users show \(name)")["verdicts"].array.map { $0["verdict"].string } == [
+                        verdict
+                    ])
+            }
+        }
+    }
+}
+
+extension ManualReader {
+    fileprivate func json(_ command: String) async throws -> JSON {
+        try JSON(text: await run("dmcheck \(command) --json"))
+    }
+
+    /// Whether the dataset `people` exists, and none of its accounts waits.
+    fileprivate func isAnswered() async throws -> Bool {
+        try await succeeds("dmcheck dataset show people --json | grep -E '\"waiting\":0[,}]'")
+    }
+
+    fileprivate func isIdle(_ service: String) async throws -> Bool {
+        let counts = try await json("counts --service \(service)")
+        return [counts["pending"], counts["bucketed"], counts["leased"], counts["discovery"]["underWay"]]
+            .allSatisfy { $0.isNull || $0 == 0 }
+    }
+}

@@ -1,0 +1,191 @@
+import Foundation
+import LocalCluster
+import TestSupport
+import Testing
+
+extension RealNodes {
+    @Suite("dmcheck check, against a stand-in for the platforms")
+    struct CheckCommandTests {
+        /// A folder, and the stand-in with these accounts.
+        private struct Desk {
+            let folder = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID().uuidString)"
+            let port: Int
+
+            static func with(
+                _ settings: [String: String], follows: [String: [String]] = [:], _ body: (Desk) async throws -> Void
+            )
+                async throws
+            {
+                let desk = Desk(port: try Ports.freeBase(for: 1) + 10)
+                try FileManager.default.createDirectory(atPath: desk.folder, withIntermediateDirectories: true)
+                defer { try? FileManager.default.removeItem(atPath: desk.folder) }
+                try desk.set(settings, follows: follows)
+                let script = URL(filePath: #filePath).appending(path: "../../../../../Tools/StandIns/bluesky.py")
+                    .standardized
+                    .path
+                let standIn = try ChildProcess(
+                    ["python3", script, desk.path("accounts.json"), "\(desk.port)"], output: .file(desk.path("asked")))
+                defer { standIn.kill() }
+                try await eventually("the stand-in listens") { Ports.inUse.contains(desk.port) }
+                try await body(desk)
+            }
+
+            func path(_ name: String) -> String { "\(folder)/\(name)" }
+            func write(_ text: String, to name: String) throws {
+                try text.write(toFile: path(name), atomically: true, encoding: .utf8)
+            }
+
+            func set(_ settings: [String: String], follows: [String: [String]] = [:]) throws {
+                let accounts = settings.map { handle, setting -> JSON in
+                    [
+                        "handle": .string(handle), "did": .string("did:plc:\(handle)"), "setting": .string(setting),
+                        "follows": .array((follows[handle] ?? []).map(JSON.string)),
+                    ]
+                }
+                try JSONEncoder().encode(accounts).write(to: URL(filePath: path("accounts.json")), options: .atomic)
+            }
+
+            /// Words with a dot are files in the folder.
+            func start(_ line: String) throws -> CommandRun.Started {
+                let words = line.split(separator: " ").map { $0.contains(".") ? path(String($0)) : String($0) }
+                let base = "http://127.0.0.1:\(port)"
+                return try CommandRun.Started(
+                    ["check"] + words, scratch: folder,
+                    environment: [
+                        "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_RATE": "1000",
+                        "XDG_STATE_HOME": path("state"),
+                    ])
+            }
+
+            @discardableResult
+            func check(_ line: String, status: Int32 = 0) async throws -> CommandRun {
+                let run = try await start(line).ended()
+                #expect(run.status == status, "\(line): \(run.errorOutput)")
+                return run
+            }
+
+            /// Some columns of a table whose cells have no commas, joined by blanks.
+            func table(_ name: String, _ headings: String...) throws -> [String] {
+                let rows = try String(contentsOfFile: path(name), encoding: .utf8).split(whereSeparator: \.isNewline)
+                    .map { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
+                let columns = try headings.map { try #require(rows[0].firstIndex(of: $0)) }
+                return rows.dropFirst().map { row in
+                    columns.map { row[$0] }.filter { !$0.isEmpty }.joined(separator: " ")
+                }
+            }
+
+            /// The accounts of all requests so far, in order.
+            var asked: [String] {
+                Files.lines(path("asked")).flatMap { $0.matches(of: /(?:actors?=|usernames=|,)([a-z0-9.]+)/) }
+                    .map { String($0.1) }.filter { $0.hasPrefix("user") || $0.hasSuffix(".example") }
+            }
+
+            var keptWork: [String] {
+                (try? FileManager.default.contentsOfDirectory(atPath: path("state/dmcheck"))) ?? []
+            }
+        }
+
+        @Test("an account that makes the platform fail costs no other its answer, and only it is asked about again")
+        func failing() async throws {
+            let settings = ["a.example": "all", "b.example": "broken", "c.example": "none"]
+            try await Desk.with(settings) { desk in
+                try desk.write(
+                    "Name;Bluesky\nAnn;@A.example\nBob;b.example\nCy;c.example\nDi;gone.example\nTotal;Total\n",
+                    to: "in.csv")
+                let first = try await desk.check("in.csv -o in.csv", status: 1)
+                #expect(
+                    first.errorOutput.contains("\"Bluesky\"") && first.errorOutput.contains("1 row is flagged failed"))
+                #expect(
+                    try desk.table("in.csv", "Name", "accountID", "verdict", "flags") == [
+                        "Ann did:plc:a.example dm", "Bob failed", "Cy did:plc:c.example non_dm", "Di nonexistent",
+                        "Total invalid",
+                    ])
+
+                let before = desk.asked.count
+                try desk.set(settings.merging(["b.example": "following"]) { $1 })
+                try await desk.check("in.csv -o in.csv")
+                #expect(desk.asked.dropFirst(before) == ["b.example"] && desk.keptWork.isEmpty)
+                #expect(try desk.table("in.csv", "verdict", "flags").prefix(2) == ["dm", "non_dm followingOnly"])
+            }
+        }
+
+        @Test(
+            "after an interruption it goes on, repeats at most one batch, and has written nothing",
+            arguments: [SIGINT, SIGKILL])
+        func resuming(signal: Int32) async throws {
+            let handles = (0..<700).map { "user\($0).example" }
+            var settings = Dictionary(uniqueKeysWithValues: handles.map { ($0, "all") })
+            settings[handles[690]] = "silent"
+            try await Desk.with(settings) { desk in
+                try desk.write(handles.joined(separator: "\n"), to: "in.txt")
+                let first = try desk.start("in.txt -o out.csv")
+                try await eventually("the check has come to the silent account") { desk.asked.contains(handles[690]) }
+                try await desk.check("in.txt", status: 1)
+                first.signal(signal)
+                #expect(await first.ended().status != 0)
+                #expect(!FileManager.default.fileExists(atPath: desk.path("out.csv")) && desk.keptWork.count == 1)
+
+                try desk.set(settings.mapValues { _ in "all" })
+                try await desk.check("in.txt -o out.csv")
+                #expect(try desk.table("out.csv", "account", "verdict") == handles.map { "\($0) dm" })
+                #expect(desk.asked.count <= handles.count + 180 && desk.keptWork.isEmpty)
+            }
+        }
+
+        @Test("accounts on X need a token and a limit, and never get an invented verdict")
+        func onX() async throws {
+            try await Desk.with(["user1": "all", "user2": "friend", "user3": "none", "a.example": "all"]) { desk in
+                try desk.write("handle\n@user1\n@user2\na.example\n@user3\n", to: "in.csv")
+                try desk.write("token", to: "x.token")
+                #expect(try await desk.check("in.csv -o out.csv", status: 1).errorOutput.contains("dmcheck login x"))
+                #expect(
+                    try desk.table("out.csv", "verdict", "flags") == ["notChecked", "notChecked", "dm", "notChecked"])
+                let paying = "in.csv -o out.csv --checker-token-file x.token"
+                #expect(try await desk.check(paying, status: 2).errorOutput.contains("0.03 USD"))
+                try await desk.check(paying + " --limit 2", status: 1)
+                #expect(try desk.table("out.csv", "flags").count { $0 == "notChecked" } == 1)
+                try await desk.check(paying + " --limit 2")
+                #expect(try desk.table("out.csv", "verdict", "flags") == ["dm", "dm conditional", "dm", "non_dm"])
+                #expect(desk.asked.sorted() == ["a.example", "user1", "user2", "user3"])
+            }
+        }
+
+        @Test("the graph goes as far as --depth, and a list over the limit is skipped")
+        func graph() async throws {
+            let names = ["a", "b", "c", "d", "big"].map { "\($0).example" }
+            let follows = [
+                names[0]: [names[1]], names[1]: [names[2]], names[2]: [names[3]], names[4]: Array(names[..<4]),
+            ]
+            try await Desk.with(Dictionary(uniqueKeysWithValues: names.map { ($0, "all") }), follows: follows) { desk in
+                try desk.write("handle\na.example\nbig.example\ngone.example\n", to: "in.csv")
+                let line = "in.csv --ask followings --max-connections 3 -o out.csv --graph edges.csv"
+                try await desk.check(line)
+                #expect(try desk.table("out.csv", "followings", "flags") == ["1", "listSkipped", "nonexistent"])
+                #expect(try desk.table("edges.csv", "Source", "Target") == ["a.example b.example"])
+                try await desk.check(line + " --depth 1")
+                #expect(
+                    try desk.table("edges.csv", "Source", "Target") == ["a.example b.example", "b.example c.example"])
+            }
+        }
+
+        @Test("wrong usage is exit 2 and a bad file exit 1, before any look-up and with nothing written")
+        func refusals() async throws {
+            try await Desk.with([:]) { desk in
+                try desk.write("handle\na.example\n", to: "in.csv")
+                try desk.write("Twitter,Bluesky\nuser1,a.example\n", to: "two.csv")
+                try desk.write("handle\nno name\n", to: "none.csv")
+                for options in [
+                    "--ask likes", "--only open", "-o out.xls", "--graph g.graphml", "-o in.csv --only dm",
+                    "--ask followings --graph in.csv", "--ask followings --graph g.png", "--limit 0", "--depth 1",
+                ] {
+                    try await desk.check("in.csv \(options)", status: 2)
+                }
+                for line in ["two.csv -o out.csv", "none.csv -o out.csv", "missing.csv", "in.csv -o no/out.csv"] {
+                    try await desk.check(line, status: 1)
+                }
+                #expect(desk.asked.isEmpty && desk.keptWork.isEmpty)
+                #expect(!FileManager.default.fileExists(atPath: desk.path("out.csv")))
+            }
+        }
+    }
+}

@@ -1,0 +1,268 @@
+import AsyncHTTPClient
+import Checks
+import Foundation
+import LocalCluster
+import NIOHTTP1
+import Synchronization
+import TestSupport
+import Testing
+
+extension RealNodes {
+    /// `Tests/Fixtures/Releases/README.md` describes the recordings.
+    @Suite("What each release stored and offered")
+    final class ReleaseTests: Sendable {
+        private static let recordings = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../../Fixtures/Releases").standardized.path
+        private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: recordings)) ?? [])
+            .filter { FileManager.default.fileExists(atPath: "\(recordings)/\($0)/answers.tsv") }.sorted()
+        private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
+            .standardized.path
+        private static let secret = "recording-recording-recording-recording-recording"
+
+        private let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
+        private let basePort: Int
+        private let node: NodeProcess
+        /// The seconds from now to the time at which a recording is opened.
+        private let shift = Mutex(0)
+
+        /// The command for the program at that time.
+        private var program: [String] { [Self.shiftedClock, "\(shift.withLock { $0 })", NodeProcess.program] }
+
+        init() throws {
+            basePort = try Ports.freeBase(for: 2)
+            node = NodeProcess(1, in: folder, basePort: basePort)
+            try FileManager.default.createDirectory(atPath: node.data, withIntermediateDirectories: true)
+        }
+
+        deinit {
+            node.kill()
+            try? FileManager.default.removeItem(atPath: folder)
+        }
+
+        @Test("all releases are recorded")
+        func recorded() { #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4"])) }
+
+        /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
+        /// counted.
+        @Test(
+            "its folder and its backup open whole, on the day of the recording and a month later", arguments: releases,
+            [("folder.tar.gz", 0), ("backup.gz", 0), ("folder.tar.gz", 31), ("backup.gz", 31)])
+        func whole(release: String, opened: (file: String, daysLater: Int)) async throws {
+            try await unpack(opened.file, of: release, daysLater: opened.daysLater)
+            try await serve { api in
+                for row in try Self.table("answers.tsv", of: release) {
+                    let found = try await api.operate(.GET, row[0]).json
+                    #expect(try found.extends(JSON(text: row[1])), "\(row[0]) gives \(found)")
+                }
+                #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
+                #expect(try await api.operate(.GET, "/v1/settings").json["unreportedUsersPerSource"].int == 2000)
+                try await expectDataset(api, hasBluesky: release != "b5d8cf4")
+                // The lease was granted for a year.
+                let lease = try Self.table("lease.tsv", of: release)[0]
+                #expect(try await Self.client(4, at: api).report(lease[0], of: ["holder"]).json["accepted"].int == 1)
+                let clients = try await api.operate(.GET, "/v1/clients").json["items"].array.count
+                #expect(clients == (["b5d8cf4", "1b3b64f"].contains(release) ? 4 : 5))
+                let work = try await shell(
+                    """
+                    cp \(Self.recordings)/\(release)/profile.json .; chmod 600 profile.json
+                    dmcheck work --url \(api.base) --profile profile.json --checker builtin:demo --limit 1 --speed 1000
+                    """)
+                #expect(work.status == 0, "\(work.errorOutput)")
+                #expect(try await api.operate(.GET, "/v1/clients").json["items"].array.count == clients)
+            }
+        }
+
+        private func expectDataset(_ api: API, hasBluesky: Bool) async throws {
+            try await api.addDataset("people", ["screenName", "ada", "bob", "cy.example.org", "dee"])
+            let cells = try await api.operate(.GET, "/v1/datasets/people/rows").json["items"].array.map { row in
+                ["verdict", "previousVerdict", "flags"].map { row[$0].string ?? "" }
+            }
+            let unchecked = ["", "", "notChecked"]
+            #expect(
+                cells == [
+                    ["dm", "non_dm", ""], ["protected", "", ""], hasBluesky ? ["dm", "", ""] : unchecked, unchecked,
+                ])
+        }
+
+        @Test("a new node joins its folder's node and gets the same contents", arguments: releases)
+        func join(release: String) async throws {
+            try await unpack("folder.tar.gz", of: release)
+            try await serve { api in
+                let token = try await api.operate(.POST, "/v1/join-tokens", ["uses": 1, "expiresInSeconds": 600])
+                let second = NodeProcess(2, in: folder, basePort: basePort)
+                defer { second.kill() }
+                try second.launch(
+                    NodeProcess.joinOptions(
+                        peers: [node.peer], token: token.json["token"].string ?? "", file: folder + "/join"),
+                    command: program)
+                try await eventually("both have equal digests") {
+                    let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
+                    let digests = shards.map { $0["replicas"].array.compactMap { $0["digest"].string } }
+                    return !digests.isEmpty && digests.allSatisfy { $0.count == 2 && $0[0] == $0[1] }
+                }
+            }
+        }
+
+        @Test("events that were on their way in a backup arrive", arguments: releases)
+        func busyBackup(release: String) async throws {
+            try await unpack("busy.backup.gz", of: release)
+            try await serve { api in
+                _ = try await api.operate(
+                    .POST, "/v1/users", ["users": [["screenName": "eve"]], "mark": ["service": "dmcheck"]])
+                let volunteer = Self.client(1, at: api)
+                let before = try await volunteer.record()["statistics"]["usersByVerdict"]
+                #expect(before["dm"].int ?? 0 > 0)
+                let lease = try #require(try await volunteer.lease(wait: 5).json["leases"].array.first)
+                #expect(try await volunteer.report(lease.id, of: lease.names).status == 200)
+                #expect(try await volunteer.record()["statistics"]["usersByVerdict"]["non_dm"].int == lease.names.count)
+            }
+        }
+
+        @Test("a folder that was killed has every acknowledged result", arguments: releases.filter { $0 != "b5d8cf4" })
+        func killed(release: String) async throws {
+            try await unpack("killed.tar.gz", of: release)
+            try await serve { api in
+                let verdict = try await api.operate(.GET, "/v1/users/bob").json["verdicts"][0]["verdict"]
+                #expect(verdict == "dm")
+            }
+        }
+
+        @Test("the founder of two nodes starts again", arguments: releases.filter { $0 != "b5d8cf4" })
+        func member(release: String) async throws {
+            try await unpack("member.tar.gz", of: release)
+            try node.launch(["--insecure-http"], command: program)
+            try await node.wait(until: "serving", within: .seconds(30)) { node.logTail.contains("serving") }
+        }
+
+        @Test(
+            "a folder of b5d8cf4 that cannot be converted says what to do, and stays untouched",
+            arguments: [("member.tar.gz", "through a backup"), ("killed.tar.gz", "not stopped cleanly")])
+        func untouched(file: String, remedy: String) async throws {
+            try await unpack(file, of: "b5d8cf4")
+            let run = try await shell(
+                """
+                look() { find n1/data -type f -printf '%p %m %T@ ' -exec sha256sum {} ';' | sort; }
+                look >before
+                timeout 20 \(NodeProcess.program) start --data n1/data --http 127.0.0.1:0 --peer 127.0.0.1:0 || echo "exit $?"
+                look | diff before -
+                """)
+            #expect(run.output == "exit 1\n" && run.errorOutput.contains(remedy), "\(run.output)\(run.errorOutput)")
+        }
+
+        @Test("a killed folder of b5d8cf4 is refused even after a tool has deleted its write-ahead files")
+        func killedAndOpened() async throws {
+            try await unpack("killed.tar.gz", of: "b5d8cf4")
+            let run = try await shell(
+                """
+                find n1/data/shards -name '*-wal' -empty -delete
+                timeout 20 \(NodeProcess.program) start --data n1/data --http 127.0.0.1:0 --peer 127.0.0.1:0
+                """)
+            #expect(run.status == 1 && run.errorOutput.contains("not stopped cleanly"), "\(run.errorOutput)")
+        }
+
+        @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases)
+        func offers(release: String) async throws {
+            try await serve { api in
+                var offered: [String: String] = [:]
+                guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return }
+                for case (let path, .object(let methods)) in paths {
+                    for (method, operation) in methods {
+                        offered["route \(method) \(path.replacing(/\{[^}]*\}/, with: "{}"))"] =
+                            operation["parameters"].array.compactMap { $0["name"].string }.joined(separator: " ")
+                    }
+                }
+                for match in try await api.call(.GET, "/metrics").text.matches(of: /# TYPE (\S+)/) {
+                    offered["metric \(match.1)"] = ""
+                }
+                for limit in try await api.operate(.GET, "/v1/limits?limit=1000").json["items"].array {
+                    offered["limit \(limit["name"].string ?? "")"] = ""
+                }
+                for row in try Self.table("offers.tsv", of: release) {
+                    var names = offered["\(row[0]) \(row[1])"]
+                    if row[0] == "command" {
+                        let help = try await shell(row[1] + " --help").output
+                        names = help.contains("USAGE: \(row[1])") ? help : nil
+                    }
+                    let words = names?.split { $0.isWhitespace || $0 == "," || $0 == "/" }.map(String.init)
+                    let wanted = row.dropFirst(2).flatMap { $0.components(separatedBy: " ") }
+                    #expect(words.map(Set.init)?.isSuperset(of: wanted) == true, "\(row)")
+                }
+            }
+        }
+
+        @Test("a shard comes whole from one GET, and an invite's whole link registers a client")
+        func firstReleaseCalls() async throws {
+            try await serve { api in
+                let run = try await shell(
+                    """
+                    curl -sSf --noproxy '*' -H 'authorization: Bearer \(api.operatorToken)' -D head -o shard \
+                        \(api.base)/v1/backup/shards/1
+                    grep -qi "^content-length: $(stat -c %s shard)" head
+                    grep -qi "^x-dmcheck-sha256: $(sha256sum <shard | cut -c1-64)" head
+                    head -c 6 shard
+                    """)
+                #expect(run.output == "SQLite", "\(run.errorOutput)")
+                _ = try await api.operate(.PATCH, "/v1/settings", ["enrollment": "invite"])
+                let link = try await api.operate(.POST, "/v1/invites", ["uses": 1, "expiresInSeconds": 600]).json[
+                    "link"]
+                let body: JSON = ["screenName": "ann", "secret": .string(Self.secret), "invite": link]
+                #expect(try await api.operate(.PUT, "/v1/clients/7", body).status == 201)
+                #expect(try await api.operate(.PUT, "/v1/clients/8", body).slug == "invite-required")
+            }
+        }
+
+        /// A recorded client. The ids of the tests' volunteers begin at a million.
+        private static func client(_ id: Int, at api: API) -> Volunteer {
+            Volunteer(api, id - 1_000_000, secret: secret)
+        }
+
+        private static func table(_ file: String, of release: String) throws -> [[String]] {
+            let rows = Files.lines("\(recordings)/\(release)/\(file)").map { $0.components(separatedBy: "\t") }
+            try #require(!rows.isEmpty)
+            return rows
+        }
+
+        private func shell(_ text: String) async throws -> CommandRun {
+            try await CommandRun.script("set -eo pipefail; cd \(folder)\n" + text, scratch: folder)
+        }
+
+        /// Makes the node's folder from a recorded folder or backup, and sets the nodes' clock to the recording's time.
+        private func unpack(_ file: String, of release: String, daysLater: Int = 0) async throws {
+            // The recording began with this lease of a year, and took less than five minutes.
+            let deadline = try #require(Int(try Self.table("lease.tsv", of: release)[0][1]))
+            let time = deadline + 300 + (daysLater - 365) * 86_400
+            shift.withLock { $0 = time - Int(Date().timeIntervalSince1970) }
+            let path = "\(Self.recordings)/\(release)/\(file)"
+            let run = try await shell(
+                file.hasSuffix(".tar.gz")
+                    ? "tar --no-same-owner -xzf \(path) -C n1/data"
+                    : "gzip -dc \(path) | \(program.joined(separator: " ")) restore - --data n1/data")
+            try #require(run.status == 0, "\(run.errorOutput)")
+        }
+
+        /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
+        private func serve(_ body: (API) async throws -> Void) async throws {
+            try node.launch(["--insecure-http"], command: program)
+            try await node.waitUntilFounded(within: .seconds(30))
+            let api = API(http: .shared, base: "http://127.0.0.1:\(node.port)", operatorToken: try node.token())
+            try await node.wait(until: "upgraded", within: .seconds(30)) {
+                (try? await api.operate(.GET, "/v1/jobs/1"))?.status == 404
+            }
+            try await node.wait(until: "of the newest state version", within: .seconds(30)) {
+                try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int == Int(StateVersion.newest)
+            }
+            try await body(api)
+        }
+    }
+}
+
+extension JSON {
+    /// Whether it equals an older answer, apart from added fields.
+    fileprivate func extends(_ old: JSON) -> Bool {
+        switch (self, old) {
+        case (.object(let fields), .object(let old)): old.allSatisfy { fields[$0.key]?.extends($0.value) == true }
+        case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1) }
+        default: self == old
+        }
+    }
+}
