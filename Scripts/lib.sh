@@ -117,7 +117,7 @@ build_product() {
     [[ $1 == dmcheck ]] || sources+=("$root/Tests")
     if [[ -x $root/.build/release/$1 && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]; then return; fi
     require_swift
-    announce_build 900
+    announce_build 1150
     install_missing
     mkdir -p "$root/.build"
     touch "$stamp.new"

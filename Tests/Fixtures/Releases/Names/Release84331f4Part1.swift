@@ -72,20 +72,7 @@ func namesOf84331f4Part1() {
     _ = { (p0: any Decoder) in _ = try DatasetItem(from: p0) }
     _ = \DiscoveryCounts.skippedRelations as WritableKeyPath<DiscoveryCounts, Int?>
     _ = (any FirstReleaseProperties).self
-    _ = { (value: any FirstReleaseProperties) -> Int in value.count }
-    _ = { (value: any FirstReleaseProperties) -> Double in value.deadShare }
-    _ = { (value: any FirstReleaseProperties) -> Bool in value.enabled }
-    _ = { (value: any FirstReleaseProperties) -> String in value.enrollment }
-    _ = { (value: any FirstReleaseProperties) -> Settings.Malfunction in value.malfunction }
-    _ = { (value: any FirstReleaseProperties) -> Int in value.minimumBuckets }
-    _ = { (value: any FirstReleaseProperties) -> Int in value.registrationsPerMinutePerSource }
-    _ = { (value: any FirstReleaseProperties) -> Int in value.replaceAfterSeconds }
-    _ = { (value: any FirstReleaseProperties) -> Int in value.requestsPerSecondPerClient }
-    _ = { (value: any FirstReleaseProperties) -> [String: Int] in value.settings }
-    _ = { (value: any FirstReleaseProperties) -> [UserReference] in value.users }
-    _ = { (value: any FirstReleaseProperties) -> [VerdictPeriod] in value.verdicts }
-    _ = { (value: any FirstReleaseProperties) -> Int in value.waitSeconds }
-    _ = { (value: any FirstReleaseProperties) -> Double in value.windowFactor }
+    _ = { (value: UserRecord) -> [VerdictPeriod] in value.verdicts }
     _ = \ImportOutcome.accountColumn as WritableKeyPath<ImportOutcome, String?>
     _ = \Invite.browsersWarn as WritableKeyPath<Invite, Bool?>
     _ = \Invite.localOnly as WritableKeyPath<Invite, Bool?>
