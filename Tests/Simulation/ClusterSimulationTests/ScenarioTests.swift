@@ -232,7 +232,8 @@ struct ScenarioTests {
     @Test("the same holds while a root of trust comes and goes")
     func vouching() throws {
         try Seeds.each(1, from: 11_001) { seed in
-            #expect(try run(.vouching, seed: seed, atLeast: Floor(grants: 30, reports: 100)).counters.vouchings >= 2)
+            let result = try run(.vouching, seed: seed, atLeast: Floor(grants: 30, reports: 100))
+            #expect(result.counters.vouchings >= 2, "seed \(seed)")
         }
     }
 
