@@ -25,7 +25,7 @@ struct ScriptTests {
         try await run("install", says: "as \(folder)/bin/dmcheck", folderOption: "--prefix")
         try await run("install", says: "export PATH=", folderOption: "--prefix")
         #expect(FileManager.default.isExecutableFile(atPath: "\(folder)/bin/dmcheck"))
-        #expect(Files.exists("\(folder)/lib/dmcheck/libswiftCore.so"))
+        #expect(FileManager.default.fileExists(atPath: "\(folder)/lib/dmcheck/libswiftCore.so"))
         try await run("check missing.csv", status: 1, says: "cannot read missing.csv", folderOption: "-o")
     }
 
