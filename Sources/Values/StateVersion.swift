@@ -28,4 +28,6 @@ package enum StateVersion {
     package static let console: UInt32 = 7
     /// From this version on, time in which a shard was off fails no task.
     package static let downtime: UInt32 = 8
+    /// Added the terms of a dataset, its coverage and its changes, and rows that keep their person.
+    package static let jobs: UInt32 = 8
 }
