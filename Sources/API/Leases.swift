@@ -140,11 +140,14 @@ public struct Lease: Model {
     public var takesFlags: Bool?
     /// Set if results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
     public var takesIDs: Bool?
+    /// Set if the row that completes a list may carry `listSize` and `hidden` in its ``CheckResult/details``.
+    public var takesCounts: Bool?
 
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
         + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
-        + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name"
+        + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name; "
+        + "takesCounts: also listSize and hidden on the row that completes a list"
     package init() {}
 }
 

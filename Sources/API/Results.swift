@@ -66,7 +66,13 @@ public struct CheckResult: Hashable, Sendable {
     package static let detailFields: [FieldDescription] = [
         FieldDescription(
             "listSize", .optional(.integer), .range(0...Int(Int32.max)),
-            note: "the length of a skipped list, by the account's profile; only under a lease with takesIDs")
+            note:
+                "the length of a list, by the account's profile; for a skipped list only under a lease with takesIDs, "
+                + "on the row that completes a list only under one with takesCounts"),
+        FieldDescription(
+            "hidden", .optional(.integer), .range(0...Int(Int32.max)),
+            note: "the accounts that a list leaves out because they have opted out; on the row that completes it, "
+                + "only under a lease with takesCounts"),
     ]
 
     /// The maximum size of a note.

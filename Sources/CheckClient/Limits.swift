@@ -64,6 +64,8 @@ package enum Limits {
     static let shownRemarks = 3
     /// Shorter waits are not announced.
     static let shownWaitSeconds = 10.0
+    /// The pause that a node asks for when a service has no work.
+    static let idleRetrySeconds: Double = 1
     /// How long a clean stop tries to deliver before it leaves the rest to expire.
     static let stopSeconds = 15.0
     /// A second stop signal within this time is treated as a duplicate of the first.
@@ -90,6 +92,9 @@ package enum Limits {
 
     /// The latest pages of a list with which a new one is compared. A platform that goes in a circle repeats one.
     static let comparedPages: Int = 32
+    /// The opted-out accounts of one list that are told apart. One account in seven opts out, so this covers a list of
+    /// 140,000. They take 320 kB of the saved work.
+    static let comparedHiddenEntries: Int = 20_000
     /// Lists in a row that exceed the whole daily limit, after which no more accounts are looked up that day.
     static let unaffordableLists: Int = 3
 

@@ -137,8 +137,9 @@ package struct ListJob: Hashable, Sendable {
 package enum ListStep: Hashable, Sendable {
     /// The list can be read. `size` is its length according to the account's profile, and `name` its name now.
     case account(id: String, size: Int?, name: String? = nil)
-    /// `read` also counts the entries that are left out. `next` is `nil` on the last page.
-    case page([UserReference], read: Int, next: String?)
+    /// `read` also counts the entries that are left out. `next` is `nil` on the last page. `hidden` has the ids of
+    /// those that are left out because they have opted out.
+    case page([UserReference], read: Int, next: String?, hidden: [String] = [])
 }
 
 extension UserReference {

@@ -183,7 +183,7 @@ package actor PersistentChecker: Checker {
         let stuck: Duration = clock.now() - (stuckSince ?? clock.now())
         stuckSince = stuckSince ?? clock.now()
         switch failure {
-        case .permanent: throw failure
+        case .permanent, .listsRefused: throw failure
         case .wait:
             refusalsInARow += 1
             guard refusalsInARow >= Self.endlessLimit.refusals, stuck >= Self.endlessLimit.time else { throw failure }

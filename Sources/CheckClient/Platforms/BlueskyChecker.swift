@@ -87,7 +87,8 @@ package actor BlueskyChecker: Checker {
                 let actors = isFollowers ? page.followers : page.follows
             else { throw Self.unreadable }
             let next = page.cursor == "" ? nil : page.cursor
-            await say(.step(.page(actors.compactMap(\.reference), read: actors.count, next: next)))
+            let hidden: [String] = actors.filter(\.hasOptedOut).map(\.did)
+            await say(.step(.page(actors.compactMap(\.reference), read: actors.count, next: next, hidden: hidden)))
         }
     }
 

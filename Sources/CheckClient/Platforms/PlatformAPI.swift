@@ -22,17 +22,19 @@ package enum PlatformFailure: Error, Hashable, CustomStringConvertible {
     case temporary(String, mayBeCharged: Bool = false)
     /// No attempt will succeed until the volunteer does what the text says.
     case permanent(String, mayBeCharged: Bool = false)
+    /// The same for lists only: verdicts may still be given.
+    case listsRefused(String)
 
     package var description: String {
         switch self {
         case .wait(let seconds): "the platform is busy; try again in \(VolunteerNotice.duration(seconds))"
-        case .temporary(let reason, _), .permanent(let reason, _): reason
+        case .temporary(let reason, _), .permanent(let reason, _), .listsRefused(let reason): reason
         }
     }
 
     package var mayBeCharged: Bool {
         switch self {
-        case .wait: false
+        case .wait, .listsRefused: false
         case .temporary(_, let mayBeCharged), .permanent(_, let mayBeCharged): mayBeCharged
         }
     }

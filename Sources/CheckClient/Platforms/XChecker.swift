@@ -22,6 +22,10 @@ package actor XChecker: Checker {
 
     private var remedy: String { XToken.remedy(for: tokens.path) }
 
+    private var appTokenRefusal: String {
+        "the token cannot see receives_your_dm: X shows it to a user's token, not to an app's; \(remedy)"
+    }
+
     package func close() async { await api.close() }
 
     package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
@@ -54,14 +58,19 @@ package actor XChecker: Checker {
 
     /// Asks X once. Unless it says no, the answer is yes: a conditional result is safe.
     private func isViewerVerified() async throws -> Bool {
-        struct Answer: Decodable { let data: Account? }
+        struct Answer: Decodable { let data: Viewer? }
         if let isVerified { return isVerified }
-        let response: PlatformResponse = try await get("/2/users/me?user.fields=verified")
+        let response: PlatformResponse = try await get(
+            "/2/users/me?user.fields=verified,verified_type,subscription_type")
         if response.status == 429 { _ = try pause(after: response) }
         guard response.status < 500 else { throw PlatformFailure.temporary("X answers \(response.status)") }
+        // An app's token may look accounts up, so the look-up would be paid for.
+        if response.status == 403, response.decoded(as: XProblem.self)?.isAboutAppToken == true {
+            throw PlatformFailure.permanent(appTokenRefusal)
+        }
         // The look-up gets the same refusal, and explains it.
         guard response.status == 200 else { return true }
-        let answer: Bool = response.decoded(as: Answer.self)?.data?.verified ?? true
+        let answer: Bool = response.decoded(as: Answer.self)?.data?.mayBeVerified ?? true
         isVerified = answer
         return answer
     }
@@ -79,7 +88,7 @@ package actor XChecker: Checker {
             job.page.map { Self.target(of: $0, direction) }
                 ?? Self.target(of: [user], byID: byID) + "&user.fields=protected,public_metrics")
         if job.page != nil, let line = Self.refusal(ofList: name, in: response) { return await say(line) }
-        if let pause = try pause(after: response, scope: "follows.read") { await say(.pause(seconds: pause)) }
+        if let pause = try pause(after: response, isForList: true) { await say(.pause(seconds: pause)) }
         let answer = try Lookup(response)
         let line =
             try job.page.map { try answer.page(of: name, id: $0.accountID) }
@@ -104,8 +113,8 @@ package actor XChecker: Checker {
     }
 
     /// The wait before the next request, if this one has used up the rate limit. Throws if X has refused this one.
-    private func pause(after response: PlatformResponse, scope: String = "users.read") throws -> Double? {
-        if let refusal = refusal(in: response, scope: scope) { throw PlatformFailure.permanent(refusal) }
+    private func pause(after response: PlatformResponse, isForList: Bool = false) throws -> Double? {
+        if let refusal = refusal(in: response, isForList: isForList) { throw refusal }
         let pause = response.rateLimitPause(prefix: "x-rate-limit")
         if response.status == 429, let pause { throw PlatformFailure.wait(seconds: pause) }
         return pause
@@ -124,22 +133,27 @@ package actor XChecker: Checker {
     }
 
     /// The reason and the remedy, if X refuses in a way that waiting does not change.
-    private func refusal(in response: PlatformResponse, scope: String) -> String? {
+    private func refusal(in response: PlatformResponse, isForList: Bool) -> PlatformFailure? {
         guard (400..<500).contains(response.status) else { return nil }
         let problem = response.decoded(as: XProblem.self)
         if response.status == 402 || problem?.isAboutCredit == true {
-            return "the credit at X is used up; add credit or raise the cap in X's developer console, then start again"
+            return .permanent(
+                "the credit at X is used up; add credit or raise the cap in X's developer console, then start again")
         }
+        // A plan or a token may allow look-ups and no lists.
+        func denial(_ reason: String) -> PlatformFailure { isForList ? .listsRefused(reason) : .permanent(reason) }
         if problem?.reason == "client-not-enrolled" {
-            return "the app has no access to X's API; add it to a project that has a plan in X's developer console, "
-                + "then start again. A new login does not help"
+            return denial(
+                "the app has no access to \(isForList ? "lists in " : "")X's API; add it to a project that has a plan "
+                    + "in X's developer console, then start again. A new login does not help")
         }
         let detail = (problem?.detail ?? problem?.title ?? "no reason given").prefix(200)
         switch response.status {
-        case 401: return "X refuses the token in \(tokens.path): it has expired or was revoked; \(remedy)"
+        case 401: return .permanent("X refuses the token in \(tokens.path): it has expired or was revoked; \(remedy)")
         case 403:
-            return
-                "X does not allow look-ups with this token (\(detail)), they need the scope \(scope); \(remedy)"
+            let (work, scope): (String, String) = isForList ? ("lists", "follows.read") : ("look-ups", "users.read")
+            return denial(
+                "X does not allow \(work) with this token (\(detail)), they need the scope \(scope); \(remedy)")
         default: return nil
         }
     }
@@ -156,9 +170,7 @@ package actor XChecker: Checker {
         if answer.errors?.contains(where: { $0.type?.hasSuffix("/field-hydration-failure") == true }) == true {
             throw .temporary("X failed to fill in receives_your_dm", mayBeCharged: true)
         }
-        throw .permanent(
-            "the token cannot see receives_your_dm: X shows it to a user's token, not to an app's; \(remedy)",
-            mayBeCharged: true)
+        throw .permanent(appTokenRefusal, mayBeCharged: true)
     }
 }
 
@@ -275,7 +287,6 @@ private struct Account: Decodable {
     let id: String?
     let username: String?
     let protected: Bool?
-    let verified: Bool?
     let receivesYourDM: Bool?
     let connections: [String]?
     let metrics: Metrics?
@@ -285,10 +296,28 @@ private struct Account: Decodable {
     func key(byID: Bool) -> String? { byID ? id : username?.lowercased() }
 
     enum CodingKeys: String, CodingKey {
-        case id, username, protected, verified
+        case id, username, protected
         case receivesYourDM = "receives_your_dm"
         case connections = "connection_status"
         case metrics = "public_metrics"
+    }
+}
+
+/// The volunteer's own account.
+private struct Viewer: Decodable {
+    let verified: Bool?
+    let verifiedType: String?
+    let subscriptionType: String?
+
+    enum CodingKeys: String, CodingKey {
+        case verified
+        case verifiedType = "verified_type"
+        case subscriptionType = "subscription_type"
+    }
+
+    /// `verified` can be false for a Premium subscriber, so any of the fields is enough.
+    var mayBeVerified: Bool {
+        verified != false || [verifiedType, subscriptionType].contains { ($0 ?? "none").lowercased() != "none" }
     }
 }
 
@@ -314,6 +343,8 @@ private struct XProblem: Decodable {
     }
 
     var listOutcome: Verdict? { type?.hasSuffix("/not-authorized-for-resource") == true ? .protected : verdict }
+
+    var isAboutAppToken: Bool { type?.hasSuffix("/unsupported-authentication") == true }
 
     /// A usage cap comes with status 429, like the rate limit, but does not end with the window.
     var isAboutCredit: Bool {

@@ -24,6 +24,7 @@ struct HeldLease: Sendable {
     /// Whether every node that may get its reports knows flags.
     private let takesFlags: Bool
     private let takesIDs: Bool
+    private let takesCounts: Bool
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
     /// The deadline, by the volunteer's clock.
@@ -61,6 +62,7 @@ struct HeldLease: Sendable {
         service = lease.service
         takesFlags = lease.takesFlags == true
         takesIDs = lease.takesIDs == true
+        takesCounts = lease.takesCounts == true
         listService = lease.maxConnections.map {
             ListService(name: lease.service, direction: direction, maxConnections: Int($0))
         }
@@ -84,6 +86,7 @@ struct HeldLease: Sendable {
     var reportedResults: [CheckResult] {
         reporting.map { row in
             var result: CheckResult = takesFlags ? row.result : row.result.flagged([])
+            if !takesCounts { result = result.withoutCounts }
             guard !takesIDs else { return result }
             (result.currentName, result.details["listSize"]) = (nil, nil)
             result.list?.related.removeAll { $0.accountID != nil && ScreenName($0.screenName)?.isID != false }

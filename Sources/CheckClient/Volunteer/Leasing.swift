@@ -129,6 +129,8 @@ extension Volunteer {
         ownLeases.insert(lease.id)
         isWorkSaved = false
         totals.leases += 1
+        if !held.hasLists { hasHeldVerdicts = true }
+        applyListRefusal()
     }
 
     /// Leases worth asking for: one for each worker that will soon have nothing to do.
@@ -150,8 +152,8 @@ extension Volunteer {
         if leaseRequest == nil {
             leaseRequests += 1
             let service = configuration.platform == nil ? configuration.service : services.names.first
-            // Waiting at one service would keep the volunteer from the others.
-            let wait = services.names.count > 1 ? 0 : Limits.leaseWaitSeconds
+            // Waiting at one service would keep the volunteer from the others, or from learning that only lists wait.
+            let wait = services.names.count > 1 || listRefusal != nil ? 0 : Limits.leaseWaitSeconds
             leaseRequest = (
                 LeaseRequest(service: service, count: wantedLeases, waitSeconds: wait),
                 "\(configuration.keyPrefix)-\(leaseRequests)"
@@ -164,6 +166,7 @@ extension Volunteer {
 
     mutating func granted(_ grant: Grant, now: Double) {
         leasing.succeeded()
+        stopIfOnlyListsWait(after: grant, for: leaseRequest?.request.service, now: now)
         leaseRequest = nil
         cap = max(1, grant.cap)
         let heldIDs = Set(leases.map(\.id))
@@ -175,9 +178,11 @@ extension Volunteer {
             say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
         } else if let pause {
             leasing.pause(pause, now: now)
-            if leases.isEmpty { announceNoGrant(grant, pause) }
+            if leases.isEmpty, !isStopping { announceNoGrant(grant, pause) }
         }
     }
+
+    private var isStopping: Bool { if case .stopping = phase { true } else { false } }
 
     /// Explains to the user why no lease was granted.
     private mutating func announceNoGrant(_ grant: Grant, _ pause: Double) {

@@ -12,6 +12,36 @@ struct ListProgress: Codable, Hashable, Sendable {
         var emptyPages = 0
         /// Optional, because older programs have not saved it.
         var reading: Reading?
+        /// `nil` until a page leaves an account out.
+        var hidden: HiddenEntries?
+        /// Set if the profile has no count. ``size`` is then 0.
+        var lacksSize: Bool?
+    }
+
+    /// Counts the accounts that a list leaves out because they have opted out, each once over both readings.
+    ///
+    /// It keeps checksums, so the saved work does not name them. Beyond ``Limits/comparedHiddenEntries`` it only counts,
+    /// and the reading with more such entries decides.
+    struct HiddenEntries: Codable, Hashable, Sendable {
+        private var checksums: Set<Int> = []
+        private var uncompared: Int = 0
+        private var uncomparedBefore: Int = 0
+
+        var count: Int { checksums.count + max(uncompared, uncomparedBefore) }
+
+        mutating func add(_ ids: [String]) {
+            for id in ids {
+                // 48 bits are exact in JSON, and two ids of a list share them less than once in a million lists.
+                let checksum = Int(DemoChecker.hash(id) & 0xFFFF_FFFF_FFFF)
+                if checksums.count < Limits.comparedHiddenEntries {
+                    checksums.insert(checksum)
+                } else if !checksums.contains(checksum) {
+                    uncompared += 1
+                }
+            }
+        }
+
+        mutating func beginSecondReading() { (uncomparedBefore, uncompared) = (uncompared, 0) }
     }
 
     /// What shows that a platform has cut a list short, or goes in a circle.
@@ -69,7 +99,9 @@ struct ListProgress: Codable, Hashable, Sendable {
         let parts = list.split(from: nextPart)
         nextPart += parts.count
         return parts.map { part in
-            var row = result
+            // The cluster keeps only the details of the last part.
+            var row: CheckResult = part.isLast ? result : result.withoutCounts
+            if row.details["hidden"] == .integer(0) { row.details["hidden"] = nil }
             row.list = part
             return row
         }
@@ -77,10 +109,25 @@ struct ListProgress: Codable, Hashable, Sendable {
 }
 
 extension CheckResult {
-    /// The same row, with the length of the list that it skips.
+    /// The same row, with the length of its list according to the profile.
     func sized(_ size: Int) -> CheckResult {
         var row: CheckResult = self
         row.details["listSize"] = .integer(Int64(Int32(clamping: size)))
+        return row
+    }
+
+    /// The same row, with the counts of a list that was read up to this position.
+    func counted(at position: ListProgress.Position) -> CheckResult {
+        var row: CheckResult = position.lacksSize == true ? self : sized(position.size)
+        row.details["hidden"] = position.hidden.map { .integer(Int64(Int32(clamping: $0.count))) }
+        return row
+    }
+
+    /// The same row without the counts of a list that was read. A skipped list keeps its length.
+    var withoutCounts: CheckResult {
+        var row: CheckResult = self
+        row.details["hidden"] = nil
+        if verdict == .listed { row.details["listSize"] = nil }
         return row
     }
 }

@@ -66,6 +66,9 @@ extension Volunteer {
             if mayBeCharged, isPaying { checker.chargedFailures += 1 }
             handleOutage(reason, now: now)
         case .permanent(let reason, _): stop(.failed(reason), now: now)
+        case .listsRefused(let reason):
+            change(lease) { lease, _ in lease.waiting += left }
+            stopLists(because: reason, now: now)
         }
     }
 
@@ -124,7 +127,7 @@ extension Volunteer {
     }
 
     mutating func handle(_ step: ListStep, of lease: String, now: Double) {
-        if case .page(_, let read, _) = step, let charge = pageCharge, isPaying {
+        if case .page(_, let read, _, _) = step, let charge = pageCharge, isPaying {
             refund(charge - read)
             pageCharge = 0
         }
@@ -135,9 +138,10 @@ extension Volunteer {
         switch step {
         case .account(let id, let size, let name):
             let position: ListProgress.Position = ListProgress.Position(
-                accountID: id, size: max(0, size ?? 0), name: name)
+                accountID: id, size: max(0, size ?? 0), name: name, lacksSize: size == nil ? true : nil)
             beginList(of: user, position, at: place, now: now)
-        case .page(let users, let read, let next): addPage(users, read: read, next: next, of: user, at: place, now: now)
+        case .page(let users, let read, let next, let hidden):
+            addPage(users, read: read, next: next, hidden: hidden, of: user, at: place, now: now)
         }
         if leases[place].beingChecked.removeValue(forKey: user.screenName.lowercased()) != nil {
             leases[place].waiting = ([user] + Array(leases[place].waiting))[...]
@@ -165,11 +169,16 @@ extension Volunteer {
     }
 
     private mutating func addPage(
-        _ users: [UserReference], read: Int, next: String?, of user: UserReference, at place: Int, now: Double
+        _ users: [UserReference], read: Int, next: String?, hidden: [String], of user: UserReference, at place: Int,
+        now: Double
     ) {
         guard let list = leases[place].lists[user.screenName], var position = list.position else { return }
         var reading: ListProgress.Reading = position.reading ?? ListProgress.Reading(entries: list.count)
         let isNew: Bool = reading.add(users, entries: read)
+        if isNew, !hidden.isEmpty {
+            position.hidden = position.hidden ?? ListProgress.HiddenEntries()
+            position.hidden?.add(hidden)
+        }
         position.emptyPages = users.isEmpty ? position.emptyPages + 1 : 0
         guard next == nil || (next != position.cursor && position.emptyPages < Limits.emptyPages) else {
             leases[place].giveUpList(of: user.screenName)
@@ -182,14 +191,15 @@ extension Volunteer {
         let readsAgain: Bool =
             isShort && !reading.isRepeated && (!isPaying || position.size <= budget.available(now: now))
         let part: ListPart = ListPart(isNew ? users : [], isLast: isLast && !readsAgain)
-        let row: CheckResult = position.row(for: user, .listed, part)
+        let row: CheckResult = position.row(for: user, .listed, part).counted(at: position)
         handle(isShort && !readsAgain ? row.flagged(["listShort"]) : row, of: leases[place].id, now: now)
         // The second reading adds to the first: the cluster ignores repeated names.
         guard readsAgain, let first = leases[place].lists[user.screenName] else { return }
         var second: ListProgress = ListProgress(nextPart: first.nextPart)
         second.position = ListProgress.Position(
             accountID: position.accountID, size: position.size, name: position.name,
-            reading: ListProgress.Reading(isRepeated: true))
+            reading: ListProgress.Reading(isRepeated: true), hidden: position.hidden)
+        second.position?.hidden?.beginSecondReading()
         leases[place].lists[user.screenName] = second
     }
 }

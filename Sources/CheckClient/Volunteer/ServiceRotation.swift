@@ -10,6 +10,8 @@ struct ServiceRotation: Sendable {
     var leftOut: Set<String> = []
     /// The directions that the cluster has listed, by service. A lease from an older node has none.
     var directions: [String: String] = [:]
+    /// The services that are known to have the schema `users`.
+    var listServices: Set<String> = []
 
     init(names: [String]) { self.names = names }
 
@@ -51,6 +53,7 @@ extension Volunteer {
         guard let platform = configuration.platform else { return }
         if case .stopping = phase { return }
         for service in offered { services.directions[service.name] = service.direction }
+        services.listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
         if let wanted = configuration.service {
             let reason = offered.first { $0.name == wanted }.flatMap { obstacle(to: $0, on: platform) }
             if let reason { stop(.failed(reason), now: now) } else { services.replace(with: [wanted]) }
@@ -58,6 +61,7 @@ extension Volunteer {
         }
         var suitable: [String] = []
         for service in offered where service.platform == platform.name {
+            if listRefusal != nil, services.listServices.contains(service.name) { continue }
             if let reason = obstacle(to: service, on: platform) {
                 if services.leftOut.insert(service.name).inserted { say(.serviceLeftOut(reason)) }
             } else {

@@ -101,6 +101,9 @@ package struct Volunteer: Sendable {
     /// The permanent error that stopped lease requests, if any.
     var noMoreLeases: String?
     var checker = CheckerHealth()
+    var listRefusal: ListRefusal?
+    /// Whether this run has held a lease for verdicts.
+    var hasHeldVerdicts: Bool = false
 
     /// The node's clock minus the local clock, in seconds.
     var clockOffset = 0.0
@@ -227,6 +230,7 @@ package struct Volunteer: Sendable {
     }
 
     mutating func finish(_ outcome: VolunteerOutcome) {
+        if let listRefusal, outcome != .failed(listRefusal.reason) { announceListRefusal() }
         phase = .finished
         effects.append(.finished(outcome))
     }

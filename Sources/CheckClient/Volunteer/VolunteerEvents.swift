@@ -110,6 +110,8 @@ package enum VolunteerNotice: Hashable, Sendable {
     case unanswered(users: Int)
     case listGivenBack(screenName: String, String)
     case serviceLeftOut(String)
+    /// The platform shows no lists, and the volunteer goes on with verdicts.
+    case listsRefused(String)
     case checkerRemark(String)
     case notAsked(screenName: String)
     case moreRemarks
@@ -129,7 +131,7 @@ package enum VolunteerNotice: Hashable, Sendable {
             false
         case .rowRefused, .moreRefused, .reportRefused, .leaseLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
             .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,
-            .listGivenBack, .serviceLeftOut:
+            .listGivenBack, .serviceLeftOut, .listsRefused:
             true
         }
     }
@@ -159,6 +161,7 @@ extension VolunteerNotice: CustomStringConvertible {
             "a lease has ended with no answer from the checker for \(count(users, "user")); given back"
         case .unanswered(let users): "the checker gave no result for \(count(users, "user")), given back"
         case .listGivenBack(let name, let reason): "the list of \(name) is given back: \(reason)"
+        case .listsRefused(let reason): "only verdicts are checked, and no lists: \(reason)"
         case .checkerRemark(let text), .serviceLeftOut(let text): text
         case .notAsked(let name): "the checker reported on \(name), which it was not asked about"
         case .moreRemarks: "further messages are not shown; a checker must write only results to its standard output"

@@ -119,6 +119,7 @@ extension JSONWriter {
         if let direction = registry?.service(lease.service)?.direction { field("direction", direction.rawValue) }
         if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
         if let registry, registry.stateVersion >= StateVersion.accounts { field("takesIDs", true) }
+        if let registry, registry.stateVersion >= StateVersion.jobs { field("takesCounts", true) }
         var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
         array("users") {
             for index in lease.users.indices {

@@ -5,9 +5,9 @@ import { hasOptedOut, isDID, nameOf } from "./bluesky.js";
 /**
  * @typedef {import("./bluesky.js").Bluesky} Bluesky
  * @typedef {{ screenName: string, accountID?: string, nextPart?: number }} User
- * @typedef {{ direction: string, maxConnections: number, takesIDs?: boolean }} Lease
+ * @typedef {{ direction: string, maxConnections: number, takesIDs?: boolean, takesCounts?: boolean }} Lease
  * @typedef {{ screenName?: string, accountID?: string }} Entry
- * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number }} Finding
+ * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number, hidden?: number }} Finding
  * @typedef {Finding & { related?: Entry[], part?: number, complete?: boolean }} Row
  */
 
@@ -38,10 +38,13 @@ export async function* readList(bluesky, user, lease) {
   if (!profile) return verdict && (yield { screenName, outcome: verdict });
   const owner = { screenName, accountID: isDID(profile.did) ? profile.did : undefined, currentName: nameOf(profile) };
   if (hasOptedOut(profile)) return yield { ...owner, outcome: "protected", flags: ["optedOut"] };
-  const size = (lease.direction === "followers" ? profile.followersCount : profile.followsCount) ?? 0;
+  const listSize = lease.direction === "followers" ? profile.followersCount : profile.followsCount;
+  const size = listSize ?? 0;
   if (size > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: size };
 
   const seen = new Set([profile.did]);
+  /** @type {Set<string>} The accounts of both readings that have opted out. */
+  const hidden = new Set();
   let part = user.nextPart ?? 0;
   // Bluesky sometimes ends a list early. A second reading adds to the first, because the node ignores repeated names.
   for (const isRepeated of [false, true]) {
@@ -56,11 +59,14 @@ export async function* readList(bluesky, user, lease) {
       empty = key === "" ? empty + 1 : 0;
       if (page.cursor && (page.cursor === cursor || empty === emptyPages)) return;
       [cursor, isLast] = [page.cursor, !page.cursor || isCircle];
+      for (const other of page.profiles) if (hasOptedOut(other)) hidden.add(other.did);
       const related = entries(page.profiles, lease).filter(entry => seen.size < seen.add(entry.accountID ?? entry.screenName).size);
       if (seen.size - 1 > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: Math.max(size, seen.size - 1) };
       const complete = isLast && (isRepeated || !isShort(read, size));
       const flags = complete && isShort(read, size) ? ["listShort"] : undefined;
-      if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags };
+      // The node keeps only the counts of the last part. An older node rejects them.
+      const counts = complete && lease.takesCounts ? { listSize: listSize ?? undefined, hidden: hidden.size || undefined } : {};
+      if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags, ...counts };
       if (complete) return;
     }
   }

@@ -106,6 +106,8 @@ final class LoneVolunteer: Sendable {
                     ? "--limit is reached; each name in a list counts too, so go on with a limit above the longest list"
                     : "--limit is reached; the same command checks the next accounts on X")
         }
+        // It comes once, and its remedy must not be crowded out.
+        if case .listsRefused = notice { state.withLock { $0.remarks.insert("\(title): \(notice)", at: 0) } }
         if case .rowRefused = notice { keep("\(notice)") }
         if case .listGivenBack = notice { keep("\(notice)") }
     }

@@ -162,6 +162,20 @@ assert.deepEqual(found, [
   [0, "skipped"],
 ]);
 
+step("the last part of a list has its counts, if the lease takes them");
+const labels = [{ val: "!no-unauthenticated" }];
+Object.assign(once, { followers: everybody.slice(0, 250).map((one, index) => (index % 10 ? one : { ...one, labels })), cutShort: 1 });
+const counts = await anna.evaluate(`(async () => {
+  const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
+  const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
+  const read = async (screenName, takesCounts) => {
+    const rows = await Array.fromAsync(readList(platform, { screenName }, { direction: "followers", maxConnections: 1000, takesIDs: true, takesCounts }));
+    return rows.map(({ listSize, hidden }) => JSON.stringify({ listSize, hidden })).join("");
+  };
+  return [await read("${once.name}", true), await read("${once.name}", false), await read("${twice.name}", true)];
+})()`);
+assert.deepEqual(counts, ['{}{}{"listSize":250,"hidden":25}', "{}{}{}", '{}{}{"listSize":250}']);
+
 step("a browser comes back without its link, and a withdrawn invite admits nobody");
 await Promise.all([anna.close(), ben.close()]);
 await volunteers.shows("#invites", /open\s+3 of 4/);

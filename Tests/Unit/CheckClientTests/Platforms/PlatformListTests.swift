@@ -35,6 +35,15 @@ final class PlatformListTests: Sendable {
         #expect(await x.listed == 0)
     }
 
+    @Test("the last part has the profile's count, if the profile has one")
+    func counts() async throws {
+        var lists = ListWorld("list700", "list0", "uncounted", on: .x, maxConnections: 1000)
+        try await lists.work(checker, runs: 5)
+        await x.fail(with: PlatformResponse(status: 200, body: #"{"meta":{"result_count":0}}"#))
+        try await lists.work(checker)
+        #expect(lists.counts == ["-/-", "700/-", "0/-", "-/-"] && lists.outcomes == [.listed, .listed, .listed])
+    }
+
     @Test("the list of a known id is read, whoever has the name now")
     func renamed() async throws {
         var lists = ListWorld("list5", on: .x, accountID: "6")

@@ -84,6 +84,58 @@ struct ShortListTests {
         #expect(list.names == names(250..<300) && list.end == "listed")
     }
 
+    @Test(
+        "the last part counts each opted-out account once, whatever is read twice",
+        arguments: [
+            ([Array(0..<300)], "300/30"), ([Array(0..<100), Array(0..<300)], "300/30"),
+            ([Array(0..<150), Array(100..<200)], "300/20"), ([Array(0..<300) + [0, 10]], "300/30"),
+            ([(0..<2000).map { $0 % 300 }], "300/30"), ([Array(1000..<1300)], "300/-"),
+        ] as [([[Int]], String)])
+    func counts(readings: [[Int]], expected: String) async throws {
+        let followers = Followers(count: 300, readings: readings, hidden: Set(stride(from: 0, to: 300, by: 10)))
+        var lists = ListWorld("owner.example", on: .bluesky)
+        try await lists.work(BlueskyChecker(api: followers))
+        #expect(lists.counts.last == expected && lists.counts.dropLast().allSatisfy { $0 == "-/-" })
+    }
+
+    @Test("the counts survive a restart in either reading", arguments: 1...5)
+    func countsAfterRestart(runs: Int) async throws {
+        let readings: [[Int]] = [Array(0..<200), Array(100..<400)]
+        let checker = BlueskyChecker(
+            api: Followers(count: 400, readings: readings, hidden: Set(stride(from: 0, to: 400, by: 10))))
+        var before = ListWorld("owner.example", on: .bluesky)
+        try await before.work(checker, runs: runs)
+        let saved: SavedWork = try JSONCoding.decode(SavedWork.self, from: JSONCoding.encode(before.world.saved))
+        var after = ListWorld("owner.example", on: .bluesky, saved: saved)
+        try await after.work(checker)
+        #expect(after.counts.last == "400/40")
+    }
+
+    @Test("a list that an older program has begun is finished, with the counts that are known")
+    func olderSavedWork() async throws {
+        let text: String = """
+            {"leases":["a"],"lookups":[],"lists":{"a":{"rows":[],"progress":{"owner.example":{"count":0,"partsRead":0,
+            "nextPart":0,"position":{"accountID":"did:plc:u-1","size":50,"emptyPages":0}}}}}}
+            """
+        var lists = ListWorld(
+            "owner.example", on: .bluesky, saved: try JSONCoding.decode(SavedWork.self, from: text.utf8))
+        try await lists.work(BlueskyChecker(api: Followers(count: 60, readings: [Array(0..<60)], hidden: [7])))
+        #expect(lists.counts == ["50/1"])
+    }
+
+    @Test("opted-out accounts beyond those that are told apart are not counted again by a second reading")
+    func manyHidden() {
+        var lists = ListWorld("owner.example", on: .bluesky)
+        let hidden: [String] = (0..<20_500).map { "did:plc:u\($0)" }
+        let page: ListStep = .page([], read: hidden.count, next: nil, hidden: hidden)
+        for step in [.account(id: "did:plc:owner", size: 90_000), page, page] {
+            lists.world.give(.step(lease: "a", step))
+            lists.world.endRun("a")
+            lists.deliver()
+        }
+        #expect(lists.counts.last == "90000/20500")
+    }
+
     @Test("the list of an account that has opted out is not read")
     func hiddenOwner() async throws {
         let followers = Followers(count: 300, readings: [Array(0..<300)], hidden: [-1])

@@ -28,7 +28,8 @@ actor XStandIn: PlatformAPI {
     /// - Parameter faults: The answers to the first requests.
     init(
         remaining: Int = 900, faults: [PlatformResponse] = [],
-        viewer: String = #"{"data":{"id":"1","username":"me","verified":false}}"#
+        viewer: String =
+            #"{"data":{"id":"1","username":"me","verified":false,"verified_type":"none","subscription_type":"None"}}"#
     ) {
         self.viewer = viewer
         self.remaining = remaining
@@ -50,8 +51,11 @@ actor XStandIn: PlatformAPI {
     func close() {}
 
     func send(_ request: PlatformRequest) -> PlatformResponse {
-        if request.target == "/2/users/me?user.fields=verified" {
+        if request.target == "/2/users/me?user.fields=verified,verified_type,subscription_type" {
             viewerRequests += 1
+            guard request.token != "app" else {
+                return answer(403, #"{"type":"https://api.twitter.com/2/problems/unsupported-authentication"}"#)
+            }
             return PlatformResponse(status: 200, body: viewer)
         }
         if !faults.isEmpty { return faults.removeFirst() }

@@ -47,7 +47,11 @@ final class XCheckerTests: Sendable {
 
     @Test(
         "unless X says that the volunteer is not verified, dm is conditional; X is asked once",
-        arguments: [#"{"data":{"id":"1","username":"me","verified":true}}"#, "{}"])
+        arguments: [
+            #"{"data":{"id":"1","username":"me","verified":true}}"#, "{}",
+            #"{"data":{"verified":false,"verified_type":"blue","subscription_type":"None"}}"#,
+            #"{"data":{"verified":false,"verified_type":"none","subscription_type":"Premium"}}"#,
+        ])
     func verified(viewer: String) async throws {
         let x = XStandIn(viewer: viewer)
         let checker = try checker(x)
@@ -57,6 +61,36 @@ final class XCheckerTests: Sendable {
             #expect(run.results.map(\.followsChecker) == [true, nil, nil])
         }
         #expect(await x.viewerRequests == 1)
+    }
+
+    @Test("an app's token ends the work before a look-up is paid for")
+    func appToken() async throws {
+        let x = XStandIn()
+        let run = try await PlatformRun(checker(x, token: "app"), "open")
+        #expect(run.finalReason.contains("dmcheck login x") && run.failure?.mayBeCharged == false)
+        #expect(await x.lookups == 0)
+    }
+
+    @Test("answers without receives_your_dm end the work")
+    func missingField() async throws {
+        let run = try await PlatformRun(checker(XStandIn()), "blank1", "blank2")
+        #expect(run.finalReason.contains("receives_your_dm") && run.failure?.mayBeCharged == true)
+    }
+
+    @Test(
+        "a plan or a scope that lacks lists refuses only lists",
+        arguments: [(#"{"reason":"client-not-enrolled"}"#, "project"), (#"{"title":"Forbidden"}"#, "follows.read")])
+    func refusedLists(body: String, remedy: String) async throws {
+        let checker = PersistentChecker(
+            try checker(XStandIn(faults: [PlatformResponse(status: 403, body: body)])), terms: .x
+        ) { true }
+        let job = ListJob(
+            service: ListService(name: "followers", direction: .followers, maxConnections: 9),
+            users: [UserReference(screenName: "list5")], page: ListJob.Page(accountID: "5", cursor: nil, size: 9))
+        let failure = await #expect(throws: PlatformFailure.self) { try await checker.list(job) { _ in } }
+        let reason: String = failure?.description ?? ""
+        #expect(failure == .listsRefused(reason) && reason.contains(remedy))
+        #expect(try await PlatformRun(checker, "open").verdicts == [.dm])
     }
 
     @Test("an app without a plan, and one of the wrong type, each get their remedy")

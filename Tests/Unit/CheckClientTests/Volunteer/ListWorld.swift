@@ -15,7 +15,7 @@ struct ListWorld {
         _ names: String..., on platform: PlatformTerms? = nil, service: String = "followers",
         direction: ListDirection? = nil, accountID: String? = nil, maxConnections: Int = 100_000,
         nextParts: [String: Int] = [:], limit: Int? = nil, perDay: Int? = nil,
-        saved: SavedWork = SavedWork(leases: ["a"])
+        saved: SavedWork = SavedWork(leases: ["a"]), takesCounts: Bool? = true
     ) {
         users = names.count
         world.volunteer = Volunteer(
@@ -32,7 +32,7 @@ struct ListWorld {
             id: "a", service: service, grantedAt: now, deadline: now + 300,
             users: names.map { UserReference(screenName: $0, accountID: accountID) }, maxConnections: maxConnections,
             nextParts: nextParts)
-        (lease.takesFlags, lease.takesIDs) = (true, true)
+        (lease.takesFlags, lease.takesIDs, lease.takesCounts) = (true, true, takesCounts)
         world.answer(.leases([lease]))
     }
 
@@ -40,6 +40,10 @@ struct ListWorld {
     var related: [String] { rows.flatMap { $0.list?.related ?? [] }.map(\.screenName) }
     var parts: [Int] { rows.compactMap(\.list?.number) }
     var outcomes: [Verdict] { rows.filter { $0.list?.isLast == true }.map(\.verdict) }
+    /// `listSize/hidden` of each row, with `-` for a count that is missing.
+    var counts: [String] {
+        rows.map { row in ["listSize", "hidden"].map { row.details[$0]?.text ?? "-" }.joined(separator: "/") }
+    }
     var isReleased: Bool { reports.last?.release == true }
 
     static func names(_ range: Range<Int>) -> [String] { range.map { "u\($0)" } }
