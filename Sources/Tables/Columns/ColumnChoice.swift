@@ -310,6 +310,16 @@ struct ColumnChoice {
         return found.count == 1 ? (found[0].index, false) : nil
     }
 
+    /// Whether the numbers of a column can stand for accounts without their names. They cannot if they count the rows, or
+    /// if the names are of a platform whose ids are no numbers.
+    func believesNumbers(inColumn index: Int, beside names: Int) -> Bool {
+        guard let ids = columns.first(where: { $0.index == index }), !numbersRows(ids),
+            let own = columns.first(where: { $0.index == names })
+        else { return false }
+        let found: Set<Platform> = platforms(in: own)
+        return found.isEmpty || found.contains { $0.definition.idsAreNumbers }
+    }
+
     private func fits(_ ids: Column, _ platforms: Set<Platform>) -> Bool {
         platforms.contains { ids.shape[$0.definition.idsAreNumbers ? .digits : .certainID] > 0 }
     }

@@ -24,6 +24,9 @@ struct ColumnPlan {
     private(set) var ids: Int?
     /// Whether a value that is no id makes its row invalid in a list of users.
     private(set) var areIDsStrict: Bool = false
+    /// Whether a number in the column `ids` is enough for a row without a name, and whether those numbers are rounded.
+    private(set) var believesNumbers: Bool = false
+    private(set) var areIDsRounded: Bool = false
     let added: AddedColumns?
     /// Whether the added columns are surely about these names. An answer table does not say which column was checked.
     let areAnswersOwn: Bool
@@ -55,14 +58,14 @@ struct ColumnPlan {
         guard ids == nil, ["username", "screen_name"].contains(keys[names]) else { return }
         // An object of the X API has `id_str` in version 1. In version 2, its `id` is a text and no row number.
         if let exact = keys.firstIndex(of: "id_str") {
-            ids = exact
+            (ids, believesNumbers) = (exact, true)
         } else if let bare = keys.firstIndex(of: "id") {
             let cells = sample.filter { !$0[bare].isEmpty }.map { $0.cells[bare] }
             let areTexts = cells.allSatisfy { $0.kind == .text }
             let areLong = cells.contains { $0.text.utf8.count > Self.rowNumberDigits }
             let isCounting = [0, 1].contains { first in zip(cells, first...).allSatisfy { Int($0.text) == $1 } }
             let isVersion1 = areLong && (keys.contains("name") || keys[names] == "screen_name")
-            if areTexts ? isPage || !isCounting : isVersion1 { ids = bare }
+            if areTexts ? isPage || !isCounting : isVersion1 { (ids, believesNumbers) = (bare, !isCounting) }
         }
     }
 
@@ -89,6 +92,8 @@ struct ColumnPlan {
         areOnlyIDsRounded = hasOnlyIDs && choice.areRounded(inColumn: names)
         if !hasOnlyIDs, let found = try choice.ids(beside: names, isWanted: options.column != nil) {
             (ids, areIDsStrict) = found
+            believesNumbers = choice.believesNumbers(inColumn: found.index, beside: names)
+            areIDsRounded = choice.areRounded(inColumn: found.index)
         }
     }
 }

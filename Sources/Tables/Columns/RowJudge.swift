@@ -116,6 +116,9 @@ struct RowJudge {
         var malformed: Result<UserReference, InvalidRow> {
             invalid(.malformedRow, record.cells.prefix(TableLimits.shownCharacters).map(\.text).joined(separator: ","))
         }
+        if isLenient, extra == 0 || plan.origin != .text, let id = id(withoutName: text, in: record) {
+            return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
+        }
         guard column < record.cells.count, Self.isValue(record.cells[column]) else {
             return plan.origin == .workbook ? invalid(.invalidScreenName, text) : malformed
         }
@@ -159,6 +162,24 @@ struct RowJudge {
         let hasLostDigits: Bool =
             plan.origin == .workbook && cell.kind == .number
             ? id.text.utf8.count > AccountCell.exactDigits : plan.areOnlyIDsRounded && AccountCell.looksRounded(id)
+        return hasLostDigits ? nil : id
+    }
+
+    /// The id of a row whose name is empty, if it is believable.
+    private func id(withoutName text: String, in record: Record) -> AccountID? {
+        guard let place = filled(plan.ids, or: otherIDs, in: record), Self.isValue(record.cells[place]),
+            AccountCell.isPlaceholder(text.withoutBlanks)
+        else { return nil }
+        let cell: Cell = record.cells[place]
+        if let certain = AccountCell.certainID(in: cell.text) { return certain }
+        // A line that ends before the name may be a count below the table.
+        guard plan.believesNumbers, place == plan.ids, plan.origin != .text || plan.names < record.cells.count,
+            case .known(let id) = AccountCell.Identifier(cell.text), plan.platform ?? id.platform == id.platform
+        else { return nil }
+        let hasLostDigits: Bool =
+            plan.origin == .workbook && cell.kind == .number
+            ? id.text.utf8.count > AccountCell.exactDigits
+            : (plan.areIDsRounded || cell.kind == .number) && AccountCell.looksRounded(id)
         return hasLostDigits ? nil : id
     }
 

@@ -25,6 +25,34 @@ struct DatasetReadingTests {
         #expect(try await Table(text).accounts == "a b c d:1134030472427835393")
     }
 
+    @Test(
+        "a row with an id and no name goes by the id, but not in a list of users",
+        arguments: [
+            ("handle,user_id\nold_gate,783214\n,6253282", "6253282"),
+            ("handle,user_id\nold_gate,783214\nNA,6253282", "6253282"),
+            ("handle,did\na.example,did:plc:a\n ,did:plc:b", "did:plc:b"),
+            ("did,handle\ndid:plc:a,a.example\ndid:plc:b", "did:plc:b"),
+            (#"[{"handle":"a.example","did":"did:plc:a"},{"handle":null,"did":"did:plc:b"}]"#, "did:plc:b"),
+            (#"[{"user_id":"783214","handle":"old_gate"},{"user_id":"6253282"}]"#, "6253282"),
+        ])
+    func withoutName(text: String, id: String) async throws {
+        let table = try await Table(text)
+        #expect(table.rows.count == 2 && table.accounts.hasSuffix(" id:\(id):\(id)"))
+        #expect(try await Table(text, .users).accounts.hasSuffix(" -"))
+    }
+
+    @Test(
+        "an id does not replace a name if it is not believable, or if the name is wrong",
+        arguments: [
+            "handle,user_id\nold_gate,1\n,2", "handle,user_id\na.example,5012\n,7344",
+            "handle,user_id\nold_gate,783214\n,1134030472427835000", "handle,user_id\nold_gate,783214\n,1.13403E+18",
+            "handle,id\nold_gate,783214\n,6253282", "user_id,handle\n783214,old_gate\n12",
+            "handle,user_id\nold_gate,783214\nnot a name,6253282", "handle,user_id\nold_gate,783214\n,6253282,x",
+        ])
+    func withoutNameOrID(text: String) async throws {
+        #expect(try await Table(text).accounts.hasSuffix(" -"))
+    }
+
     @Test("cells keep their line ends and blanks, and Windows-1252 is decoded")
     func cells() async throws {
         let bytes = Array("handle,bio\r\na,\"x\r\ny\rz\"\r\nb, \"Red\" Smith\r\nc,K".utf8) + [0xF6, 0x80]
