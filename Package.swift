@@ -340,7 +340,8 @@ let package = Package(
         .testTarget(
             name: "ClusterTests",
             dependencies: [
-                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "ShardStore",
+                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "SeededRandom",
+                "ShardStore",
                 "TestSupport",
                 nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),

@@ -15,8 +15,41 @@ package struct AddDataset: APIOperation {
     @QueryItem(.length(0...200), note: "the name if not given") package var title: String? = nil
     @QueryItem(.length(0...2000)) package var about: String? = nil
     @QueryItem(note: "a dataset of this name is replaced") package var replace: Bool = false
+    @QueryItem(.range(1...CommonLimits.longestList), note: ChangeDataset.maxConnectionsNote)
+    package var maxConnections: Int? = nil
+    @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
+    @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
 
     package init(name: String = "") { self.name = name }
+}
+
+package struct ChangeDataset: APIOperation {
+    static let maxConnectionsNote: String =
+        "longer lists are skipped; by default \(CommonLimits.datasetMaxConnections) on Bluesky, and the service's on X or if it was changed"
+    static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and none on X"
+    static let everyNote: String = "the cluster rechecks it once in each such period; 0, the default, is never"
+
+    package static let endpoint: Endpoint<Dataset> = Endpoint(
+        Self(), .PATCH, "/v1/datasets/{name}", "Change a dataset's terms, and queue what they want",
+        access: .operator, answers: .json(200, "The dataset"), problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+    @Field(note: "questions to add: of dm, followings, followers, with commas") package var ask: String? = nil
+    @Field(.range(1...CommonLimits.longestList), note: ChangeDataset.maxConnectionsNote)
+    package var maxConnections: Int? = nil
+    @Field(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
+    @Field(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
+}
+
+package struct ExportDatasetChanges: APIOperation {
+    package static let endpoint: Endpoint<Done> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/changes", "What has changed about the dataset's accounts, streamed",
+        access: .operator, answers: .text("text/csv", "at,account,change,from,to: verdict, name, follow or unfollow"),
+        .text("text/tab-separated-values", "Quoted like CSV"), .text("application/x-ndjson", "An object for each row"),
+        .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
+        problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+    @QueryItem(note: "csv if not given") package var format: TableFormat? = nil
+    @QueryItem(note: "the beginning of the last recheck if not given") package var since: Timestamp? = nil
 }
 
 package struct PreviewDataset: APIOperation {
@@ -73,6 +106,7 @@ package struct ExportDatasetGraph: APIOperation {
     @Path package var name: DatasetName = .blank
     @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
     @QueryItem(note: "now if not given") package var asOf: Timestamp? = nil
+    @QueryItem(note: "true: only the dataset's own accounts") package var within: Bool = false
 }
 
 package struct RecheckDataset: APIOperation {
@@ -127,7 +161,26 @@ extension Call {
         return call
     }
 
-    /// Erases a dataset's rows. Its accounts and their results stay.
+    /// Changes a dataset's terms, and queues what they want. What is not given stays as it is.
+    ///
+    /// - Parameters:
+    ///   - ask: Questions to add.
+    ///   - maxConnections: Longer lists are skipped. Raising it queues the lists that were.
+    ///   - maxAgeSeconds: Older answers are asked again.
+    ///   - everySeconds: The cluster rechecks the dataset once in each such period. 0 is never.
+    public static func setDataset(
+        _ name: String, ask: [String]? = nil, maxConnections: Int? = nil, maxAgeSeconds: Int? = nil,
+        everySeconds: Int? = nil
+    ) -> Self where Answer == Dataset {
+        let change = ChangeDataset(
+            ask: ask?.joined(separator: ","), maxConnections: maxConnections, maxAgeSeconds: maxAgeSeconds,
+            everySeconds: everySeconds)
+        var call = Self(change, waitSeconds: secondsForAllRows) { $0.$name = name }
+        call.body = call.body ?? [String: Int]()
+        return call
+    }
+
+    /// Erases a dataset's rows, and withdraws the tasks that nothing else asks for. Its accounts and their results stay.
     public static func deleteDataset(_ name: String) -> Self where Answer == Done {
         Self(DeleteDataset(), waitSeconds: secondsForAllRows) { $0.$name = name }
     }
@@ -141,8 +194,13 @@ extension Call {
         Self(ExportDataset(only: only)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
     }
 
-    package static func datasetGraph(_ name: String, format: String, asOf: String?) -> Self where Answer == Done {
-        Self(ExportDatasetGraph()) { ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf) }
+    package static func datasetGraph(_ name: String, format: String, asOf: String?, within: Bool = false) -> Self
+    where Answer == Done {
+        Self(ExportDatasetGraph(within: within)) { ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf) }
+    }
+
+    package static func datasetChanges(_ name: String, format: String, since: String?) -> Self where Answer == Done {
+        Self(ExportDatasetChanges()) { ($0.$name, $0.$format, $0.$since) = (name, format, since) }
     }
 }
 
@@ -180,10 +238,28 @@ public struct Dataset: Model {
     @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
     /// Sentences that say why work does not move, and what to do.
     public var waitingFor: [String] = []
+    /// Longer lists are skipped.
+    public var maxConnections: Int?
+    /// Answers that were older when their question was asked are asked again; `nil` if none is too old.
+    public var maxAgeSeconds: Int?
+    /// The cluster rechecks the dataset once in each such period; 0 is never.
+    @Always public var everySeconds: Int? = nil
+    /// When the next of these rechecks begins.
+    public var nextRecheckAt: Date?
+    /// When the last recheck began, by order or by schedule.
+    public var recheckedAt: Date?
+    /// Answers that the cluster had before the dataset asked for them.
+    public var reused: Int?
+    /// The time of the oldest of them.
+    public var oldestReusedAt: Date?
+    /// How far each question is.
+    public var byQuestion: ByQuestion?
+    /// How much of all its lists is stored; `nil` if it asks for none.
+    public var coverage: Coverage?
 
     package static let schemaNote: String =
         "rows: with the invalid ones, without the blocked ones; accounts = done + failed + waiting; "
-        + "waitingFor: why work does not move, and what to do"
+        + "waitingFor: why work does not move, and what to do; reused: answers from before the dataset asked"
     package init() {}
 }
 

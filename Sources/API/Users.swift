@@ -40,6 +40,25 @@ package struct ListRelations: APIOperation {
     @QueryItem(note: "relations valid then; all, also closed ones, if not given") package var asOf: Timestamp? = nil
 }
 
+package struct ShowOwner: APIOperation {
+    package static let endpoint: Endpoint<NameOwner> = Endpoint(
+        Self(), .GET, "/v1/users/{screenName}/owner", "The account that deleting this name would erase",
+        access: .operator, answers: .json(200, "The account, as far as it is known"), problems: [.conflict])
+    @Path package var screenName: ScreenName = .blank
+}
+
+/// The account that a name means.
+package struct NameOwner: Model {
+    package var isKnown: Bool = false
+    package var accountID: String?
+    package var screenName: String?
+    package var lastSeenAt: Date?
+
+    package static let schemaNote: String =
+        "isKnown: a user or a list has it; screenName: the last name that a check or a list has seen, at lastSeenAt"
+    package init() {}
+}
+
 package struct DeleteUser: APIOperation {
     package static let endpoint = Endpoint<Done>(
         Self(), .DELETE, "/v1/users/{screenName}", "Delete a user and all its data", access: .operator,
@@ -93,6 +112,10 @@ extension Call {
     /// Deletes a user and what is known of it. With `block`, later imports and discoveries leave the name out.
     public static func deleteUser(_ screenName: String, block: Bool = false) -> Self where Answer == Done {
         Self(DeleteUser(block: block)) { $0.$screenName = screenName }
+    }
+
+    package static func owner(of screenName: String) -> Self where Answer == NameOwner {
+        Self(ShowOwner()) { $0.$screenName = screenName }
     }
 
     /// Allows a blocked name to be imported again.

@@ -134,6 +134,8 @@ package enum Limits {
     static let surplusNames = 20_000
     /// Two lists agree if they share this much of their union.
     static let listAgreementPercent = 95
+    /// The follows and unfollows by which two readings of a short list may differ.
+    static let ordinaryChanges: Int = 3
     /// The earlier lists of a user with which a new one is compared, besides as many as `redundancy`.
     static let comparedLists = 32
     /// Entries in one chunk: below 1,000 bytes with ids, so pages fill well and erasing one name rewrites little.

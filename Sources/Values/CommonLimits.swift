@@ -42,4 +42,11 @@ package enum CommonLimits {
     package static let memoryBudgets: ClosedRange<Int> = 144...1_048_576
     package static let usualMemoryBudget: Int = 256
     package static let weights: ClosedRange<Int> = Limits.weights
+
+    /// The longest list that a dataset reads by default where that is free. Few accounts have more followers.
+    package static let datasetMaxConnections: Int = 50_000
+    /// The most that it can be: a list has at most 10,000 parts, and Bluesky gives 100 names at a time.
+    package static let longestList: Int = 1_000_000
+    /// The age beyond which a new dataset asks again by default where that is free. About 0.2 % of the verdicts change in it.
+    package static let datasetMaxAgeSeconds: Int = 7 * 86_400
 }

@@ -14,6 +14,21 @@ package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
         ServiceName(stored: (self == .dm ? ServiceName.dmcheck.text : rawValue) + platform.definition.serviceSuffix)
     }
 
+    /// Its place among the cases, which is stored.
+    package var number: Int {
+        switch self {
+        case .dm: 0
+        case .followings: 1
+        case .followers: 2
+        }
+    }
+
+    /// The question of a built-in service.
+    package init?(answeredBy service: Service) {
+        guard let question = Self.allCases.first(where: { $0.isAnswered(by: service) }) else { return nil }
+        self = question
+    }
+
     package var schema: Service.Schema { self == .dm ? .verdict : .users }
 
     /// Whether a service is the built-in one. An operator may have given its name to another kind of service before.

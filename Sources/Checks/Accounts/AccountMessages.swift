@@ -24,6 +24,11 @@ package struct UserAddress: Hashable, Comparable, Sendable, PackedRecord {
     package var shard: ShardID
     package var uid: Int64
 
+    package init(shard: ShardID, uid: Int64) {
+        self.shard = shard
+        self.uid = uid
+    }
+
     package static func < (lhs: Self, rhs: Self) -> Bool { (lhs.shard, lhs.uid) < (rhs.shard, rhs.uid) }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -69,7 +69,10 @@ final class AccountWork {
     }
 
     private func act(on notes: Identities.Notes) throws {
-        for (uid, sighting) in notes.sightings { try live(uid).map { try found.take(sighting, of: $0) } }
+        for (uid, sighting) in notes.sightings {
+            try live(uid).map { try found.take(sighting, of: $0) }
+            if let name = sighting.name?.other { try eraseIfBlocked(uid, foundAs: name) }
+        }
         for uid in notes.redecided.sorted() { try live(uid).map(found.decideAgain) }
         for uid in notes.identified.sorted() { try live(uid).map(announce) }
         for uid in notes.changed.sorted() {
@@ -77,6 +80,17 @@ final class AccountWork {
             let news: TwinNews? = try news(of: user)
             for (twin, _) in try identities.twins(of: user) { identities.send(news, from: uid, to: twin) }
         }
+    }
+
+    /// A name that was blocked without a known owner means the first account that is found under it.
+    private func eraseIfBlocked(_ uid: Int64, foundAs name: ScreenName) throws {
+        guard context.hasJobs, try graph.isBlocked(UserReference(screenName: name)),
+            try !graph.deleted.sparesIDs(graph.key(name)), let user = try live(uid), let key = user.name,
+            let id = user.account
+        else { return }
+        try datasets.countAsBlocked(uid)
+        try erasure.setBlocked(true, for: ScreenName(id: id))
+        _ = try deleting.delete(key)
     }
 
     private func live(_ uid: Int64) throws -> UserRow? {

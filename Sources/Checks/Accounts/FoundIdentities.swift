@@ -41,6 +41,13 @@ final class FoundIdentities {
         if user.account == nil, let id = sighting.account { try setID(id, of: &user) }
         if let name = user.name(for: sighting.name) { try setName(name, of: user) }
         identities.noteChange(of: user.uid)
+        if user.marks.contains(.unboundRows) {
+            // An older client does not say under which name it has found an account.
+            let isSilent: Bool =
+                try sighting.name == nil && !sighting.isMissing && !leases.lease(numbered: sighting.lease).isByID
+            try marking.settleRows(of: user, hasName: isSilent || user.name(for: sighting.name) == user.ownName)
+            user = try users.find(uid: user.uid) ?? user
+        }
         // Nothing says that a row without an id has meant an account that was never seen under the row's name.
         if datasets.isInUse, sighting.isMissing || sighting.name?.other != nil, user.account != nil,
             !user.marks.contains(.foundID), try !sightings.hadOwnName(user, before: sighting.lease)

@@ -167,9 +167,9 @@ final class Identities {
         }
     }
 
-    /// The verdict of the twins for `dm`, if it is newer than `time`.
-    func twinsVerdict(about user: UserRow, after time: Timestamp?) throws -> Verdict? {
-        try twins(of: user).compactMap(\.news.answers.first).newest(after: time)?.verdict
+    /// The twins' answer to a question, if it is newer than `time`.
+    func twinsAnswer(about user: UserRow, to question: Question, after time: Timestamp?) throws -> QuestionAnswer? {
+        try twins(of: user).compactMap { $0.news.answers.dropFirst(question.number).first }.newest(after: time)
     }
 
     /// Whether a twin that comes before the user is in the dataset too, so that the account is counted there.

@@ -104,10 +104,7 @@ final class SightingReader {
 
     /// The twins' answer from a service, if it is newer than `time`.
     func twinsAnswer(about user: UserRow, from service: Service, after time: Timestamp?) throws -> QuestionAnswer? {
-        guard user.marks.contains(.twins),
-            let place = Question.allCases.firstIndex(where: { $0.service(on: service.platform) == service.name })
-        else { return nil }
-        return try identities.twins(of: user).compactMap { $0.news.answers.dropFirst(place).first }.newest(after: time)
+        try Question(answeredBy: service).flatMap { try identities.twinsAnswer(about: user, to: $0, after: time) }
     }
 
     /// Whether a twin of the user is in the dataset.

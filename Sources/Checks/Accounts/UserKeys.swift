@@ -23,7 +23,14 @@ final class UserKeys {
 
     /// The user that a row of a dataset stands for. One name with two ids is two users.
     func user(forRow named: UserReference) throws -> UserReference {
-        guard let (id, holder) = try conflict(of: named), let holder else { return named }
+        guard let (id, holder) = try conflict(of: named) else { return named }
+        guard let holder else {
+            // The name may be blocked as that of another account.
+            let isSpared: Bool =
+                try context.hasJobs && graph.isBlocked(UserReference(screenName: named.screenName))
+                && graph.deleted.sparesIDs(graph.key(named.screenName))
+            return try isSpared ? userHere(with: id) : named
+        }
         let own: UserReference = try userHere(with: id)
         if try users.find(own.screenName) != nil { return own }
         let isFree: Bool = try sightings.newName(of: holder) != nil || sightings.isWithoutName(holder)
@@ -55,11 +62,17 @@ final class UserKeys {
             let id = user.account, named.accountID?.isSameAccount(as: id) != true,
             try sightings.newName(of: user) != nil || sightings.isWithoutName(user)
         else { return false }
-        try identities.beginUse()
-        user.past.formerName = user.name
-        try change(&user, to: key(for: id) { try users.find($0) == nil })
-        identities.point(.name, from: named.screenName, to: user.uid)
+        try free(&user)
         return true
+    }
+
+    /// Makes a user with an id give up its name as its key.
+    func free(_ user: inout UserRow) throws {
+        guard let name = user.name, let id = user.account else { return }
+        try identities.beginUse()
+        user.past.formerName = name
+        try change(&user, to: key(for: id) { try users.find($0) == nil })
+        identities.point(.name, from: name, to: user.uid)
     }
 
     /// Gives a user another key of this shard.

@@ -140,7 +140,7 @@ extension Command {
         case .addKnown(_, let service), .graph(.discover(let service)):
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
-        case .dataset: Needs(version: StateVersion.datasets)
+        case .dataset(let command): Needs(version: command.stateVersion)
         case .vouch: Needs(version: StateVersion.roots)
         case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
@@ -179,7 +179,9 @@ extension ShardMachine {
         case .configure(let configuration):
             let sampled: [ServiceName] = context.sampledServices
             let notedDowntime: Bool = context.notesDowntime
+            let limits: [Int]? = context.listLimits
             try context.configure(configuration)
+            if context.listLimits != limits { parts.datasetPasses.beginAll() }
             if context.notesDowntime, !notedDowntime { try parts.restartWaits() }
             try parts.trust.review(sampled.filter { !context.sampledServices.contains($0) })
             parts.leases.noteAllLive()
@@ -191,12 +193,14 @@ extension ShardMachine {
             try parts.graphWork.step()
             try parts.revertJobs.step()
             try parts.datasets.step()
+            try parts.datasetPasses.step()
             try parts.acceptance.step()
             return .jobStep(more: hasJobs)
         case .purge:
             try parts.purge()
             try home.purge()
             try parts.datasets.purge()
+            parts.datasetPasses.beginDue()
             return .done
         case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
         case .outboxDelivered(let target, let through):

@@ -39,6 +39,7 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var accountColumn: Int = 0
     /// Set by the catalog.
     package var createdAt: Timestamp = Timestamp(milliseconds: 0)
+    package var terms: DatasetTerms?
 
     package init(id: DatasetID, name: DatasetName) {
         self.id = id
@@ -53,6 +54,7 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.headings = try coder.rows(6, \.headings)
         record.accountColumn = try coder.field(7, \.accountColumn)
         record.createdAt = try coder.field(8, \.createdAt)
+        record.terms = try coder.field(9, \.terms)
         return record
     }
 }
@@ -65,6 +67,9 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     package var user: UserReference?
     /// The name in the file, if the row's user is stored under another key. Only the row's shard sets and keeps it.
     var writtenName: ScreenName?
+    var binding: RowBinding = .bound
+    /// The user that the node has found for the row. The row is stored in that user's shard.
+    package var knownUser: UserAddress?
     /// The owner's cells. A shard does not look into them.
     package var cells: [UInt8]
 
@@ -92,6 +97,8 @@ package struct AnsweredRow: Hashable, Sendable, PackedRecord {
     package var cells: [UInt8]
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
+    /// The row's user and its twins. ``AnsweredPage`` encodes them, from state version 8 on.
+    package var users: [UserAddress] = []
 
     package init(number: Int, cells: [UInt8], answer: AccountAnswer?) {
         self.number = number
@@ -123,6 +130,11 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(rows: coder.next(\.rows), next: coder.next(\.next))
+        var page = try Self(rows: coder.next(\.rows), next: coder.next(\.next))
+        let users: [[UserAddress]]? = try coder.trailing {
+            $0.rows.allSatisfy(\.users.isEmpty) ? nil : $0.rows.map(\.users)
+        }
+        for (index, users) in zip(page.rows.indices, users ?? []) { page.rows[index].users = users }
+        return page
     }
 }

@@ -4,23 +4,30 @@ final class DatasetCalls {
     private let users: UsersTable
     private let datasets: Datasets
     private let marking: DatasetMarking
+    private let passes: DatasetPasses
+    private let needs: DatasetNeeds
+    private let identities: Identities
     private let answers: AnswerReader
     private let lists: ListSource
 
     init(
-        context: ShardContext, users: UsersTable, datasets: Datasets, marking: DatasetMarking, answers: AnswerReader,
+        context: ShardContext, users: UsersTable, datasets: Datasets, marking: DatasetMarking, passes: DatasetPasses,
+        needs: DatasetNeeds, identities: Identities, answers: AnswerReader,
         lists: ListSource
     ) {
         self.context = context
         self.users = users
         self.datasets = datasets
         self.marking = marking
+        self.passes = passes
+        self.needs = needs
+        self.identities = identities
         self.answers = answers
         self.lists = lists
     }
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
-        guard context.hasDatasets else { return .refused(.notConfigured) }
+        guard context.configuration.stateVersion >= command.stateVersion else { return .refused(.notConfigured) }
         let catalog: DatasetCatalog = datasets.catalog
         do {
             let step: DatasetStep =
@@ -37,12 +44,28 @@ final class DatasetCalls {
                 case .recheck(let id, let moment, let row):
                     try marking.recheck(id, olderThan: moment, from: row)
                 case .erase(let id): try datasets.erase(id)
+                case .change(let name, let change): try self.change(name, by: change)
+                case .storeKnown(let id, let rows, let uids):
+                    try datasets.store(zip(rows, uids).map { $0.known(as: $1) }, in: id)
+                case .adoptUnder(let terms, let id, let lane):
+                    try marking.adoptNextRows(of: id, asking: terms.questions, under: terms, lane: lane)
+                case .pass(let id, let terms): try pass(through: id, under: terms)
                 }
             return .dataset(step)
         } catch let refusal as CheckRefusal {
             // Every step refuses before it writes.
             return .refused(refusal)
         }
+    }
+
+    private func change(_ name: DatasetName, by change: DatasetChange) throws -> DatasetStep {
+        try datasets.change(name, by: change)
+        return DatasetStep()
+    }
+
+    private func pass(through id: DatasetID, under terms: DatasetTerms) throws -> DatasetStep {
+        passes.adopt(terms, of: id)
+        return try passes.step(of: id)
     }
 
     func answer(_ query: DatasetQuery) throws -> QueryResult {
@@ -59,35 +82,60 @@ final class DatasetCalls {
             return .dataset(.rows(try answeredRows(of: part, from: from, count: count, asOf: asOf)))
         case .follows(let filter, let page):
             if let id = filter.dataset, datasets.whole(id) == nil { return .refused(.unknownDataset) }
-            return .dataset(.follows(try FollowReader(filter, page, in: lists, datasets: datasets.tables).page()))
+            return .dataset(.follows(try FollowReader(filter, page, in: lists, datasets: datasets).page()))
+        case .figures(let ids): return .dataset(.figures(try ids.map(figures)))
         case .asked(let service, let asOf, let page):
             return .dataset(.asked(try answers.askedAccounts(service, asOf: asOf, page)))
         }
+    }
+
+    private func figures(of id: DatasetID) throws -> DatasetFigures {
+        let part: DatasetPart? = datasets.whole(id)
+        var figures = DatasetFigures(accounts: part?.figures ?? AccountFigures(), scheduledAt: part?.scheduledAt)
+        figures.accounts.oldestReused = try datasets.figures.oldestReused(in: id)
+        return figures
     }
 
     private func answeredRows(of part: DatasetPart, from first: Int, count: Int, asOf: Timestamp?) throws
         -> AnsweredPage
     {
         let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
-        let answered: [AnsweredRow] = try rows.map { row in
-            let answer: AccountAnswer? = try row.user.map {
-                try self.answer(toRowOf: $0, writtenAs: row.writtenName, part.questions, asOf: asOf)
-            }
-            return AnsweredRow(number: row.number, cells: row.cells, answer: answer)
-        }
-        return AnsweredPage(rows: answered, next: next)
+        return AnsweredPage(rows: try rows.map { try answer(to: $0, of: part, asOf: asOf) }, next: next)
     }
 
-    private func answer(
-        toRowOf named: UserReference, writtenAs written: ScreenName?, _ questions: [Question], asOf: Timestamp?
-    ) throws -> AccountAnswer {
-        guard let user = try users.find(named.screenName),
-            let answer = try answers.answer(about: user, to: questions, writtenAs: written, asOf: asOf)
-        else { return AccountAnswer(user: named, flags: [.notChecked]) }
-        // The answer about one account is never given for another account of the same name.
-        if let own = named.accountID, let stored = user.account, !own.isSameAccount(as: stored) {
-            return AccountAnswer(user: named, flags: [.failed])
+    private func answer(to row: DatasetRow, of part: DatasetPart, asOf: Timestamp?) throws -> AnsweredRow {
+        var answered = AnsweredRow(number: row.number, cells: row.cells, answer: nil)
+        guard var named = row.user else { return answered }
+        let user: UserRow? = try users.find(named.screenName)
+        named.screenName = row.writtenName ?? named.screenName
+        answered.answer = AccountAnswer(user: named, flags: [.notChecked])
+        guard let user,
+            var answer = try answers.answer(about: user, to: part.questions, writtenAs: row.writtenName, asOf: asOf)
+        else { return answered }
+        if answer.flags.contains(.failed), part.terms != nil,
+            try !needs.ownCount(of: user, in: part, firstRow: row.number).0.hasAnyFailed
+        {
+            answer.flags.remove(.failed)
         }
-        return answer
+        // The answer about one account is never given for another account of the same name.
+        if try needs.isLost(RowUser(user: row.user, writtenName: row.writtenName), at: user)
+            || row.binding == .unbound && answer.flags.contains(.failed)
+        {
+            answered.answer?.flags = [.failed]
+        } else if row.binding == .bound {
+            answered.answer = answer
+            guard context.hasJobs else { return answered }
+            answered.users =
+                try [UserAddress(shard: context.shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+        }
+        return answered
+    }
+}
+
+extension DatasetRow {
+    fileprivate func known(as uid: Int64) -> DatasetRow {
+        var row: DatasetRow = self
+        row.binding = .known(uid: max(1, uid))
+        return row
     }
 }

@@ -69,6 +69,15 @@ final class DatasetCatalog {
         return old
     }
 
+    func change(_ name: DatasetName, by change: DatasetChange) throws -> (DatasetID, DatasetTerms) {
+        guard var record = try record(named: name) else { throw CheckRefusal.unknownDataset }
+        var terms: DatasetTerms = record.terms ?? DatasetTerms(takingOver: record.questions)
+        terms.apply(change, at: context.now)
+        (record.terms, record.questions) = (terms, terms.questions)
+        try sql.run("UPDATE dataset_catalog SET record = ? WHERE id = ?", record.encoded(), record.id)
+        return (record.id, terms)
+    }
+
     /// Returns `nil` if the upload was published.
     func abandon(_ id: DatasetID) throws -> DatasetID? {
         guard try !publishedIDs().contains(id) else { return nil }
@@ -128,6 +137,10 @@ final class DatasetCatalog {
 
     func publishedIDs() throws -> [DatasetID] {
         try sql.all("SELECT id FROM dataset_catalog WHERE record IS NOT NULL ORDER BY id", read: Self.id)
+    }
+
+    func publishedRecords() throws -> [DatasetRecord] {
+        try sql.all("SELECT record FROM dataset_catalog WHERE record IS NOT NULL ORDER BY id") { try $0.record(0) }
     }
 
     func allIDs() throws -> [DatasetID] { try sql.all("SELECT id FROM dataset_catalog ORDER BY id", read: Self.id) }

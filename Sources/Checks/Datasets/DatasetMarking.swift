@@ -1,8 +1,9 @@
-/// Has the accounts of a dataset checked, in steps of bounded size.
+/// Gives the rows of a dataset their users, and has those checked, in steps of bounded size.
 ///
 /// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
 final class DatasetMarking {
-    private enum Effect { case requeued, running, kept }
+    /// What asking has done. Of several questions, the first of these counts.
+    enum Effect: Comparable { case requeued, running, kept }
 
     private let context: ShardContext
     private let users: UsersTable
@@ -10,6 +11,7 @@ final class DatasetMarking {
     private let observations: ObservationStore
     private let graph: Graph
     private let datasets: Datasets
+    private let needs: DatasetNeeds
     private let marker: TaskMarker
     private let adding: AddingUsers
     private let keys: UserKeys
@@ -17,7 +19,8 @@ final class DatasetMarking {
 
     init(
         context: ShardContext, users: UsersTable, queues: TaskQueues, observations: ObservationStore, graph: Graph,
-        datasets: Datasets, marker: TaskMarker, adding: AddingUsers, keys: UserKeys, identities: Identities
+        datasets: Datasets, needs: DatasetNeeds, marker: TaskMarker, adding: AddingUsers, keys: UserKeys,
+        identities: Identities
     ) {
         self.context = context
         self.users = users
@@ -25,6 +28,7 @@ final class DatasetMarking {
         self.observations = observations
         self.graph = graph
         self.datasets = datasets
+        self.needs = needs
         self.marker = marker
         self.adding = adding
         self.keys = keys
@@ -33,15 +37,23 @@ final class DatasetMarking {
 
     private var tables: DatasetTables { datasets.tables }
 
-    /// Adds the accounts of the next rows as users, and marks those without an answer.
-    func adoptNextRows(of id: DatasetID, asking questions: [Question], lane: Lane) throws -> DatasetStep {
+    /// Adds the accounts of the next rows as users, and marks those without an answer that meets the terms.
+    func adoptNextRows(of id: DatasetID, asking questions: [Question], under terms: DatasetTerms? = nil, lane: Lane)
+        throws -> DatasetStep
+    {
         var part: DatasetPart = try datasets.livePart(id)
         guard part.state != .whole else { return DatasetStep() }
-        part.questions = questions
+        (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.hasAccounts {
             // What a name means can depend on the row before.
-            for row in rows { try adopt([row], lane: lane, into: &part) }
+            for row in rows {
+                if case .known(let uid) = row.binding {
+                    try adopt(row, at: uid, lane: lane, into: &part)
+                } else {
+                    try adopt([row], lane: lane, into: &part)
+                }
+            }
         } else {
             try adopt(rows, lane: lane, into: &part)
         }
@@ -59,104 +71,197 @@ final class DatasetMarking {
         }
         let (blocked, mismatched) = (Set(tally.blocked), Set(tally.accountMismatches))
         for (position, (row, named)) in valid.enumerated() {
-            guard !blocked.contains(position), let user = try users.find(named.screenName) else {
-                try tables.deleteRow(row.number, of: part.id, uid: nil)
-                part.progress.blocked += 1
+            guard !blocked.contains(position), var user = try users.find(named.screenName) else {
+                try leaveOut(row, of: &part)
                 continue
             }
             if named != row.user { try tables.moveRow(row.number, of: part.id, to: named.screenName) }
+            if named.accountID == nil { try unbindIfInDoubt(row.number, of: part, from: &user) }
             let otherID: String = mismatched.contains(position) ? named.accountID?.text ?? "" : ""
-            try adopt(user, inRow: row.number, otherID: otherID, lane: lane, into: &part)
+            try adopt(user, inRow: row.number, otherID: otherID, lane: lane, isNew: true, into: &part)
         }
         part.progress.invalid += rows.count - valid.count
         part.progress.rows += rows.count - valid.count
     }
 
-    /// Makes rows of one user stand for another one, which is then asked their questions.
-    ///
-    /// - Parameter isPassed: chooses among the rows by the accounts that they name.
-    func passRows(of user: UserRow, to other: UserRow, where isPassed: (UserReference) -> Bool = { _ in true }) throws {
-        let rows: [(dataset: DatasetID, number: Int)] = try tables.rows(ofUser: user.uid)
-        try datasets.uncount(user.uid)
-        for (id, number) in rows {
-            let uid: Int64 = try tables.user(inRow: number, of: id).map(isPassed) == true ? other.uid : user.uid
-            guard let owner = try users.find(uid: uid), let key = owner.name else { continue }
-            try tables.moveRow(number, of: id, to: key)
-            // The rows of a dataset that is being erased are gone soon.
-            guard var part = datasets.unlessDropped(id) else { continue }
-            try adopt(owner, inRow: number, otherID: "", lane: .normal, into: &part)
-            datasets.save(part)
-        }
+    /// Adopts a row whose user the node has found. That may have been deleted since.
+    private func adopt(_ row: DatasetRow, at uid: Int64, lane: Lane, into part: inout DatasetPart) throws {
+        guard let user = try users.find(uid: uid), let key = user.name else { return try leaveOut(row, of: &part) }
+        try tables.moveRow(row.number, of: part.id, to: key)
+        try tables.bindRow(row.number, of: part.id, .bound)
+        try adopt(user, inRow: row.number, otherID: "", lane: lane, isNew: true, into: &part)
     }
 
-    /// Gives the rows that have only the name of a user, which has lost it, to a new user with that name.
-    func separateRowsWithoutID(of user: UserRow) throws {
-        guard let name = user.name, !name.isID,
-            try tables.rows(ofUser: user.uid).contains(where: { try tables.user(inRow: $1, of: $0)?.accountID == nil })
-        else { return }
-        _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
-        guard let other = try users.find(name), other.uid != user.uid else { return }
-        try passRows(of: user, to: other) { $0.accountID == nil }
+    private func leaveOut(_ row: DatasetRow, of part: inout DatasetPart) throws {
+        try tables.deleteRow(row.number, of: part.id, uid: nil)
+        part.progress.blocked += 1
     }
 
-    private func adopt(_ user: UserRow, inRow row: Int, otherID: String, lane: Lane, into part: inout DatasetPart)
-        throws
-    {
+    /// - Parameter isNew: whether the row has just been brought.
+    private func adopt(
+        _ user: UserRow, inRow row: Int, otherID: String, lane: Lane, isNew: Bool, into part: inout DatasetPart
+    ) throws {
+        var user: UserRow = user
         try tables.addMember(user.uid, row: row, of: part.id)
         part.progress.rows += 1
-        guard try tables.firstRow(of: user.uid, in: part.id, otherID: otherID) == nil else { return }
+        guard try tables.firstRow(of: user.uid, in: part.id, otherID: otherID) == nil else {
+            if user.marks.contains(.unboundRows) { _ = try ask(about: &user, for: part, lane: lane) }
+            return
+        }
         var standing: Standing = .otherAccount
         if otherID.isEmpty {
-            var user = user
-            for question in part.questions { _ = try ask(question, about: &user, lane: lane, olderThan: nil) }
-            standing = try Standing(of: user, questions: part.questions, in: observations, identities)
+            _ = try ask(about: &user, for: part, firstTime: isNew ? part.questions : [], lane: lane)
+            // With figures, the end of the entry counts it.
+            standing = try context.hasJobs ? .countedElsewhere : needs.ownCount(of: user, in: part, firstRow: row).0
         }
         try tables.save(
             DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))
         part.progress.count(standing, 1)
-        guard user.marks.contains(.twins) else { return }
-        identities.noteChange(of: user.uid)
+        if user.marks.contains(.twins) { identities.noteChange(of: user.uid) }
+        guard context.hasJobs || user.marks.contains(.twins) else { return }
+        datasets.save(part)
         datasets.noteChange(ofUser: user.uid)
     }
 
-    /// Checks the accounts of the next rows again, unless they have an answer since `moment`.
+    // MARK: Whose row it is
+
+    /// A row with only a name means the name's present owner. If the user was not seen under it lately, the row has no answer
+    /// until the next check has shown that the user still has the name.
+    private func unbindIfInDoubt(_ row: Int, of part: DatasetPart, from user: inout UserRow) throws {
+        guard let terms = part.terms, user.account != nil, user.name?.isID == false,
+            try !needs.hasFreshName(user, for: terms)
+        else { return }
+        try tables.bindRow(row, of: part.id, .unbound)
+        try users.mark(user.uid, .unboundRows)
+        user.marks.insert(.unboundRows)
+        try identities.beginUse()
+    }
+
+    /// Takes a check of a user with unbound rows. If it has lost their name, they go to a new user, which is looked up by name.
+    func settleRows(of user: UserRow, hasName: Bool) throws {
+        let rows: [(dataset: DatasetID, number: Int)] = try tables.unboundRows(of: user)
+        try users.mark(user.uid, .unboundRows, false)
+        for (id, number) in rows { try tables.bindRow(number, of: id, .bound) }
+        datasets.noteChange(ofUser: user.uid)
+        guard !hasName, !rows.isEmpty, var user = try users.find(uid: user.uid), let name = user.ownName else { return }
+        if user.name == name { try keys.free(&user) }
+        _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
+        guard var owner = try users.find(name) else { return }
+        for (id, number) in rows {
+            if let part = datasets.unlessDropped(id) { try unbindIfInDoubt(number, of: part, from: &owner) }
+        }
+        try passRows(of: user, to: owner) { id, number in rows.contains { $0 == (id, number) } }
+    }
+
+    /// Makes rows of one user stand for another one, which is then asked their questions.
+    func passRows(
+        of user: UserRow, to other: UserRow, where isPassed: (DatasetID, _ row: Int) throws -> Bool = { _, _ in true }
+    ) throws {
+        let rows: [(dataset: DatasetID, number: Int)] = try tables.rows(ofUser: user.uid)
+        try datasets.uncount(user.uid)
+        for (id, number) in rows {
+            let uid: Int64 = try isPassed(id, number) ? other.uid : user.uid
+            guard let owner = try users.find(uid: uid), let key = owner.name else { continue }
+            try tables.moveRow(number, of: id, to: key)
+            // The rows of a dataset that is being erased are gone soon.
+            guard var part = datasets.unlessDropped(id) else { continue }
+            try adopt(owner, inRow: number, otherID: "", lane: .normal, isNew: false, into: &part)
+            datasets.save(part)
+            if uid != user.uid { datasets.noteLeaving(user.uid, part) }
+        }
+        if context.hasJobs { identities.noteChange(of: user.uid) }
+    }
+
+    /// Gives the rows that have only the name of a user, which has lost it, to a new user with that name.
+    func separateRowsWithoutID(of user: UserRow) throws {
+        func hasOnlyName(_ id: DatasetID, _ number: Int) throws -> Bool {
+            try tables.rowUser(number, of: id).map { $0.user?.accountID == nil && $0.writtenName == nil } == true
+        }
+        guard let name = user.name, !name.isID, try tables.rows(ofUser: user.uid).contains(where: hasOnlyName) else {
+            return
+        }
+        _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
+        // The rows have moved with the user's key.
+        guard let other = try users.find(name), other.uid != user.uid else { return }
+        try passRows(of: user, to: other) { id, number in
+            try tables.rowUser(number, of: id).map { $0.user?.accountID == nil && $0.writtenName == name } == true
+        }
+    }
+
+    // MARK: Asking
+
+    /// The users whose first row in the dataset is among these.
+    func accounts(firstNamedIn rows: [DatasetRow], of id: DatasetID) throws -> [UserRow] {
+        try rows.compactMap { row in
+            guard let name = row.user?.screenName, let user = try users.find(name) else { return nil }
+            return try tables.firstRow(of: user.uid, in: id) == row.number ? user : nil
+        }
+    }
+
+    /// Checks the accounts of the next rows again, unless they have an answer since `moment`. Before state version 8, this is
+    /// what a recheck does.
     func recheck(_ id: DatasetID, olderThan moment: Timestamp, from first: Int) throws -> DatasetStep {
         let part: DatasetPart = try datasets.livePart(id)
         guard part.state == .whole else { throw CheckRefusal.unknownDataset }
         let (rows, next) = try tables.rows(of: part.id, from: first)
         var step = DatasetStep(next: next)
-        for row in rows {
-            guard let name = row.user?.screenName, var user = try users.find(name),
-                try tables.firstRow(of: user.uid, in: part.id) == row.number
-            else { continue }
-            let effects: [Effect] = try part.questions.map {
-                try ask($0, about: &user, lane: .normal, olderThan: moment)
-            }
-            if effects.contains(.requeued) {
-                step.requeued += 1
-            } else if effects.contains(.running) {
-                step.running += 1
-            }
+        for var user in try accounts(firstNamedIn: rows, of: id) {
+            let effect: Effect = try ask(about: &user, for: part, olderThan: moment)
+            step.requeued += effect == .requeued ? 1 : 0
+            step.running += effect == .running ? 1 : 0
         }
         return step
     }
 
-    /// Gives the user a new task for a question, unless one is under way or an answer is there that is new enough.
-    private func ask(_ question: Question, about user: inout UserRow, lane: Lane, olderThan moment: Timestamp?) throws
+    /// Asks again for the lists that were skipped under a lease from before their limit was raised.
+    func askAgain(ifSkipped owners: [OwnerID]) throws {
+        for owner in owners where context.hasJobs && datasets.isInUse {
+            guard var user = try users.find(uid: owner.uid), let service = graph.service(of: owner),
+                let question = Question(answeredBy: service),
+                case let findings = try observations.findings(of: user, on: question), findings.state == .done,
+                try needs.parts(asking: question, about: user).compactMap(\.terms).contains(where: {
+                    findings.decision?.row.isSkipped(butFits: $0.maxConnections(in: service)) == true
+                })
+            else { continue }
+            _ = try queue(question, about: &user, with: findings, lane: .normal)
+        }
+    }
+
+    /// Gives the user a new task for each question that the dataset wants asked, unless one is under way.
+    ///
+    /// - Parameter firstTime: the questions that the dataset has not asked about this user before.
+    func ask(
+        about user: inout UserRow, for part: DatasetPart, firstTime: [Question] = [], lane: Lane = .normal,
+        olderThan moment: Timestamp? = nil
+    ) throws -> Effect {
+        var effect: Effect = .kept
+        for question in part.questions {
+            let findings: Findings = try observations.findings(of: user, on: question)
+            if context.hasJobs, firstTime.contains(question), [.pending, .bucketed, .leased].contains(findings.state),
+                !user.marks.contains(.leftBehind(question)),
+                try needs.parts(asking: question, about: user).allSatisfy({ $0.id == part.id })
+            {
+                // No dataset has made this task, so it must outlive this one.
+                try users.mark(user.uid, .ordered(question))
+            }
+            let isOld: Bool = findings.decision.flatMap { last in moment.map { last.at <= $0 } } ?? false
+            guard try isOld || needs.wants(question, about: user, with: findings, in: part) else { continue }
+            effect = min(effect, try queue(question, about: &user, with: findings, lane: lane))
+        }
+        return effect
+    }
+
+    private func queue(_ question: Question, about user: inout UserRow, with findings: Findings, lane: Lane) throws
         -> Effect
     {
-        guard let platform = user.name?.platform, let service = context.service(answering: question, on: platform),
-            service.state != .revoked
-        else { return .kept }
-        let findings = try Findings(of: user, for: service.name, in: observations)
-        if findings.state == .done, let last = findings.decision, moment.map({ last.at > $0 }) ?? true {
-            return .kept
-        }
+        guard let service = needs.service(for: question, about: user), service.state != .revoked else { return .kept }
         let marking = Marking(service: service.name, lane: lane)
         let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking))
-        if findings.state == .unmarked, service.schema == .users {
+        if findings.state == .unmarked, service.schema == .users, findings.decision == nil || !context.hasJobs {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
+        let outdated: UserRow.Marks = isNew ? [.ordered(question), .leftBehind(question)] : .leftBehind(question)
+        if !user.marks.isDisjoint(with: outdated) { try users.mark(user.uid, outdated, false) }
         user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running
     }

@@ -15,6 +15,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     /// Gives the upload up, unless it was published.
     case abandon(DatasetID)
     case remove(DatasetName)
+    case change(DatasetName, DatasetChange)
 
     // For every shard
     case store(DatasetID, [DatasetRow])
@@ -24,9 +25,23 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case recheck(DatasetID, olderThan: Timestamp, from: Int)
     /// Erases some rows of a dataset that the catalog has dropped. A job would do it too, but later.
     case erase(DatasetID)
+    /// Stores rows whose users the node has found, with the uid of each.
+    case storeKnown(DatasetID, [DatasetRow], uids: [Int64])
+    /// Like `adopt`, for a dataset with terms.
+    case adoptUnder(DatasetTerms, DatasetID, Lane)
+    /// Takes the terms, and goes on with the pass that they begin. An event and a job would do it too, but later.
+    case pass(DatasetID, DatasetTerms)
+
+    var stateVersion: UInt32 {
+        switch self {
+        case .begin, .keep, .publish, .abandon, .remove, .store, .adopt, .recheck, .erase: StateVersion.datasets
+        case .change, .storeKnown, .adoptUnder, .pass: StateVersion.jobs
+        }
+    }
 
     private enum Tag: UInt8, CaseTag {
         case begin = 1, keep = 2, publish = 3, abandon = 4, remove = 5, store = 6, adopt = 7, recheck = 8, erase = 9
+        case change = 10, storeKnown = 11, adoptUnder = 12, pass = 13
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -40,6 +55,10 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .adopt(let id, let questions, let lane): writer.put(Tag.adopt, id, questions, lane)
         case .recheck(let id, let moment, let row): writer.put(Tag.recheck, id, moment, row)
         case .erase(let id): writer.put(Tag.erase, id)
+        case .change(let name, let change): writer.put(Tag.change, name, Counted(change))
+        case .storeKnown(let id, let rows, let uids): writer.put(Tag.storeKnown, id, rows, uids)
+        case .adoptUnder(let terms, let id, let lane): writer.put(Tag.adoptUnder, Counted(terms), id, lane)
+        case .pass(let id, let terms): writer.put(Tag.pass, id, Counted(terms))
         }
     }
 
@@ -54,6 +73,11 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .adopt: self = try .adopt(reader.take(), reader.take(), reader.take())
         case .recheck: self = try .recheck(reader.take(), olderThan: reader.take(), from: reader.take())
         case .erase: self = try .erase(reader.take())
+        case .change: self = try .change(reader.take(), reader.take(Counted<DatasetChange>.self).value)
+        case .storeKnown: self = try .storeKnown(reader.take(), reader.take(), uids: reader.take())
+        case .adoptUnder:
+            self = try .adoptUnder(reader.take(Counted<DatasetTerms>.self).value, reader.take(), reader.take())
+        case .pass: self = try .pass(reader.take(), reader.take(Counted<DatasetTerms>.self).value)
         }
     }
 }
@@ -98,8 +122,11 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
     case follows(FollowFilter, Page)
     /// The users that are marked for a service, or for any.
     case asked(ServiceName?, asOf: Timestamp?, Page)
+    case figures([DatasetID])
 
-    private enum Tag: UInt8, CaseTag { case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6 }
+    private enum Tag: UInt8, CaseTag {
+        case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7
+    }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -109,6 +136,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .rows(let id, let from, let count, let asOf): writer.put(Tag.rows, id, from, count, asOf)
         case .follows(let filter, let page): writer.put(Tag.follows, filter, page)
         case .asked(let service, let asOf, let page): writer.put(Tag.asked, service, asOf, page)
+        case .figures(let ids): writer.put(Tag.figures, ids)
         }
     }
 
@@ -120,15 +148,16 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .rows: self = try .rows(reader.take(), from: reader.take(), count: reader.take(), asOf: reader.take())
         case .follows: self = try .follows(reader.take(), reader.take())
         case .asked: self = try .asked(reader.take(), asOf: reader.take(), reader.take())
+        case .figures: self = try .figures(reader.take())
         }
     }
 
-    /// The service that must exist.
-    var service: ServiceName? {
+    var needs: Needs {
         switch self {
-        case .follows(let filter, _): filter.service
-        case .asked(let service, _, _): service
-        case .named, .all, .progress, .rows: nil
+        case .follows(let filter, _): Needs(version: StateVersion.datasets, service: filter.service)
+        case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
+        case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
+        case .figures: Needs(version: StateVersion.jobs)
         }
     }
 }
@@ -140,8 +169,10 @@ package enum DatasetResult: Hashable, Sendable, Coded {
     case rows(AnsweredPage)
     case follows(Listing<FollowPiece>)
     case asked(Listing<AccountAnswer>)
+    /// In the order of the query.
+    case figures([DatasetFigures])
 
-    private enum Tag: UInt8, CaseTag { case records = 1, progress = 3, rows = 4, follows = 5, asked = 6 }
+    private enum Tag: UInt8, CaseTag { case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7 }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -150,6 +181,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .rows(let page): writer.put(Tag.rows, page)
         case .follows(let listing): writer.put(Tag.follows, listing)
         case .asked(let listing): writer.put(Tag.asked, listing)
+        case .figures(let figures): writer.put(Tag.figures, figures)
         }
     }
 
@@ -161,6 +193,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .rows: self = try .rows(reader.take())
         case .follows: self = try .follows(reader.take())
         case .asked: self = try .asked(reader.take())
+        case .figures: self = try .figures(reader.take())
         }
     }
 }

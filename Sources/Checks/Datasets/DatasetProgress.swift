@@ -19,16 +19,12 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
             }
         }
 
-        static func waits(for question: Question) -> Int {
-            switch question {
-            case .dm: 0x100
-            case .followings: 0x200
-            case .followers: 0x400
-            }
-        }
+        static func waits(for question: Question) -> Int { 0x100 << question.number }
+        /// From state version 8 on.
+        static func failed(_ question: Question) -> Int { 0x1000 << question.number }
     }
 
-    package let proxy: Int
+    package private(set) var proxy: Int
 
     package init(proxy: Int) { self.proxy = proxy }
 
@@ -38,27 +34,29 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// A twin of the user is in the dataset too, and stands for the account.
     static let countedElsewhere: Standing = Standing(proxy: Bit.countedElsewhere)
 
-    init(of user: UserRow, questions: [Question], in store: ObservationStore, _ identities: Identities) throws {
-        var bits: Int = Bit.of(user.name?.platform ?? .first)
-        for question in questions {
-            let findings: Findings = try store.findings(of: user, on: question)
-            switch findings.state {
-            case .unmarked, .pending, .bucketed, .leased:
-                bits |= Bit.waits(for: question)
-                if !findings.undecided.isEmpty || findings.conditional != nil { bits |= Bit.undecided }
-            case .failed: bits |= Bit.failed
-            case .done: break
-            }
-            guard question == .dm else { continue }
-            let newer: Verdict? = try identities.twinsVerdict(about: user, after: findings.decision?.at)
-            bits |= Int((newer ?? findings.decision?.row.verdict)?.rawValue ?? 0)
+    /// An account whose questions are all answered, without a verdict.
+    init(on platform: Platform) { proxy = Bit.of(platform) }
+
+    /// Notes a question that has failed or waits.
+    ///
+    /// - Parameter inDetail: whether to store which question has failed.
+    mutating func note(_ findings: Findings, for question: Question, inDetail: Bool) {
+        if findings.state == .failed {
+            proxy |= Bit.failed | (inDetail ? Bit.failed(question) : 0)
+        } else {
+            proxy |= Bit.waits(for: question)
+            if !findings.undecided.isEmpty || findings.conditional != nil { proxy |= Bit.undecided }
         }
-        proxy = bits
     }
 
     package var platform: Platform { Platform.allCases.first { proxy & Bit.of($0) != 0 } ?? .first }
     /// The verdict that counts.
-    package var verdict: Verdict? { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
+    package internal(set) var verdict: Verdict? {
+        get { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
+        set { proxy = proxy & ~Bit.verdict | Int(newValue?.rawValue ?? 0) }
+    }
+    package func hasFailed(_ question: Question) -> Bool { isOtherAccount || proxy & Bit.failed(question) != 0 }
+    var hasAnyFailed: Bool { proxy & Bit.failed != 0 }
     package func waits(for question: Question) -> Bool { proxy & Bit.waits(for: question) != 0 }
     package var isWaiting: Bool { Question.allCases.contains(where: waits) }
     /// Nothing waits, and a question has failed.

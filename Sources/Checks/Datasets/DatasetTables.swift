@@ -22,13 +22,28 @@ struct DatasetPart: NumberedRecord {
     /// While it is adopting: the first row whose account is not added yet.
     var nextRow: Int = 0
     var progress: DatasetProgress = DatasetProgress()
+    var terms: DatasetTerms?
+    /// The sum of its accounts' figures, unless that is empty.
+    var figures: AccountFigures?
+    /// A recheck has asked again for the answers up to this time.
+    private(set) var staleUpTo: Timestamp?
+    /// When the last period of its schedule began, and when the next one begins.
+    var scheduledAt: Timestamp?
+    var nextPeriod: Timestamp?
+    /// The last pass.
+    var pass: DatasetPass?
 
     var isDropped: Bool { state == .erasing || state == .erased }
+
+    mutating func makeStale(upTo moment: Timestamp) { staleUpTo = max(staleUpTo ?? moment, moment) }
 
     static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             id: coder.field(1, \.id), state: coder.field(2, \.state), questions: coder.rows(3, \.questions),
-            nextRow: coder.field(4, \.nextRow), progress: coder.field(5, \.progress))
+            nextRow: coder.field(4, \.nextRow), progress: coder.field(5, \.progress),
+            terms: coder.field(6, \.terms), figures: coder.field(7, \.figures), staleUpTo: coder.field(8, \.staleUpTo),
+            scheduledAt: coder.field(9, \.scheduledAt), nextPeriod: coder.field(10, \.nextPeriod),
+            pass: coder.field(11, \.pass))
     }
 }
 
@@ -43,13 +58,37 @@ struct DatasetAccount {
     var standing: Standing
 }
 
+/// Whether a row is known to mean its user.
+enum RowBinding: Hashable, Sendable {
+    case bound
+    /// It has only a name, and the next check must show that the user still has that name.
+    case unbound
+    /// It is not adopted yet, and the node has found its user.
+    case known(uid: Int64)
+}
+
 /// The column `user` of a row.
-private struct RowUser: PackedRecord {
+struct RowUser: PackedRecord {
     var user: UserReference?
     var writtenName: ScreenName?
+    var binding: RowBinding = .bound
+
+    /// 0 for `unbound`, or the uid. A bound row stores nothing, as before state version 8.
+    private var storedBinding: Int64? {
+        switch binding {
+        case .bound: nil
+        case .unbound: 0
+        case .known(let uid): uid
+        }
+    }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(user: coder.next(\.user), writtenName: coder.trailing(\.writtenName))
+        let user: UserReference? = try coder.next(\.user)
+        let written: ScreenName? = try coder.trailing {
+            $0.writtenName ?? ($0.binding == .bound ? nil : $0.user?.screenName)
+        }
+        let binding: RowBinding? = try coder.trailing(\.storedBinding).map { $0 == 0 ? .unbound : .known(uid: $0) }
+        return Self(user: user, writtenName: written == user?.screenName ? nil : written, binding: binding ?? .bound)
     }
 }
 
@@ -104,8 +143,8 @@ struct DatasetTables {
 
     func insert(_ row: DatasetRow, into id: DatasetID) throws {
         try sql.run(
-            "INSERT OR IGNORE INTO dataset_rows VALUES(?, ?, ?)", Self.key(id, row.number), row.user.encoded(),
-            row.cells)
+            "INSERT OR IGNORE INTO dataset_rows VALUES(?, ?, ?)", Self.key(id, row.number),
+            RowUser(user: row.user, binding: row.user == nil ? .bound : row.binding).encoded(), row.cells)
     }
 
     /// The rows that one step may handle, and the number of the row after them.
@@ -122,7 +161,7 @@ struct DatasetTables {
             }
             let stored: RowUser = try found.record(1)
             var row = try DatasetRow(number: number, user: stored.user, cells: found[2])
-            row.writtenName = stored.writtenName
+            (row.writtenName, row.binding) = (stored.writtenName, stored.binding)
             rows.append(row)
             bytes += row.size
             return nil
@@ -136,8 +175,17 @@ struct DatasetTables {
         if let uid { try removeMember(uid, row: number, of: id) }
     }
 
-    func user(inRow number: Int, of id: DatasetID) throws -> UserReference? {
-        try storedUser(Self.key(id, number))?.user
+    func rowUser(_ number: Int, of id: DatasetID) throws -> RowUser? { try storedUser(Self.key(id, number)) }
+
+    func bindRow(_ number: Int, of id: DatasetID, _ binding: RowBinding) throws {
+        guard var stored = try rowUser(number, of: id) else { return }
+        stored.binding = binding
+        try sql.run("UPDATE dataset_rows SET user = ? WHERE key = ?", stored.encoded(), Self.key(id, number))
+    }
+
+    func unboundRows(of user: UserRow) throws -> [(dataset: DatasetID, number: Int)] {
+        guard user.marks.contains(.unboundRows) else { return [] }
+        return try rows(ofUser: user.uid).filter { try rowUser($1, of: $0)?.binding == .unbound }
     }
 
     private func storedUser(_ row: Int) throws -> RowUser? {

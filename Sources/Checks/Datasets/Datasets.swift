@@ -9,6 +9,7 @@ final class Datasets {
 
     let catalog: DatasetCatalog
     let tables: DatasetTables
+    let figures: FiguresTable
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
@@ -19,6 +20,10 @@ final class Datasets {
     private var changedParts: Set<DatasetID> = []
     private var changedUsers: Set<Int64> = []
     private var changedTasks: [TaskKey] = []
+    /// The tasks that ``UnwantedTasks`` has to look at: those that a dataset has left, and those that a lease has returned.
+    private var leftBehind: (left: [(uid: Int64, question: Question)], returned: [TaskKey]) = ([], [])
+    /// Whether a dataset has ever left a leased task behind.
+    private var watchesLeases: Bool
 
     init(_ context: ShardContext, channels: Channels, users: UsersTable, identities: Identities) throws {
         let sql: StatementCache = context.sql
@@ -28,6 +33,8 @@ final class Datasets {
         self.identities = identities
         catalog = try DatasetCatalog(context, sql)
         tables = DatasetTables(sql: sql)
+        figures = FiguresTable(sql: sql)
+        watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
     }
 
@@ -35,6 +42,8 @@ final class Datasets {
     var isInUse: Bool { !parts.isEmpty }
 
     func whole(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.state == .whole ? $0 : nil } }
+
+    var wholeParts: [DatasetPart] { parts.values.filter { $0.state == .whole }.sorted { $0.id < $1.id } }
 
     func unlessDropped(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.isDropped ? nil : $0 } }
 
@@ -69,10 +78,10 @@ final class Datasets {
     func noteChange(ofTask key: TaskKey) { if isInUse { changedTasks.append(key) } }
 
     /// Counts the changed users again, and writes the changed parts.
-    func finishEntry(in store: ObservationStore) throws {
+    func finishEntry(in store: ObservationStore, _ needs: DatasetNeeds) throws {
         guard isInUse else { return }
         for key in changedTasks { if let task = try store.tasks.table.task(key) { changedUsers.insert(task.uid) } }
-        for uid in changedUsers.sorted() { try recount(uid, in: store) }
+        for uid in changedUsers.sorted() { try recount(uid, needs) }
         for id in changedParts.sorted() {
             guard let part = parts[id] else { continue }
             try tables.save(part)
@@ -81,14 +90,13 @@ final class Datasets {
         (changedParts, changedUsers, changedTasks) = ([], [], [])
     }
 
-    private func recount(_ uid: Int64, in store: ObservationStore) throws {
+    private func recount(_ uid: Int64, _ needs: DatasetNeeds) throws {
         for var account in try tables.accounts(of: uid) where account.otherID.isEmpty {
             guard let part = parts[account.dataset], !part.isDropped, let user = try users.find(uid: uid) else {
                 continue
             }
-            let standing: Standing =
-                try identities.isCountedElsewhere(user, in: part.id)
-                ? .countedElsewhere : Standing(of: user, questions: part.questions, in: store, identities)
+            let (standing, figures) = try needs.count(of: user, in: part, firstRow: account.firstRow)
+            try setFigures(figures, of: uid, in: part.id)
             guard standing != account.standing else { continue }
             changeProgress(of: part.id) {
                 $0.count(account.standing, -1)
@@ -99,10 +107,53 @@ final class Datasets {
         }
     }
 
+    private func setFigures(_ new: AccountFigures, of uid: Int64, in id: DatasetID) throws {
+        guard context.hasJobs, case let old = try figures.replace(by: new, of: uid, in: id), old != new,
+            var part = unlessDropped(id)
+        else { return }
+        var sum: AccountFigures = part.figures ?? AccountFigures()
+        sum.count(old, times: -1)
+        sum.count(new, times: 1)
+        part.figures = sum
+        save(part)
+    }
+
     private func changeProgress(of id: DatasetID, _ change: (inout DatasetProgress) -> Void) {
         guard var part = unlessDropped(id) else { return }
         change(&part.progress)
         save(part)
+    }
+
+    // MARK: Who has asked for a task
+
+    /// Notes that an operator or a crawl has asked for the user's task, which must then outlive its datasets.
+    func noteOrder(for user: UserRow, in service: ServiceName) throws {
+        guard context.hasJobs, isInUse || watchesLeases,
+            let question = context.service(service).flatMap({ Question(answeredBy: $0) }),
+            try user.marks.contains(.leftBehind(question)) || !tables.accounts(of: user.uid).isEmpty
+        else { return }
+        try users.mark(user.uid, .ordered(question))
+    }
+
+    /// Notes that a dataset no longer has a row of the user. One without terms does not know which tasks are its own.
+    func noteLeaving(_ uid: Int64, _ part: DatasetPart) {
+        leftBehind.left += (part.terms?.questions ?? []).map { (uid, $0) }
+    }
+
+    func watchEndingLeases() throws {
+        guard !watchesLeases else { return }
+        watchesLeases = true
+        try context.store("leftLeases", true)
+    }
+
+    /// Notes the tasks that still wait in a bucket whose lease has ended.
+    func noteReturn(of bucket: Bucket) {
+        guard watchesLeases else { return }
+        leftBehind.returned += bucket.outcomes.indices.filter { bucket[$0].isWaiting }.map(bucket.first.advanced)
+    }
+
+    func takeLeftBehind() -> (left: [(uid: Int64, question: Question)], returned: [TaskKey]) {
+        exchange(&leftBehind, with: ([], []))
     }
 
     // MARK: Erasing
@@ -127,6 +178,7 @@ final class Datasets {
         }
         for account in try tables.accounts(of: uid) {
             try tables.deleteAccounts(of: uid, in: account.dataset)
+            try setFigures(AccountFigures(), of: uid, in: account.dataset)
             changeProgress(of: account.dataset) { $0.count(account.standing, -1) }
         }
     }
@@ -139,20 +191,28 @@ final class Datasets {
         return DatasetStep(dropped: id)
     }
 
+    /// Changes a dataset's terms in the catalog, and tells every shard, so that they apply even if no node asks for it.
+    func change(_ name: DatasetName, by change: DatasetChange) throws {
+        let (id, terms) = try catalog.change(name, by: change)
+        for shard in context.shards { channels.emit(.datasetChanged(id, terms), to: shard) }
+    }
+
     func drop(_ id: DatasetID) throws {
         guard try (parts[id] ?? tables.part(id))?.isDropped != true else { return }
-        save(DatasetPart(id: id, state: .erasing))
+        save(DatasetPart(id: id, state: .erasing, terms: parts[id]?.terms))
     }
 
     func erase(_ id: DatasetID) throws -> DatasetStep {
         try drop(id)
-        guard parts[id] != nil else { return DatasetStep() }
+        guard let part = parts[id] else { return DatasetStep() }
         let (rows, next) = try tables.rows(of: id, from: 0)
         for row in rows {
             let uid: Int64? = try row.user.flatMap { try users.find($0.screenName)?.uid }
             try tables.deleteRow(row.number, of: id, uid: uid)
             guard let uid else { continue }
+            if part.terms != nil, try tables.contains(uid, in: id) { noteLeaving(uid, part) }
             try tables.deleteAccounts(of: uid, in: id)
+            try setFigures(AccountFigures(), of: uid, in: id)
             identities.noteChange(of: uid)
         }
         if next == nil { save(DatasetPart(id: id, state: .erased)) }
@@ -174,21 +234,24 @@ final class Datasets {
     // MARK: Restoring
 
     /// Drops the datasets that a backup does not hold whole: those that were added, replaced or deleted while its
-    /// shards were copied.
-    static func reconcile(_ stores: [(datasets: Datasets, observations: ObservationStore)]) throws {
-        let current: [(datasets: Datasets, observations: ObservationStore)] = stores.filter(
-            \.datasets.context.hasDatasets)
+    /// shards were copied. The others get the catalog's terms.
+    static func reconcile(_ stores: [ShardParts]) throws {
+        let current: [ShardParts] = stores.filter(\.datasets.context.hasDatasets)
         let published: [DatasetID] = try current.flatMap { try $0.datasets.catalog.publishedIDs() }
         let whole = Set(published.filter { id in stores.allSatisfy { $0.datasets.whole(id) != nil } })
         let known: [DatasetID] = try current.flatMap {
             try $0.datasets.catalog.allIDs() + $0.datasets.tables.parts(includingErased: true).map(\.id)
         }
+        let records: [DatasetRecord] = try current.flatMap { try $0.datasets.catalog.publishedRecords() }
         for store in current {
             for id in Set(known).subtracting(whole).sorted() {
                 try store.datasets.catalog.delete(id)
                 try store.datasets.drop(id)
             }
-            try store.datasets.finishEntry(in: store.observations)
+            for record in records where store.datasets.context.hasJobs {
+                if let terms = record.terms { store.datasetPasses.adopt(terms, of: record.id) }
+            }
+            try store.datasets.finishEntry(in: store.observations, store.datasetNeeds)
         }
     }
 }

@@ -68,11 +68,13 @@ final class Granting {
     private let choice: BucketChoice
     private let held: HeldUsers
     private let acceptance: Acceptance
+    private let needs: DatasetNeeds
+    private let graph: Graph
 
     init(
         context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
         refusals: Refusals, observations: ObservationStore, trust: TrustStore, leaseReader: LeaseReader,
-        choice: BucketChoice, held: HeldUsers, acceptance: Acceptance
+        choice: BucketChoice, held: HeldUsers, acceptance: Acceptance, needs: DatasetNeeds, graph: Graph
     ) {
         self.context = context
         self.users = users
@@ -86,6 +88,8 @@ final class Granting {
         self.choice = choice
         self.held = held
         self.acceptance = acceptance
+        self.needs = needs
+        self.graph = graph
     }
 
     /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
@@ -127,7 +131,24 @@ final class Granting {
         if settings.trust == .sampled {
             try trust.confirmations.setNetwork(order.network, of: lease, in: order.service)
         }
+        try fixListLimits(of: lease, bucket, in: order.service)
         return .granted(try leaseReader.record(lease, bucket: bucket))
+    }
+
+    private func fixListLimits(of lease: Lease, _ bucket: Bucket, in name: ServiceName) throws {
+        guard context.hasJobs, tasks.datasets.isInUse, let service = context.service(name), service.schema == .users
+        else {
+            return
+        }
+        let uids: [Int64] = try buckets.bucketUsers(bucket).entries.enumerated().filter { lease.holds($0.offset) }
+            .map(\.element.uid)
+        let limits: [Int?] = try uids.map {
+            try users.find(uid: $0).flatMap { try needs.maxConnections(for: $0, in: service) }
+        }
+        guard limits.contains(where: { $0 != nil }) else { return }
+        for (uid, limit) in zip(uids, limits) {
+            try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
+        }
     }
 
     /// Only a client that asks by id gets renamed users, and those without a name. For another one they are set aside.

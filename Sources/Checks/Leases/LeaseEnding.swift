@@ -86,6 +86,7 @@ final class LeaseEnding {
         } else {
             bucket.state = .ready
             buckets.offer(bucket)
+            tasks.datasets.noteReturn(of: bucket)
         }
         try buckets.table.save(bucket)
         lease.state = how

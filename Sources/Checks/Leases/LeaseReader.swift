@@ -80,11 +80,11 @@ final class LeaseReader {
 
     /// A lease as its holder sees it now, or as it was granted.
     func record(_ lease: Lease, asGranted: Bool) throws -> LeaseRecord {
-        guard let bucket = try buckets.table.bucket(at: lease.first) else { return record(lease, users: []) }
+        guard let bucket = try buckets.table.bucket(at: lease.first) else { return try record(lease, users: []) }
         if !asGranted { return try record(lease, bucket: bucket) }
         let all = try users(of: lease, bucket).entries
         let granted = shownOrder(of: lease, count: all.count).filter(lease.holds)
-        return record(lease, users: granted.compactMap { all[$0].user })
+        return try record(lease, users: granted.compactMap { all[$0].user })
     }
 
     /// The record of a live lease, with the users still to be reported.
@@ -102,18 +102,18 @@ final class LeaseReader {
             users.append(user)
             if lease.reported { resumed.append(all[position].uid) }
         }
-        var record = record(lease, users: users)
+        var record = try record(lease, users: users)
         if lease.reported { record.lists?.nextParts = try graph.nextParts(of: resumed, under: lease) }
         return record
     }
 
-    private func record(_ lease: Lease, users: [UserReference]) -> LeaseRecord {
+    private func record(_ lease: Lease, users: [UserReference]) throws -> LeaseRecord {
         let service = tasks.service(of: lease.first)
         var record = LeaseRecord(
             id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
             attempt: lease.attempt, reported: lease.reported, users: users)
         record.schema = context.schema(of: service)
-        record.lists = graph.terms(of: service, users: users.count)
+        record.lists = try graph.terms(of: lease, in: service, users: users.count)
         return record
     }
 

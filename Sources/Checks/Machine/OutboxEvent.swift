@@ -11,6 +11,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
 
     /// From the catalog to all shards: the rows of this dataset are to be erased.
     case datasetDropped(DatasetID)
+    /// From the catalog to all shards: the dataset's new terms.
+    case datasetChanged(DatasetID, DatasetTerms)
     case revert(RevertEvent)
     case review(ReviewEvent)
     case account(AccountEvent)
@@ -35,13 +37,14 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
-        case review = 122
+        case review = 122, datasetChanged = 130
     }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .graph(let event): writer.put(Tag.graph, event)
         case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
+        case .datasetChanged(let id, let terms): writer.put(Tag.datasetChanged, id, Counted(terms))
         case .revert(let event): writer.put(Tag.revert, event)
         case .review(let event): writer.put(Tag.review, event)
         case .account(let event): writer.put(Tag.account, event)
@@ -63,6 +66,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         switch try reader.take(Tag.self) {
         case .graph: self = try .graph(reader.take())
         case .datasetDropped: self = try .datasetDropped(reader.take())
+        case .datasetChanged: self = try .datasetChanged(reader.take(), reader.take(Counted<DatasetTerms>.self).value)
         case .revert: self = try .revert(reader.take())
         case .review: self = try .review(reader.take())
         case .account: self = try .account(reader.take())
@@ -97,6 +101,7 @@ extension OutboxEvent {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults: true
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
+        case .datasetChanged: context.hasJobs
         case .account: context.hasAccounts
         case .measured, .rootChanged, .review: context.hasRoots
         }
@@ -136,6 +141,7 @@ extension ShardMachine {
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)
         case .datasetDropped(let id): try parts.datasets.drop(id)
+        case .datasetChanged(let id, let terms): parts.datasetPasses.adopt(terms, of: id)
         case .review(.wanted(let order)): try home.reverts.wantReview(for: order)
         case .review(.begin(let order, let stage)): try parts.revertJobs.start(stage, of: order)
         case .review(.finished(let order, let stage)): try home.reverts.noteEnd(of: stage, for: order, in: source)

@@ -31,5 +31,12 @@ extension ShardContext {
 }
 
 extension ShardContext {
+    /// The services' limits that the terms of datasets depend on; `nil` while there are no terms.
+    var listLimits: [Int]? {
+        guard hasJobs else { return nil }
+        return configuration.services.filter { $0.schema == .users && Question(answeredBy: $0) != nil }
+            .map(\.settings.maxConnections)
+    }
+
     var sampledServices: [ServiceName] { configuration.services.filter { $0.settings.trust == .sampled }.map(\.name) }
 }

@@ -100,7 +100,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts].count { $0 }
+        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs].count { $0 }
         try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
@@ -127,6 +127,7 @@ final class ShardContext {
 
     /// Whether state version 8 is in force.
     var notesDowntime: Bool { configuration.stateVersion >= StateVersion.downtime }
+    var hasJobs: Bool { configuration.stateVersion >= StateVersion.jobs }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -26,6 +26,9 @@ final class ShardParts {
     let listReview: ListReview
     let graphWork: GraphWork
     let datasetCalls: DatasetCalls
+    let datasetPasses: DatasetPasses
+    private let marking: DatasetMarking
+    private let unwanted: UnwantedTasks
     let accountWork: AccountWork
     let acceptance: Acceptance
     private let discovery: Discovery
@@ -39,6 +42,8 @@ final class ShardParts {
     let workReader: WorkReader
     let originReader: OriginReader
     let accountReader: AccountReader
+    let pastReader: PastReader
+    let datasetNeeds: DatasetNeeds
     let lists: ListSource
 
     init(_ context: ShardContext, channels: Channels) throws {
@@ -65,6 +70,9 @@ final class ShardParts {
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases,
             revertMarks: observations.revertMarks, marker: marker, datasets: datasets, identities: identities)
         let sightings: SightingReader = SightingReader(tasks: tasks, observations: observations, identities: identities)
+        datasetNeeds = DatasetNeeds(
+            context: context, datasets: datasets, observations: observations, identities: identities,
+            sightings: sightings, graph: graph)
         let keys: UserKeys = UserKeys(
             context: context, users: users, buckets: buckets, graph: graph, datasets: datasets, identities: identities,
             sightings: sightings)
@@ -104,7 +112,7 @@ final class ShardParts {
         granting = Granting(
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, refusals: refusals,
             observations: observations, trust: trust, leaseReader: leaseReader, choice: choice, held: held,
-            acceptance: acceptance)
+            acceptance: acceptance, needs: datasetNeeds, graph: graph)
         holding = LeaseHolding(
             context: context, channels: channels, tasks: tasks, buckets: buckets, leases: leases, refusals: refusals,
             leaseReader: leaseReader, ending: ending)
@@ -120,9 +128,12 @@ final class ShardParts {
         let redecision: Redecision = Redecision(
             context: context, users: users, tasks: tasks, buckets: buckets, observations: observations,
             mismatches: mismatches, graph: graph, datasets: datasets, identities: identities)
-        let marking: DatasetMarking = DatasetMarking(
+        marking = DatasetMarking(
             context: context, users: users, queues: queues, observations: observations, graph: graph,
-            datasets: datasets, marker: marker, adding: adding, keys: keys, identities: identities)
+            datasets: datasets, needs: datasetNeeds, marker: marker, adding: adding, keys: keys, identities: identities)
+        datasetPasses = DatasetPasses(context: context, datasets: datasets, marking: marking)
+        unwanted = UnwantedTasks(
+            users: users, observations: observations, datasets: datasets, needs: datasetNeeds, marker: marker)
         let found: FoundIdentities = FoundIdentities(
             context: context, users: users, tasks: tasks, buckets: buckets, leases: leases, observations: observations,
             datasets: datasets, identities: identities, sightings: sightings, keys: keys, marker: marker,
@@ -144,7 +155,9 @@ final class ShardParts {
             users: users, tasks: tasks, observations: observations, graph: graph, identities: identities,
             sightings: sightings)
         datasetCalls = DatasetCalls(
-            context: context, users: users, datasets: datasets, marking: marking, answers: answers, lists: lists)
+            context: context, users: users, datasets: datasets, marking: marking, passes: datasetPasses,
+            needs: datasetNeeds,
+            identities: identities, answers: answers, lists: lists)
 
         // Accounts
         accountWork = try AccountWork(
@@ -152,6 +165,8 @@ final class ShardParts {
             sightings: sightings, answers: answers, datasets: datasets, graph: graph, graphWork: graphWork,
             erasure: erasure, discovery: discovery, deleting: deleting)
         accountReader = AccountReader(lists: lists, identities: identities)
+        pastReader = PastReader(
+            context: context, lists: lists, identities: identities, datasets: datasets, needs: datasetNeeds)
 
         // Readers
         userReader = UserReader(
@@ -169,16 +184,18 @@ final class ShardParts {
     /// Whether a durable job waits.
     var hasJobs: Bool {
         jobs.hasWork || graph.hasWork || revertJobs.hasWork || datasets.hasWork || accountWork.hasWork
-            || acceptance.hasWork
+            || acceptance.hasWork || datasetPasses.hasWork
     }
 
     /// Does the work that follows every log entry.
     func finishEntry() throws {
         try withdrawals.leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
+        try marking.askAgain(ifSkipped: graph.skipping)
+        try unwanted.finishEntry()
         try graphWork.finishEntry()
         try forming.formDue()
-        try datasets.finishEntry(in: observations)
+        try datasets.finishEntry(in: observations, datasetNeeds)
     }
 
     /// Writes pending in-memory changes to the tables.
@@ -210,7 +227,7 @@ final class ShardParts {
         return [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,
-            graph.ledger.nextWakeUp, discovery.nextResumption,
+            graph.ledger.nextWakeUp, discovery.nextResumption, datasetPasses.nextPeriod,
         ].compactMap { $0 }.min()
     }
 

@@ -96,7 +96,7 @@ extension ShardMachine {
             try AccountWork.reconcile(parts.map(\.accountWork))
             try GraphWork.reconcile(parts.map(\.graphWork))
         }
-        try Datasets.reconcile(parts.map { ($0.datasets, $0.observations) })
+        try Datasets.reconcile(parts)
         let orders = try machines.keys.sorted().flatMap { try machines[$0]?.parts.revertJobs.orders() ?? [] }
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }

@@ -42,6 +42,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     case dataset(DatasetQuery)
     case job(JobID)
     case account(AccountQuery)
+    case past(PastQuery)
 
     // The whole shard
     case audit(AuditQuery)
@@ -55,6 +56,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
+        case past = 130
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -99,6 +101,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .dataset(let query): writer.value(Tag.dataset, query)
         case .job(let id): writer.value(Tag.job, id)
         case .account(let query): writer.value(Tag.account, query)
+        case .past(let query): writer.value(Tag.past, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
         case .statistics: writer.message(Tag.statistics)
@@ -136,6 +139,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .audit: self = try .audit(payload.value())
         case .job: self = try .job(payload.value())
         case .account: self = try .account(payload.value())
+        case .past: self = try .past(payload.value())
         case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -170,6 +174,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     /// `nil` if the shard has no job with the id.
     case job(JobProgress?)
     case account(AccountMatches)
+    case past(PastResult)
     case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
@@ -180,6 +185,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
+        case past = 130
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -205,6 +211,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .dataset(let result): writer.value(Tag.dataset, result)
         case .job(let progress): writer.message(Tag.job, progress)
         case .account(let matches): writer.value(Tag.account, matches)
+        case .past(let result): writer.value(Tag.past, result)
         case .audit(let result): writer.value(Tag.audit, result)
         case .outbox(let first, let events):
             writer.message(Tag.outbox) {
@@ -241,6 +248,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .audit: self = try .audit(payload.value())
         case .job: self = try .job(payload.field(1))
         case .account: self = try .account(payload.value())
+        case .past: self = try .past(payload.value())
         case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
         case .statistics: self = try .statistics(payload.value())
         case .digest: self = try .digest(payload.value())
@@ -255,7 +263,8 @@ extension Query {
         case .users(let filter, _): Needs(service: filter.service)
         case .counts(let service), .export(let service, _): Needs(service: service)
         case .user(let name, _), .events(let name, _): .users([name])
-        case .dataset(let query): Needs(version: StateVersion.datasets, service: query.service)
+        case .dataset(let query): query.needs
+        case .past(let query): query.needs
         case .job: Needs(version: StateVersion.longHistories)
         case .account: Needs(version: StateVersion.accounts)
         case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)
@@ -298,6 +307,7 @@ extension ShardMachine {
         case .leases(let leases, let client): return try parts.leaseReader.leases(leases, client)
         case .job(let id): return .job(try parts.jobs.reports.progress(of: id))
         case .account(let query): return .account(try parts.accountReader.answer(query))
+        case .past(let query): return .past(try parts.pastReader.answer(query))
         case .users(let filter, let page): return try parts.userReader.list(filter, page)
         case .user(let name, let asOf): return try parts.userReader.show(name, asOf: asOf)
         case .events(let name, let page): return try parts.traceReader.trace(name, page)

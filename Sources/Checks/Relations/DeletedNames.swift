@@ -24,10 +24,12 @@ final class DeletedNames {
         """
 
     private let sql: StatementCache
+    private let context: ShardContext
     private(set) var isEmpty: Bool
 
-    init(_ sql: StatementCache) throws {
-        self.sql = sql
+    init(_ context: ShardContext) throws {
+        self.context = context
+        sql = context.sql
         isEmpty = try !sql.exists("SELECT 1 FROM deleted_names")
     }
 
@@ -64,10 +66,11 @@ final class DeletedNames {
         try sql.run("DELETE FROM deleted_accounts WHERE key = ? AND key != account", name)
     }
 
-    /// Whether the name was deleted as that of one account, so that other accounts may bear it.
+    /// Whether the name was deleted as that of one account, so that other accounts may bear it. Before state version 8, a
+    /// block holds for them too.
     func sparesIDs(_ name: NameKey) throws -> Bool {
         try sql.exists("SELECT 1 FROM deleted_accounts WHERE key = ? AND key != account", name)
-            && !entry(name).isBlocked
+            && (context.hasJobs || !entry(name).isBlocked)
     }
 
     /// Whether this shard had the user before it learnt that the account is deleted.

@@ -96,9 +96,9 @@ final class DiscoveredUsers {
         }
         for service in targets {
             let marking = Marking(service: service, lane: .normal)
-            guard let user = try users.find(reference.screenName),
-                try marker.mark(user, marking, tasks.queues.queue(marking))
-            else { continue }
+            guard let user = try users.find(reference.screenName) else { continue }
+            try tasks.datasets.noteOrder(for: user, in: service)
+            guard try marker.mark(user, marking, tasks.queues.queue(marking)) else { continue }
             try graph.lists.add(graph.ownerID(user.uid, service), depth: depth)
         }
     }

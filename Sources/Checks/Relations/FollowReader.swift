@@ -67,14 +67,14 @@ struct FollowReader {
     }
 
     private let source: ListSource
-    private let datasets: DatasetTables
+    private let datasets: Datasets
     private let filter: FollowFilter
     private let limit: Int
     private var cursor: Cursor
     private var pieces: [FollowPiece] = []
     private var rowsRead: Int = 0
 
-    init(_ filter: FollowFilter, _ page: Page, in source: ListSource, datasets: DatasetTables) {
+    init(_ filter: FollowFilter, _ page: Page, in source: ListSource, datasets: Datasets) {
         self.datasets = datasets
         self.source = source
         self.filter = filter
@@ -98,14 +98,24 @@ struct FollowReader {
         rowsRead += 1
         guard owner.lists > 0, let service = source.graph.service(of: owner.id), let direction = service.direction,
             filter.service.map({ $0 == service.name }) ?? true,
-            try filter.dataset.map({ try isAccount(of: owner, in: $0) }) ?? true,
+            try filter.dataset.map({ try isAsked(owner, of: service, in: $0) }) ?? true,
             let history = try ListHistory(owner, in: source)
         else { return true }
         if cursor.list == 0 {
             let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
-            // A list that can no longer be read stays as it was last seen, but it ends with its account.
-            let latest = try findings.lastDecision { $0.row.list != nil || $0.row.verdict == .nonexistent }
+            // In the cluster's graph, a list that can no longer be read stays as it was last seen, but it ends with its
+            // account. A dataset has what a new check would find.
+            let latest = try findings.lastDecision {
+                filter.dataset == nil
+                    ? $0.row.list != nil || $0.row.verdict == .nonexistent : $0.row.verdict != .unknown
+            }
             guard let latest, let list = latest.row.list else { return true }
+            if filter.dataset != nil,
+                let newer = try source.sightings.twinsAnswer(about: history.user, from: service, after: latest.at),
+                newer.length == nil, newer.verdict != .unknown, filter.asOf.map({ newer.checkedAt ?? $0 <= $0 }) ?? true
+            {
+                return true
+            }
             (cursor.list, cursor.at) = (list.number, latest.at)
         }
         // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
@@ -128,8 +138,12 @@ struct FollowReader {
         return true
     }
 
-    private func isAccount(of owner: ListOwner, in dataset: DatasetID) throws -> Bool {
-        try datasets.contains(owner.id.uid, in: dataset)
+    /// Whether the dataset has the owner's account, and asks the service's question.
+    private func isAsked(_ owner: ListOwner, of service: Service, in dataset: DatasetID) throws -> Bool {
+        guard let question = Question(answeredBy: service),
+            datasets.whole(dataset)?.questions.contains(question) == true
+        else { return false }
+        return try datasets.tables.contains(owner.id.uid, in: dataset)
             || source.users.find(uid: owner.id.uid).map { try source.sightings.hasTwin($0, in: dataset) } == true
     }
 

@@ -15,6 +15,7 @@ final class Graph {
     let deleted: DeletedNames
     let ledger: DiscoveryLedger
     let skipped: SkippedLists
+    let limits: ListLimits
     let tombstones: Tombstones
     /// Whether any shard may have lists. Until then, reading or deleting a user involves only the user's shard.
     private(set) var isInUse: Bool
@@ -26,7 +27,7 @@ final class Graph {
     /// The owners whose current list may have changed in this log entry.
     private var changed: [OwnerID] = []
     /// Those whose list may have been skipped, or may no longer be.
-    private var skipping: [OwnerID] = []
+    private(set) var skipping: [OwnerID] = []
     /// The leases that have ended in this log entry.
     private var ended: [Lease] = []
 
@@ -39,7 +40,8 @@ final class Graph {
         lists = ListsTable(sql: sql)
         relations = try RelationsTable(context, tombstones: tombstones)
         jobs = try GraphJobs(sql)
-        deleted = try DeletedNames(sql)
+        deleted = try DeletedNames(context)
+        limits = ListLimits(sql: sql)
         ledger = try DiscoveryLedger(context, sql)
         skipped = SkippedLists(sql: sql, ledger: ledger)
         isInUse = try context.load("lists") ?? false
@@ -97,9 +99,10 @@ final class Graph {
     }
 
     /// What a new lease tells its holder about lists; `nil` for other schemas.
-    func terms(of name: ServiceName, users: Int) -> ListTerms? {
+    func terms(of lease: Lease, in name: ServiceName, users: Int) throws -> ListTerms? {
         guard let service = context.service(name), service.schema == .users else { return nil }
-        return ListTerms(maxConnections: service.settings.maxConnections, nextParts: Array(repeating: 0, count: users))
+        let limit: Int = try limits.highest(under: lease) ?? service.settings.maxConnections
+        return ListTerms(maxConnections: limit, nextParts: Array(repeating: 0, count: users))
     }
 
     func nextParts(of uids: [Int64], under lease: Lease) throws -> [Int] {
@@ -112,6 +115,7 @@ final class Graph {
     func leaseEnded(_ lease: Lease) throws {
         guard isInUse else { return }
         ended.append(lease)
+        if context.hasJobs { try limits.forget(lease) }
         for var list in try lists.open(under: lease.number) {
             list.state = .dropped
             list.overlaps = []

@@ -54,12 +54,14 @@ final class ListKind: ResultKind {
         if !isPreview, try result.verdict == .skipped || graph.skipped.size(of: id) != nil {
             graph.noteSkipping(of: id)
         }
+        let limit: Int = try graph.limits.limit(for: uid, under: lease) ?? settings.maxConnections
+        defer { if observation.verdict == .skipped, context.hasJobs { observation.details.maxConnections = limit } }
         guard result.verdict == .listed, let part = result.list else { return .whole }
         var owner = try graph.lists.owner(id) ?? ListOwner(id: id)
         var list = try list(of: uid) ?? beginList(of: &owner)
         if let refusal = count(part, in: &list) { return refusal }
-        if !isPreview { try add(result, to: &list, of: &owner) }
-        if part.isLastPiece, isEndless(list) {
+        if !isPreview { try add(result, to: &list, of: &owner, upTo: limit) }
+        if part.isLastPiece, try isEndless(list) {
             list.isTooLong = true
             list.state = .dropped
         } else if part.endsList {
@@ -117,13 +119,16 @@ final class ListKind: ResultKind {
     }
 
     /// Whether the client has sent far more than any allowed list needs. This limits what one lease can have logged.
-    private func isEndless(_ list: StoredList) -> Bool {
-        list.received > 4 * settings.maxConnections + Limits.surplusNames
-            || list.parts.count > min(Limits.partsPerList, settings.maxConnections + Limits.surplusParts)
+    private func isEndless(_ list: StoredList) throws -> Bool {
+        let limit: Int = try graph.limits.highest(under: lease) ?? settings.maxConnections
+        return list.received > 4 * limit + Limits.surplusNames
+            || list.parts.count > min(Limits.partsPerList, limit + Limits.surplusParts)
     }
 
     /// Adds the names of a part. The owner's own account is left out.
-    private func add(_ result: ReportedResult, to list: inout StoredList, of owner: inout ListOwner) throws {
+    private func add(_ result: ReportedResult, to list: inout StoredList, of owner: inout ListOwner, upTo limit: Int)
+        throws
+    {
         guard !list.isTooLong else { return }
         let editor: ListEditor = try ListEditor(list, of: owner, in: graph)
         let keepsIDsApart: Bool = !context.hasAccounts && owner.depth < settings.maxDepth
@@ -137,7 +142,7 @@ final class ListKind: ResultKind {
             guard !isOwner, name != nil || account != nil, try !graph.hides(name, account),
                 try editor.add(name, account)
             else { continue }
-            isTooLong = editor.list.size > settings.maxConnections
+            isTooLong = editor.list.size > limit
             if keepsIDsApart, let account = user.accountID {
                 try graph.relations.named.keep(account, of: graph.key(user.screenName), in: list.id)
                 hasAccounts = true
@@ -154,7 +159,11 @@ final class ListKind: ResultKind {
             let id = ListID(owner: list.id.owner, number: list.id.number - 1 - back)
             guard let other = try graph.lists.list(id) else { continue }
             let union = list.size + other.size - common
-            if common * 100 >= union * Limits.listAgreementPercent { similar.append(id.number) }
+            let isNearlyEqual: Bool = common * 100 >= union * Limits.listAgreementPercent
+            // One follow is a large share of a short list. Two or three count as ordinary only beside twice as many that stay.
+            let isOrdinaryChange: Bool =
+                context.hasJobs && union - common <= max(1, min(Limits.ordinaryChanges, common / 2))
+            if isNearlyEqual || isOrdinaryChange { similar.append(id.number) }
         }
         return similar
     }

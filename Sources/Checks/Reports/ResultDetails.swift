@@ -43,8 +43,21 @@ package struct ResultDetails: Hashable, Sendable {
     /// Whether the account asks not to be shown to viewers who are logged out.
     var isOptedOut: Bool { hasFields && flags.contains("optedOut") }
 
-    /// The length of a skipped list, according to the account's profile.
-    var listSize: Int? { if case .number(let size) = self["listSize"] { size } else { nil } }
+    /// The length of a list, according to the account's profile.
+    var listSize: Int? { count("listSize") }
+
+    /// The entries that a list leaves out because they have opted out.
+    var hidden: Int? { count("hidden") }
+
+    /// The limit under which a list was skipped. The shard sets it, from state version 8 on.
+    var maxConnections: Int? {
+        get { count("maxConnections") }
+        set { self["maxConnections"] = newValue.map { .number($0) } }
+    }
+
+    private func count(_ name: String) -> Int? {
+        if case .number(let count) = self[name] { min(max(0, count), Int(Int32.max)) } else { nil }
+    }
 
     /// The named fields without the one that stores the flags.
     package var fieldsBesideFlags: [EventRecord.Detail] { fields?.filter { $0.name != Self.flagsField } ?? [] }

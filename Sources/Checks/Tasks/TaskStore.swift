@@ -6,7 +6,7 @@ final class TaskStore {
     let queues: TaskQueues
     private let buckets: BucketsTable
     private let graph: Graph
-    private let datasets: Datasets
+    let datasets: Datasets
 
     init(context: ShardContext, queues: TaskQueues, buckets: BucketsTable, graph: Graph, datasets: Datasets) {
         self.context = context

@@ -52,13 +52,16 @@ final class UserJobs {
         return try batch.count { [work = job.work] user in
             guard user.name?.platform == platform else { return false }
             switch work {
-            case .markUnmarked: return try marker.mark(user, marking, queue)
+            case .markUnmarked:
+                try tasks.datasets.noteOrder(for: user, in: marking.service)
+                return try marker.mark(user, marking, queue)
             case .recheck(let moment):
                 guard let key = try tasks.latest(of: user, service: marking.service),
                     try !tasks.status(of: key).outcome.isWaiting,
                     let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
                     deciding.at < moment
                 else { return false }
+                try tasks.datasets.noteOrder(for: user, in: marking.service)
                 return try marker.recheck(user, marking, queue)
             }
         }

@@ -238,6 +238,7 @@ final class AddingUsers {
                 continue
             }
             if graph.isInUse, context.hasRoots { try users.mark(user.uid, .rechecked) }
+            try tasks.datasets.noteOrder(for: user, in: marking.service)
             if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }
         return .rechecked(tally)
@@ -246,6 +247,7 @@ final class AddingUsers {
     /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
     private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
         try discovery.lowerDepth(of: user.uid, in: marking.service, to: 0)
+        try tasks.datasets.noteOrder(for: user, in: marking.service)
         return try marker.mark(user, marking, queue)
     }
 }

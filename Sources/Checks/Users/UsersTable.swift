@@ -33,6 +33,12 @@ struct UserRow {
         static let withdrawn: Marks = Marks(rawValue: 64)
         /// An operator has had it checked again by name, so it is not withdrawn.
         static let rechecked: Marks = Marks(rawValue: 128)
+        /// It may have rows that are ``RowBinding/unbound``.
+        static let unboundRows = Marks(rawValue: 0x100)
+        /// An operator or a crawl has asked for its latest task, so that no dataset withdraws it.
+        static func ordered(_ question: Question) -> Marks { Marks(rawValue: 0x200 << question.number) }
+        /// Its task was leased when the last dataset that wanted it went.
+        static func leftBehind(_ question: Question) -> Marks { Marks(rawValue: 0x1000 << question.number) }
     }
 
     var possiblyRenamed: Bool { marks.contains(.mismatch) }

@@ -32,7 +32,7 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     /// The lengths of the lists that were read.
     package var followings: Int?
     package var followers: Int?
-    /// The last check for any of the questions.
+    /// The oldest of the last checks for the questions.
     package var checkedAt: Timestamp?
     package var flags: Set<AnswerFlag> = []
 
@@ -57,7 +57,7 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
 
     mutating func take(_ part: QuestionAnswer, to question: Question, besideDM: Bool) {
         flags.formUnion(part.flags)
-        checkedAt = [checkedAt, part.checkedAt].compactMap(\.self).max()
+        checkedAt = [checkedAt, part.checkedAt].compactMap(\.self).min()
         switch question {
         case .dm: (verdict, since, previousVerdict) = (part.verdict, part.since, part.previousVerdict)
         case .followings: followings = part.length
@@ -99,27 +99,12 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
         (since, previousVerdict, previousAt) = (start, previous?.row.verdict, previous?.at)
     }
 
-    /// The answer about the account, if `other` is that of a twin: the newer one, with the last change that either saw.
-    func joined(with other: QuestionAnswer) -> QuestionAnswer {
+    /// The newer of this answer and that of a twin. Its last change is the one that its own user has seen: the account's is
+    /// in ``AccountHistory``.
+    func orNewer(_ other: QuestionAnswer) -> QuestionAnswer {
         guard let otherTime = other.checkedAt else { return self }
         guard let ownTime = checkedAt else { return other }
-        let isOlder: Bool = (ownTime, verdict?.rawValue ?? 0) < (otherTime, other.verdict?.rawValue ?? 0)
-        var (newer, older) = isOlder ? (other, self) : (self, other)
-        guard let start = newer.since, let olderStart = older.since, let olderEnd = older.checkedAt else {
-            return newer
-        }
-        if older.verdict != newer.verdict {
-            if newer.previousVerdict == nil || olderEnd >= start {
-                (newer.since, newer.previousVerdict) = (olderEnd > start ? newer.checkedAt : start, older.verdict)
-                newer.previousAt = olderEnd
-            }
-        } else if let before = newer.previousAt {
-            if before < olderStart { newer.since = min(start, olderStart) }
-        } else if olderStart < start || older.previousVerdict != nil {
-            (newer.since, newer.previousVerdict) = (olderStart, older.previousVerdict)
-            newer.previousAt = older.previousAt
-        }
-        return newer
+        return (ownTime, verdict?.rawValue ?? 0) < (otherTime, other.verdict?.rawValue ?? 0) ? other : self
     }
 }
 

@@ -51,10 +51,9 @@ final class AnswerReader {
                     try answer.user.accountID ?? shown.row.account
                     ?? findings.lastDecision { $0.row.account != nil }?.row.account
             }
-            let place: Int = Question.allCases.firstIndex(of: question) ?? 0
             let own: QuestionAnswer = try self.answer(to: question, about: user, findings)
             answer.take(
-                twins.compactMap { $0.answers.dropFirst(place).first }.reduce(own) { $0.joined(with: $1) },
+                twins.compactMap { $0.answers.dropFirst(question.number).first }.reduce(own) { $0.orNewer($1) },
                 to: question,
                 besideDM: questions.contains(.dm))
         }
@@ -63,7 +62,9 @@ final class AnswerReader {
         // A client that asks by id has said so if the account has no name now. An older one says nothing.
         let isNameless: Bool = last.map { $0.isByID && $0.row.foundName == nil && $0.at > answer.mention.at } ?? false
         if answer.mention.at > Self.never, !isNameless { answer.currentName = answer.mention.name }
-        if let name = written ?? user.ownName, answer.currentName ?? name != name { answer.flags.insert(.renamed) }
+        if let name = written ?? user.ownName, !name.isID, answer.currentName ?? name != name {
+            answer.flags.insert(.renamed)
+        }
         return answer
     }
 

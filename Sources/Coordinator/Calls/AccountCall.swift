@@ -10,6 +10,8 @@ package struct AccountLocation: Hashable, Sendable {
     /// The name by which lists without ids know it.
     package var name: ScreenName
     package var account: AccountID?
+    /// The account as a check or a list has last seen it; `nil` if no user has the name, and no list an id for it.
+    package var lastSeen: Mention?
 
     /// A name that means nothing but itself.
     package init(_ name: ScreenName) {
@@ -97,10 +99,10 @@ package struct AccountCall: OperatorCall {
             for shard in node.shards { node.ask(.account(.listed(name)), of: shard, then(.searched)) }
             return
         }
-        guard found.account == nil, let id = listed.max(by: { $0.rank < $1.rank })?.account else {
+        guard found.account == nil, let last = listed.max(by: { $0.rank < $1.rank }), let id = last.account else {
             return finish(found, in: &node)
         }
-        found.account = id
+        (found.account, found.lastSeen) = (id, last)
         guard own.keys.isEmpty else { return finish(found, in: &node) }
         (fromLists, name, others) = (found, ScreenName(id: id), [])
         begin(in: &node)
@@ -116,6 +118,7 @@ package struct AccountCall: OperatorCall {
         let bearers: [AccountMatches] = identified.filter { name.isID || $0.mention?.name == name }
         let candidates: [AccountMatches] = !bearers.isEmpty ? bearers : own.mention?.account != nil ? [own] : identified
         var found: AccountLocation = AccountLocation(name)
+        found.lastSeen = own.mention
         guard let best = candidates.max(by: { $0.rank < $1.rank }), let mention = best.mention else { return found }
         // Twins may not have heard of each other yet.
         let same: [AccountMatches] = identified.filter { $0.mention?.account == mention.account }
@@ -127,7 +130,7 @@ package struct AccountCall: OperatorCall {
         }
         found.listOwner = same.flatMap(\.listOwners).first ?? found.key
         found.name = name.isID ? mention.name ?? name : name
-        found.account = mention.account
+        (found.account, found.lastSeen) = (mention.account, mention)
         return found
     }
 }

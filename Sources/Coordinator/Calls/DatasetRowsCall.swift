@@ -19,7 +19,8 @@ package struct DatasetRowsCall: OperatorCall {
     }
 
     var needs: Needs {
-        Needs(
+        if rows.contains(where: { $0.knownUser != nil }) { return Needs(version: StateVersion.jobs) }
+        return Needs(
             version: rows.contains { $0.user?.screenName.isID == true } ? StateVersion.accounts : StateVersion.datasets)
     }
     var delivery: DeliveryOutcome { .unknown }
@@ -27,9 +28,14 @@ package struct DatasetRowsCall: OperatorCall {
 
     mutating func begin(in node: inout NodeContext) {
         let byShard = rows.grouped { row in
-            row.user.map { node.shard(of: $0.screenName) } ?? node.shards[row.number % node.shards.count]
+            row.knownUser?.shard ?? row.user.map { node.shard(of: $0.screenName) }
+                ?? node.shards[row.number % node.shards.count]
         }
-        for (shard, rows) in byShard { unsent[shard] = Self.commands(of: rows) }
+        for (shard, rows) in byShard {
+            unsent[shard] =
+                Self.commands(of: rows.filter { $0.knownUser == nil })
+                + Self.commands(of: rows.filter { $0.knownUser != nil })
+        }
         rows = []
         for shard in unsent.keys.sorted() {
             for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
@@ -47,7 +53,10 @@ package struct DatasetRowsCall: OperatorCall {
     private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
         guard let rows = unsent[shard]?.popFirst() else { return }
         outstanding += 1
-        node.admit(.dataset(.store(dataset, rows)), to: shard, then(shard))
+        let uids: [Int64] = rows.compactMap(\.knownUser?.uid)
+        node.admit(
+            .dataset(uids.isEmpty ? .store(dataset, rows) : .storeKnown(dataset, rows, uids: uids)), to: shard,
+            then(shard))
     }
 
     private static func commands(of rows: [DatasetRow]) -> Deque<[DatasetRow]> {
@@ -64,7 +73,7 @@ package struct DatasetRowsCall: OperatorCall {
             current.append(row)
             bytes += row.size
         }
-        commands.append(current)
+        if !current.isEmpty { commands.append(current) }
         return commands
     }
 }

@@ -240,4 +240,19 @@ extension QueryCall {
             AnsweredPage(merging: pages)
         }
     }
+
+    /// The sum of all shards' figures for each dataset.
+    package static func figures(of datasets: [DatasetID]) -> Self where Answer == [DatasetFigures] {
+        Self(ofAll: .dataset(.figures(datasets))) {
+            if case .dataset(.figures(let parts)) = $0, parts.count == datasets.count { parts } else { nil }
+        } sum: { (shards: [[DatasetFigures]], _) in
+            shards.reduce(into: datasets.map { _ in DatasetFigures() }) { sums, parts in
+                for (index, part) in parts.enumerated() { sums[index].add(part) }
+            }
+        }
+    }
+
+    package static func past(_ query: PastQuery, of shard: ShardID) -> Self where Answer == PastResult {
+        Self(.past(query), of: .shard(shard)) { if case .past(let result) = $0 { result } else { nil } }
+    }
 }

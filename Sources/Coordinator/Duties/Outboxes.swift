@@ -262,7 +262,8 @@ extension OutboxEvent {
     fileprivate var followsEveryReport: Bool {
         switch self {
         case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .account, .measured,
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
+            .measured,
             .rootChanged, .review:
             false
         }

@@ -10,6 +10,8 @@ package struct AnswerRow: Sendable {
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
     private let earlier: EarlierAnswer?
+    /// The users of its account.
+    private(set) var users: [UserAddress] = []
 
     package init(ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil) {
         self.ownCells = ownCells
@@ -21,6 +23,7 @@ package struct AnswerRow: Sendable {
         let stored = try StoredCells(encoded: row.cells)
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
         self.init(ownCells: filled, answer: row.answer, earlier: stored.earlier)
+        users = row.users
     }
 
     package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }

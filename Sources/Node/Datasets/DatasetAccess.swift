@@ -48,10 +48,17 @@ package struct DatasetAccess: Sendable {
         try await run(CommandCall.dataset(command, at: shard), patiently: patiently)
     }
 
+    func shards() async throws -> [ShardID] { ShardID.all(count: try await run(RegistryReadCall()).shardCount) }
+
+    /// Whether datasets have terms, which needs all nodes upgraded.
+    func hasJobs(patiently: Bool = true) async throws -> Bool {
+        try await run(RegistryReadCall(), patiently: patiently).stateVersion >= StateVersion.jobs
+    }
+
     /// Has every shard repeat a command until it has ended there, and returns the sum of the steps.
     @discardableResult
     func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
-        var waiting: ArraySlice<ShardID> = ShardID.all(count: try await run(RegistryReadCall()).shardCount)[...]
+        var waiting: ArraySlice<ShardID> = try await shards()[...]
         return try await withThrowingTaskGroup(of: DatasetStep.self) { group in
             var sum = DatasetStep()
             for shard in waiting.prefix(Self.shardsAtOnce) { group.addTask { try await complete(command, at: shard) } }
@@ -95,6 +102,14 @@ package struct DatasetAccess: Sendable {
         return record
     }
 
+    func existingRecord(named name: DatasetName) async throws -> DatasetRecord? {
+        do { return try await record(named: name) } catch let refusal as Refusal
+            where refusal == Refusal(.unknownDataset)
+        {
+            return nil
+        }
+    }
+
     /// The dataset of a node that has at most one.
     package func onlyDataset() async throws -> DatasetRecord? {
         try await run(QueryCall.datasets(after: "", limit: 1)).records.first
@@ -112,7 +127,25 @@ package struct DatasetAccess: Sendable {
     /// Without an age, every account is checked again.
     func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
         let moment: Timestamp = seconds.map { environment.now().adding(seconds: -$0) } ?? Timestamp(milliseconds: .max)
-        return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
+        guard try await hasJobs() else {
+            return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
+        }
+        var change = DatasetChange()
+        change.recheckUpTo = moment
+        return try await apply(change, to: record.name)
+    }
+
+    /// Changes a dataset's terms, and returns when every shard has queued what they want.
+    @discardableResult
+    func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
+        try await step(.change(name, change), patiently: false)
+        do {
+            let record: DatasetRecord = try await record(named: name, patiently: true)
+            guard let terms = record.terms else { throw Refusal(.unknownDataset) }
+            return try await runInAllShards { _ in .pass(record.id, terms) }
+        } catch let refusal as Refusal {
+            throw refusal.afterAChange
+        }
     }
 }
 

@@ -27,11 +27,24 @@ package struct DatasetRows: Sendable {
     /// The next rows with their numbers; `nil` after the last.
     package mutating func next(patiently: Bool = true) async throws -> [(number: Int, row: AnswerRow)]? {
         guard let first = position else { return nil }
-        let page: AnsweredPage = try await access.run(
+        var page: AnsweredPage = try await access.run(
             QueryCall.rows(of: record.id, from: first, count: width, asOf: asOf), patiently: patiently)
         position = page.next
         width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
+        try await joinHistories(of: &page.rows)
         return try page.rows.map { ($0.number, try AnswerRow($0, columns: record.headings.count)) }
+    }
+
+    /// A shard answers with the past of its own user. That is the account's, unless the user has twins.
+    private func joinHistories(of rows: inout [AnsweredRow]) async throws {
+        let places: [Int] = rows.indices.filter { rows[$0].users.count > 1 }
+        let histories: [AccountHistory] = try await AccountFinder(access: access).histories(
+            of: places.map { rows[$0].users }, since: Timestamp(milliseconds: 0), asOf: asOf)
+        for (place, history) in zip(places, histories) {
+            guard var answer = rows[place].answer else { continue }
+            history.complete(&answer, asksDM: record.questions.contains(.dm), isPresent: asOf == nil)
+            rows[place].answer = answer
+        }
     }
 
     /// Writes the remaining rows as an answer table.

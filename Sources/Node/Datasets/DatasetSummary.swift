@@ -10,16 +10,27 @@ extension DatasetAccess {
     }
 
     /// Leaves out the datasets that were dropped meanwhile.
-    func summaries(of records: [DatasetRecord], patiently: Bool = false) async throws -> [Dataset] {
+    package func summaries(of records: [DatasetRecord], patiently: Bool = false) async throws -> [Dataset] {
         let progress: [DatasetProgress?] = try await progress(of: records, patiently: patiently)
         let isWaiting: Bool = progress.contains { $0?.accounts(where: \.isWaiting) ?? 0 > 0 }
         let obstacles: Obstacles? = isWaiting ? try await obstacles() : nil
-        return zip(records, progress).compactMap { record, progress in
-            guard let progress else { return nil }
+        let registry: Registry = try await run(RegistryReadCall())
+        let figures: [DatasetFigures?] =
+            registry.stateVersion < StateVersion.jobs
+            ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
+        return zip(records, zip(progress, figures)).compactMap { record, counts in
+            guard case (let progress?, let figures) = counts else { return nil }
             var dataset = Dataset(record, progress)
             dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
+            dataset.describeTerms(of: record, progress, registry, now: environment.now())
+            if let figures { dataset.describeAnswers(of: record, progress, figures) }
             return dataset
         }
+    }
+
+    /// What is old or missing in a dataset's answers.
+    func figures(of record: DatasetRecord) async throws -> DatasetFigures {
+        try await run(QueryCall.figures(of: [record.id])).first ?? DatasetFigures()
     }
 
     /// The number of results that the cluster has ever accepted.
@@ -103,5 +114,60 @@ extension Dataset {
         failed = progress.accounts(where: \.isFailed)
         waiting = progress.accounts(where: \.isWaiting)
         byVerdict = progress.byVerdict.byName
+    }
+}
+
+extension DatasetRecord {
+    /// When its last recheck began, by order or by schedule.
+    func lastRecheck(_ figures: DatasetFigures) -> Timestamp? {
+        [terms?.recheckedAt, figures.scheduledAt].compactMap(\.self).max()
+    }
+}
+
+extension Dataset {
+    /// The defaults depend on the platform. A dataset with accounts of several shows the strictest age and the highest limit.
+    fileprivate mutating func describeTerms(
+        of record: DatasetRecord, _ progress: DatasetProgress, _ registry: Registry, now: Timestamp
+    ) {
+        let platforms: [Platform] = Platform.allCases.filter { platform in
+            progress.accounts { $0.platform == platform } > 0
+        }
+        let lists: [Question] = record.questions.filter { $0 != .dm }
+        let services: [Values.Service] = platforms.flatMap { platform in
+            (lists.isEmpty ? [.followings] : lists).compactMap { registry.service($0.service(on: platform)) }
+        }
+        maxConnections = services.map { record.terms?.maxConnections(in: $0) ?? $0.settings.maxConnections }.max()
+        maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
+        everySeconds = record.terms?.settings.everySeconds ?? 0
+        nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
+    }
+
+    fileprivate mutating func describeAnswers(
+        of record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures
+    ) {
+        (reused, oldestReusedAt) = (figures.accounts.reused, figures.accounts.oldestReused?.date)
+        recheckedAt = record.lastRecheck(figures)?.date
+        var sum = Checks.Coverage()
+        var parts = ByQuestion()
+        for question in record.questions {
+            var part = QuestionProgress()
+            part.waiting = progress.accounts { $0.waits(for: question) }
+            part.failed = progress.accounts { $0.hasFailed(question) }
+            part.done = accounts - part.waiting - part.failed
+            if question != .dm { part.coverage = Dataset.Coverage(figures.accounts[question]) }
+            sum.add(figures.accounts[question])
+            parts[question] = part
+        }
+        byQuestion = parts
+        if record.questions != [.dm] { coverage = Dataset.Coverage(sum) }
+    }
+}
+
+extension Dataset.Coverage {
+    fileprivate init(_ coverage: Checks.Coverage) {
+        self.init()
+        (read, expected, hidden, skippedLists) = (
+            coverage.read, coverage.expected, coverage.hidden, coverage.skippedLists
+        )
     }
 }

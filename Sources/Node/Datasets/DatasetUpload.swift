@@ -8,7 +8,8 @@ package struct DatasetUpload: Sendable {
     private static let heartbeat: Duration = .seconds(60)
 
     package let name: DatasetName
-    package let questions: [Question]
+    /// The questions, and the terms that are not the default.
+    package var settings: DatasetChange
     package var title: String?
     package var about: String?
     package var column: String?
@@ -18,7 +19,7 @@ package struct DatasetUpload: Sendable {
 
     package init(name: DatasetName, questions: [Question]) {
         self.name = name
-        self.questions = questions
+        settings = DatasetChange(questions: questions)
     }
 
     /// Returns whether a dataset was replaced. After an error, the dataset is either whole or not there.
@@ -27,6 +28,11 @@ package struct DatasetUpload: Sendable {
     @discardableResult
     package func store<Chunks: AsyncSequence>(_ file: Chunks, with access: DatasetAccess) async throws -> Bool
     where Chunks.Element == [UInt8] {
+        // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
+        let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
+        let hasJobs: Bool = try await access.hasJobs(patiently: false)
+        let terms: DatasetTerms? = hasJobs || !isUsual ? DatasetTerms(settings, at: access.environment.now()) : nil
+        let owners: RowOwners? = try await owners(under: terms, with: access)
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
             throw Refusal.internalError("an upload got no id")
         }
@@ -40,8 +46,11 @@ package struct DatasetUpload: Sendable {
         defer { heartbeat.cancel() }
         let replaced: DatasetID?
         do {
-            let record: DatasetRecord = try await storeRows(of: file, in: id, with: access)
-            try await access.runInAllShards { _ in .adopt(id, questions, lane) }
+            var record: DatasetRecord = try await storeRows(of: file, in: id, for: owners, with: access)
+            record.terms = terms
+            try await access.runInAllShards { _ in
+                terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
+            }
             replaced = try await access.step(.publish(record, replacing: replaces)).dropped
         } catch {
             // In a task of its own, because this one may be cancelled. If it fails, the upload expires.
@@ -54,7 +63,15 @@ package struct DatasetUpload: Sendable {
         return replaced != nil
     }
 
-    private func storeRows<Chunks: AsyncSequence>(of file: Chunks, in id: DatasetID, with access: DatasetAccess)
+    private func owners(under terms: DatasetTerms?, with access: DatasetAccess) async throws -> RowOwners? {
+        guard let terms else { return nil }
+        let old: DatasetRecord? = replaces ? try await access.existingRecord(named: name) : nil
+        return try await RowOwners(under: terms, replacing: old?.id, with: access)
+    }
+
+    private func storeRows<Chunks: AsyncSequence>(
+        of file: Chunks, in id: DatasetID, for owners: RowOwners?, with access: DatasetAccess
+    )
         async throws -> DatasetRecord where Chunks.Element == [UInt8]
     {
         let options = ReadingOptions(
@@ -62,16 +79,17 @@ package struct DatasetUpload: Sendable {
         var count: Int = 0
         var hasAccount: Bool = false
         let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
-            let numbered: [DatasetRow] = zip(count..., rows).map {
+            var numbered: [DatasetRow] = zip(count..., rows).map {
                 DatasetRow(number: $0, user: $1.user, cells: StoredCells($1).bytes)
             }
             count += rows.count
             hasAccount = hasAccount || rows.contains { $0.user != nil }
+            try await owners?.assign(&numbered)
             try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
         }
         guard hasAccount else { throw TableError.noAccount(in: layout) }
         var record = DatasetRecord(id: id, name: name)
-        (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", questions)
+        (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", settings.questions)
         (record.headings, record.accountColumn) = (layout.headings, layout.accountColumn)
         return record
     }

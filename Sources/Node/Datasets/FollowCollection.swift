@@ -14,6 +14,9 @@ final class FollowCollection {
     private static let rowsAtOnce: Int = 2000
 
     private let sql: StatementCache
+    private let isClosed: Bool
+    /// The last mention that ``nextAccounts()`` has looked at.
+    private var lastAccount: Int = 0
     private var resolution: (step: Resolution?, first: Int) = (.accounts, 0)
     private var lastMention: Int = 0
     private var lastNode: Int = 0
@@ -22,30 +25,26 @@ final class FollowCollection {
     /// The last edge whose ends are among the nodes; `nil` when all are.
     private var declaredEdge: (source: String, target: String)? = ("", "")
 
-    init(in folder: String) throws {
-        let path: String = "\(folder)/graph-\(UUID().uuidString).db"
-        // The open file stays usable, and nothing is left after a crash.
-        defer { unlink(path) }
-        let connection = try Connection(path: path)
+    /// - Parameter isClosed: keeps only the edges between declared nodes.
+    init(in folder: String, isClosed: Bool) throws {
+        self.isClosed = isClosed
         // The `key` of a mention is `id:ID`, or a name without an id. `label` is the node that it belongs to.
-        try connection.execute(
-            """
-            PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
-            PRAGMA cache_size = -32768;
-            CREATE TABLE mentions(id INTEGER PRIMARY KEY, key TEXT UNIQUE, account TEXT, name TEXT, at INTEGER, label TEXT);
-            CREATE TABLE holders(name TEXT PRIMARY KEY, mention INTEGER, at INTEGER) WITHOUT ROWID;
-            CREATE TABLE declared(mention INTEGER PRIMARY KEY, cells BLOB);
-            CREATE TABLE lists(owner INTEGER, outgoing INTEGER, at INTEGER, ids INTEGER, PRIMARY KEY(owner, outgoing, at))
-                WITHOUT ROWID;
-            CREATE TABLE entries(owner INTEGER, outgoing INTEGER, other INTEGER, at INTEGER);
-            CREATE TABLE owners(label TEXT, outgoing INTEGER, at INTEGER, idsAt INTEGER, PRIMARY KEY(label, outgoing))
-                WITHOUT ROWID;
-            CREATE TABLE follows(source TEXT, target TEXT, at INTEGER, hasID INTEGER, PRIMARY KEY(source, target))
-                WITHOUT ROWID;
-            CREATE TABLE nodes(id INTEGER PRIMARY KEY, label TEXT UNIQUE, mention INTEGER);
-            BEGIN;
-            """)
-        sql = StatementCache(connection)
+        sql = try .scratch(
+            in: folder,
+            tables: """
+                CREATE TABLE mentions(id INTEGER PRIMARY KEY, key TEXT UNIQUE, account TEXT, name TEXT, at INTEGER, label TEXT);
+                CREATE TABLE holders(name TEXT PRIMARY KEY, mention INTEGER, at INTEGER) WITHOUT ROWID;
+                CREATE TABLE declared(mention INTEGER PRIMARY KEY, cells BLOB);
+                CREATE TABLE lists(owner INTEGER, outgoing INTEGER, at INTEGER, ids INTEGER, PRIMARY KEY(owner, outgoing, at))
+                    WITHOUT ROWID;
+                CREATE TABLE entries(owner INTEGER, outgoing INTEGER, other INTEGER, at INTEGER);
+                CREATE TABLE owners(label TEXT, outgoing INTEGER, at INTEGER, idsAt INTEGER, PRIMARY KEY(label, outgoing))
+                    WITHOUT ROWID;
+                CREATE TABLE follows(source TEXT, target TEXT, at INTEGER, hasID INTEGER, PRIMARY KEY(source, target))
+                    WITHOUT ROWID;
+                CREATE TABLE nodes(id INTEGER PRIMARY KEY, label TEXT UNIQUE, mention INTEGER);
+                CREATE TABLE absent(label TEXT PRIMARY KEY, at INTEGER) WITHOUT ROWID;
+                """)
     }
 
     // MARK: Collecting
@@ -142,6 +141,28 @@ final class FollowCollection {
             """, first, last)
     }
 
+    // MARK: Accounts without edges
+
+    /// The next accounts that have an id, after resolving.
+    func nextAccounts() throws -> [(id: AccountID, label: String, isDeclared: Bool)]? {
+        guard lastAccount < lastMention else { return nil }
+        defer { lastAccount += Self.rowsAtOnce }
+        let rows: [(id: String, label: String, isDeclared: Bool)] = try sql.all(
+            """
+            SELECT account, label, EXISTS(SELECT 1 FROM nodes WHERE nodes.label = mentions.label) FROM mentions
+            WHERE id > ? AND id <= ? AND account NOT NULL
+            """, lastAccount, lastAccount + Self.rowsAtOnce
+        ) { try ($0[0], $0[1], $0[2]) }
+        return rows.compactMap { row in
+            row.isDeclared || !isClosed ? AccountID(row.id).map { ($0, row.label, row.isDeclared) } : nil
+        }
+    }
+
+    /// Takes away an account's edges, except those of lists that have shown it after `time`.
+    func removeEdges(of label: String, upTo time: Timestamp) throws {
+        try sql.run("REPLACE INTO absent VALUES(?, ?)", label, time.milliseconds)
+    }
+
     // MARK: Reading
 
     /// The next nodes: the declared ones in their order, then the other ends of edges, which have no `values`.
@@ -180,8 +201,27 @@ final class FollowCollection {
                     WHERE label = source AND outgoing = 1 AND iif(hasID, idsAt, owners.at) > follows.at)
                 AND NOT EXISTS(SELECT 1 FROM owners
                     WHERE label = target AND outgoing = 0 AND iif(hasID, idsAt, owners.at) > follows.at)
+                AND NOT EXISTS(SELECT 1 FROM absent WHERE label IN (source, target) AND absent.at >= follows.at)
+                AND (NOT ? OR (SELECT count(*) FROM nodes WHERE label IN (source, target)) = 2)
             ORDER BY source, target LIMIT ?
-            """, last.source, last.target, Self.rowsAtOnce
+            """, last.source, last.target, isClosed, Self.rowsAtOnce
         ) { try ($0[0], $0[1]) }
+    }
+}
+
+extension StatementCache {
+    /// A database for one export. Its open file stays usable without a name, so nothing is left after a crash.
+    static func scratch(in folder: String, tables: String) throws -> StatementCache {
+        let path: String = "\(folder)/export-\(UUID().uuidString).db"
+        defer { unlink(path) }
+        let connection = try Connection(path: path)
+        try connection.execute(
+            """
+            PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
+            PRAGMA cache_size = -32768;
+            \(tables)
+            BEGIN;
+            """)
+        return StatementCache(connection)
     }
 }

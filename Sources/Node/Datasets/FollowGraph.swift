@@ -15,6 +15,8 @@ package struct FollowGraph: Sendable {
     private let lists: FollowFilter
     /// The dataset whose rows are the nodes. Without one, the nodes are the users that were asked about.
     private let dataset: DatasetRecord?
+    /// Keeps only the dataset's own accounts.
+    package var isWithin: Bool = false
 
     /// The graph of the whole cluster, or of one service.
     init(service: ServiceName?, asOf: Timestamp?, with access: DatasetAccess) {
@@ -35,9 +37,9 @@ package struct FollowGraph: Sendable {
     /// Returns the number of edges.
     @discardableResult
     package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Int {
-        let writer = GraphWriter(format, attributes: attributes)
-        let collection = try FollowCollection(in: access.environment.scratchFolder)
-        var bytes: [UInt8] = writer.header
+        let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
+        var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
+        var bytes: [UInt8] = []
         func flush() async throws {
             if !bytes.isEmpty { try await write(bytes) }
             bytes.removeAll(keepingCapacity: true)
@@ -46,16 +48,19 @@ package struct FollowGraph: Sendable {
             let values: [String] = [answer.verdict?.name ?? "", answer.flags.text]
             try collection.declare(answer, values: format == .graphml ? values + further() : [])
         }
-        try await flush()
         if let dataset {
             var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
             while let page = try await rows.next() {
                 for (_, row) in page {
-                    if let answer = row.answer { try declare(answer, ["true"] + row.ownCells.map(\.text)) }
+                    guard let answer = row.answer else { continue }
+                    try declare(answer, ["true"] + row.ownCells.map(\.text))
+                    for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
+                        kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
+                    }
                 }
             }
         }
-        if lists.dataset == nil {
+        if lists.dataset == nil, !isWithin {
             try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems)
             {
                 for answer in $0 { try declare(answer, outside) }
@@ -63,9 +68,13 @@ package struct FollowGraph: Sendable {
         }
         try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { try $0.forEach(collection.add) }
         while try collection.resolveSome() { await Task.yield() }
+        try await removeAbsentAccounts(from: collection)
+        let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds))
+        bytes = writer.header
         while format == .graphml, let nodes = try collection.nextNodes() {
             for node in nodes {
-                writer.node(node.name, values: [node.account] + (node.values ?? ["", ""] + outside), into: &bytes)
+                writer.node(
+                    node.name, values: [node.account] + (node.values ?? ["", ""] + outside) + [node.name], into: &bytes)
             }
             try await flush()
         }
@@ -80,11 +89,31 @@ package struct FollowGraph: Sendable {
         return count
     }
 
-    private var attributes: [GraphWriter.Attribute] {
+    /// An account that is gone or has opted out has no edges, although older lists still have it. If a list has shown it since, it
+    /// is back. For a dataset's own accounts, the graph goes by their checks alone, as the table does.
+    private func removeAbsentAccounts(from collection: FollowCollection) async throws {
+        guard try await access.hasJobs() else { return }
+        let finder = AccountFinder(access: access)
+        try await finder.catchUp()
+        while let accounts = try collection.nextAccounts() {
+            for case (let account, let time?) in try await zip(
+                accounts, finder.absences(of: accounts.map(\.id), asOf: lists.asOf))
+            {
+                let isOwn: Bool = account.isDeclared && lists.dataset != nil
+                try collection.removeEdges(of: account.label, upTo: isOwn ? Timestamp(milliseconds: .max) : time)
+            }
+        }
+    }
+
+    /// - Parameter kinds: those of the dataset's own columns; `nil` for one that is empty.
+    private func attributes(ofKinds kinds: [GraphWriter.Kind?]) -> [GraphWriter.Attribute] {
         let own: [String] = dataset?.headings ?? []
-        let answers: [GraphWriter.Attribute] = Self.answerAttributes.map { .init(AnswerTable.heading($0, beside: own)) }
-        guard dataset != nil else { return answers }
-        return answers + [.init(AnswerTable.heading("inDataset", beside: own), isFlag: true)] + own.map { .init($0) }
+        var all: [GraphWriter.Attribute] = Self.answerAttributes.map { .init(AnswerTable.heading($0, beside: own)) }
+        if let dataset {
+            all.append(.init(AnswerTable.heading("inDataset", beside: own), kind: .flag))
+            all += own.indices.map { .init(own[$0], kind: $0 == dataset.accountColumn ? .text : kinds[$0] ?? .text) }
+        }
+        return all + [.init(AnswerTable.heading("label", beside: own))]
     }
 
     /// The further values of a node that is not in the dataset.

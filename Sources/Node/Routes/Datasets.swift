@@ -14,6 +14,9 @@ extension Endpoints {
     /// A page of rows also ends at this size.
     private static let bytesPerPage: Int = 4 << 20
 
+    private static let askRule: String =
+        "ask takes some of \(Question.allCases.map(\.rawValue).joined(separator: ", ")), with commas."
+
     var datasets: [Route] {
         [
             Route(custom: AddDataset.self, handler: add),
@@ -32,8 +35,27 @@ extension Endpoints {
             Route(custom: ExportDatasetGraph.self) { operation, call in
                 let format: GraphFormat = operation.format ?? .graphml
                 let record: DatasetRecord = try await readable(operation.name, call).record
-                let graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
-                return .stream(format.contentType) { try await graph.write(format, to: $0) }
+                var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
+                graph.isWithin = operation.within
+                return .stream(format.contentType) { [graph] in try await graph.write(format, to: $0) }
+            },
+            Route(custom: ExportDatasetChanges.self) { operation, call in
+                let format: TableFormat = operation.format ?? .csv
+                let record: DatasetRecord = try await readable(operation.name, call).record
+                let lastRecheck: Timestamp? = record.lastRecheck(try await access(call).figures(of: record))
+                let since: Timestamp = operation.since ?? lastRecheck ?? record.createdAt
+                let changes = DatasetChanges(of: record, since: since, with: access(call))
+                return .stream(format.contentType) { try await changes.write(format, to: $0) }
+            },
+            Route(ChangeDataset.self) { operation, call in
+                guard let questions = operation.ask.map(Question.list) ?? [] else {
+                    throw MalformedCall(.invalidFields(Self.askRule, field: "ask"))
+                }
+                var change = DatasetChange(questions: questions)
+                (change.maxConnections, change.maxAgeSeconds) = (operation.maxConnections, operation.maxAgeSeconds)
+                change.everySeconds = operation.everySeconds
+                try await access(call).apply(change, to: operation.name)
+                return try await summary(of: operation.name, call, patiently: true)
             },
             Route(RecheckDataset.self) { operation, call in
                 let record: DatasetRecord = try await access(call).record(named: operation.name)
@@ -55,14 +77,17 @@ extension Endpoints {
                 .invalidFields("The name is invalid: \(DatasetName.fieldFormat).", field: "name").closing())
         }
         guard let questions = Question.list(operation.ask ?? Question.dm.rawValue) else {
-            let words: String = Question.allCases.map(\.rawValue).joined(separator: ", ")
-            throw MalformedCall(.invalidRequest("ask takes some of \(words), with commas.", field: "ask").closing())
+            throw MalformedCall(.invalidRequest(Self.askRule, field: "ask").closing())
         }
         guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
         var upload = DatasetUpload(name: name, questions: questions)
         (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
         (upload.column, upload.sheet) = (operation.column, operation.sheet)
         upload.lane = operation.priority ?? .normal
+        (upload.settings.maxConnections, upload.settings.maxAgeSeconds) = (
+            operation.maxConnections, operation.maxAgeSeconds
+        )
+        upload.settings.everySeconds = operation.everySeconds
         let hasReplaced: Bool
         do {
             hasReplaced = try await upload.store(file.bytes, with: access(call))

@@ -31,6 +31,7 @@ extension Endpoints {
                     RelationsCall(of: .account(found, operation.direction), filter: filter, page: call.page))
                 return Page(page) { API.Relation($0, of: found.listOwner) }
             },
+            Route(ShowOwner.self, handler: owner),
             Route(DeleteUser.self, handler: delete),
             Route(UnblockUser.self) { operation, call in
                 let command: Command = .graph(.block(operation.screenName, false))
@@ -63,6 +64,14 @@ extension Endpoints {
             record.verdicts.removeAll { $0.validFrom > moment || $0.validTo.map { $0 <= moment } == true }
         }
         return API.UserRecord(record)
+    }
+
+    private func owner(_ operation: ShowOwner, _ call: Call) async throws -> NameOwner {
+        let seen: Mention? = try await call.run(AccountCall(name: operation.screenName, search: .withoutID)).lastSeen
+        return .with {
+            ($0.isKnown, $0.accountID, $0.screenName) = (seen != nil, seen?.account?.text, seen?.name?.folded)
+            $0.lastSeenAt = seen.flatMap { $0.at.milliseconds > 0 ? $0.at.date : nil }
+        }
     }
 
     /// Deletes the account under all its names. The shards would find its other users by themselves, but later.

@@ -102,8 +102,18 @@ struct DatasetPages {
         return """
             <section id="state" class="card half" data-waiting="\(String(dataset.waiting))"><h2>Progress</h2>
             <p class="share"><b>\(HTML.percent(dataset.done, of: dataset.accounts))</b> \(dataset.done) of \(dataset.accounts) accounts</p>
-            \(HTML.bar(parts, of: dataset.accounts))<p class="note">\(notes)</p>\(dataset.byVerdict.isEmpty ? "" : verdicts)</section>
+            \(HTML.bar(parts, of: dataset.accounts))<p class="note">\(notes)</p>\(dataset.byVerdict.isEmpty ? "" : verdicts)\(details(of: dataset))</section>
             """
+    }
+
+    /// What is done for each question, and what is old or was not read.
+    private static func details(of dataset: Dataset) -> [HTML] {
+        var lines: [String] = dataset.questionLines.map { "\(label(of: $0.question)) \($0.text)." }
+        if let count = dataset.reused, let oldest = dataset.oldestReusedAt {
+            lines.append(
+                "Answers from earlier checks: \(count). The oldest is from \(Timestamp(oldest).text.prefix(10)).")
+        }
+        return (lines + [dataset.skippedListsAdvice].compactMap(\.self)).map { "<p class=\"note\">\($0)</p>" }
     }
 
     private static func curve(since: Date) -> HTML {

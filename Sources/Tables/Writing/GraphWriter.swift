@@ -18,12 +18,38 @@ package struct GraphWriter: Sendable {
     /// Something that nodes have.
     package struct Attribute: Sendable {
         package var name: String
-        /// Whether its values are `true` and `false`, and not text.
-        package var isFlag: Bool
+        package var kind: Kind
 
-        package init(_ name: String, isFlag: Bool = false) {
+        package init(_ name: String, kind: Kind = .text) {
             self.name = name
-            self.isFlag = isFlag
+            self.kind = kind
+        }
+    }
+
+    /// The type of an attribute. Of `integer`, `real` and `text`, each can hold the values of those before it.
+    package enum Kind: Sendable, Comparable {
+        case integer, real, text, flag
+
+        /// Digits with a leading zero are a code, and more than 15 are an id that a number would round.
+        package init(of value: String) {
+            let parts: [Substring] = value.dropFirst(value.hasPrefix("-") ? 1 : 0).split(
+                separator: ".", omittingEmptySubsequences: false)
+            let isNumber: Bool =
+                value.utf8.count <= 32 && parts.count <= 2 && parts[0].utf8.count <= 15
+                && (parts[0] == "0" || !parts[0].hasPrefix("0"))
+                && parts.allSatisfy {
+                    !$0.isEmpty && $0.utf8.allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains)
+                }
+            self = !isNumber ? .text : parts.count == 1 ? .integer : .real
+        }
+
+        fileprivate var inGraphML: String {
+            switch self {
+            case .integer: "long"
+            case .real: "double"
+            case .text: "string"
+            case .flag: "boolean"
+            }
         }
     }
 
@@ -56,7 +82,7 @@ package struct GraphWriter: Sendable {
             for (index, name) in written.madeUnique(reserved: Self.reserved, form: { $0.lowercased() }).enumerated() {
                 header += #"  <key id="a\#(index)" for="node" attr.name=""#.utf8
                 header.append(xml: name)
-                header += "\" attr.type=\"\(attributes[index].isFlag ? "boolean" : "string")\"/>\n".utf8
+                header += "\" attr.type=\"\(attributes[index].kind.inGraphML)\"/>\n".utf8
             }
             header += "  <graph id=\"follows\" edgedefault=\"directed\">\n".utf8
             footer = Array("  </graph>\n</graphml>\n".utf8)

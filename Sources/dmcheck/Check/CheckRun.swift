@@ -92,7 +92,7 @@ struct CheckRun: Sendable {
                 throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
             }
             // Two names may have turned out to be one account.
-            for case let last? in try await node.datasets.progress(of: [record]) { summary.accounts = last.accounts() }
+            for dataset in try await node.datasets.summaries(of: [record]) { summary.take(dataset) }
             summary.remarks = ending.remarks
             summary.unreadLists = ending.unreadLists
             try await write(record, from: node.datasets, failed: ending.failed, counting: &summary)
@@ -107,6 +107,7 @@ struct CheckRun: Sendable {
         guard let name = DatasetName("check") else { preconditionFailure("check is a valid name") }
         var upload = DatasetUpload(name: name, questions: source.questions)
         (upload.column, upload.sheet) = (source.column, source.sheet)
+        upload.settings.maxConnections = command.maxConnections
         Terminal.progress("reading \(source.file)")
         defer { Terminal.endProgress() }
         try await upload.store(input.contents(), with: access)
@@ -133,7 +134,8 @@ struct CheckRun: Sendable {
         let format: TableFormat = try command.tableFormat()
         // The graph comes first, because the table may replace the input, and with it the way to this work.
         if let graph {
-            let follows = FollowGraph(of: record, withAllLists: command.depth > 0, with: access)
+            var follows = FollowGraph(of: record, withAllLists: command.depth > 0, with: access)
+            follows.isWithin = command.within
             summary.follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
         }
         try await table.write { write in

@@ -6,7 +6,9 @@ import Tables
 /// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
 struct CheckSummary: Encodable, Sendable {
     let column: String
-    var accounts: Int
+    private(set) var accounts: Int
+    private(set) var byQuestion: Dataset.ByQuestion?
+    private(set) var coverage: Dataset.Coverage?
     private(set) var rows: Int = 0
     private(set) var invalid: Int = 0
     private(set) var notChecked: Int = 0
@@ -35,6 +37,10 @@ struct CheckSummary: Encodable, Sendable {
     }
 
     var isComplete: Bool { notChecked + failed + unreadLists == 0 }
+
+    mutating func take(_ dataset: Dataset) {
+        (accounts, byQuestion, coverage) = (dataset.accounts, dataset.byQuestion, dataset.coverage)
+    }
 
     mutating func count(_ row: AnswerRow) {
         rows += 1
@@ -67,9 +73,10 @@ struct CheckSummary: Encodable, Sendable {
         }
         let flagged: [(flag: AnswerFlag, rows: Int, note: String)] = [
             (.invalid, invalid, " (the cell is no account)"), (.notChecked, notChecked, ""), (.failed, failed, ""),
-            (.listSkipped, listSkipped, " (longer than --max-connections)"),
+            (.listSkipped, listSkipped, " (to read them, give a higher --max-connections)"),
         ]
         facts += flagged.filter { $0.rows > 0 }.map { ("  \($0.flag.rawValue)", "\($0.rows)\($0.note)") }
+        facts += byQuestion?.lines(ofAccounts: accounts).map { ("question \($0.question)", $0.text) } ?? []
         if let output { facts.append(("answers", output)) }
         if let graph, let follows { facts.append(("graph", "\(graph), with \(follows) follows")) }
         return TextTable.facts(facts)

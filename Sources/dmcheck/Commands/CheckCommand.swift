@@ -36,12 +36,15 @@ struct CheckCommand: AsyncParsableCommand {
     )
     var graph: String?
 
+    @Flag(help: "Keep only the file's own accounts in the graph.")
+    var within: Bool = false
+
     @Option(
         help: ArgumentHelp("For the graph, also read the lists of the accounts found, n steps far.", valueName: "n"))
     var depth: Int = 0
 
     @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
-    var maxConnections: Int = 50_000
+    var maxConnections: Int = CommonLimits.datasetMaxConnections
 
     @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
     var checkerTokenFile: String?
@@ -55,8 +58,6 @@ struct CheckCommand: AsyncParsableCommand {
     @Flag(help: "Print the summary as JSON. Without -o, write the table as NDJSON.")
     var json: Bool = false
 
-    /// The most that ``maxConnections`` can be: a list has at most 10,000 parts, and Bluesky gives 100 names at a time.
-    private static let longestList: Int = 1_000_000
     private static let deepest: Int = 100
 
     func tableFormat() throws -> TableFormat {
@@ -73,10 +74,14 @@ struct CheckCommand: AsyncParsableCommand {
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
         let faults: [(applies: Bool, message: String)] = [
             (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
+            (within && graph == nil, "--within needs --graph."),
             (graph == "-", "--graph needs the name of a file."),
             (!(0...Self.deepest).contains(depth), "--depth is 0 to \(Self.deepest)."),
             (depth > 0 && !asksForLists, "--depth needs followings or followers in --ask."),
-            (!(1...Self.longestList).contains(maxConnections), "--max-connections is 1 to \(Self.longestList)."),
+            (
+                !(1...CommonLimits.longestList).contains(maxConnections),
+                "--max-connections is 1 to \(CommonLimits.longestList)."
+            ),
             (limit ?? 1 < 1, "--limit is at least 1."),
             (
                 verdicts.only != nil && !source.questions.contains(.dm),

@@ -14,11 +14,14 @@ struct DatasetCommand: AsyncParsableCommand {
             A dataset is a named table with its own columns and questions. Only operators see its columns. An account \
             may stand in many rows and datasets, and is looked up once.
             """,
-        subcommands: [Add.self, List.self, Show.self, Export.self, Graph.self, Recheck.self, Delete.self])
+        subcommands: [
+            Add.self, Change.self, List.self, Show.self, Export.self, Graph.self, Changes.self, Recheck.self,
+            Delete.self,
+        ])
 
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Add a file, and mark its accounts that have no answer yet.")
+            abstract: "Add a file, and mark its accounts that have no fresh answer.")
 
         @OptionGroup var source: DatasetSource
 
@@ -37,6 +40,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Flag(help: "Replace the dataset of this name, if there is one.")
         var replace: Bool = false
 
+        @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
         private var chosenName: DatasetName? { name.map { DatasetName($0) } ?? DatasetName(ofFile: source.file) }
@@ -52,10 +56,41 @@ struct DatasetCommand: AsyncParsableCommand {
             (upload.ask, upload.column, upload.sheet) = (source.ask, source.column, source.sheet)
             (upload.title, upload.about, upload.replace) = (title, about, replace)
             upload.priority = urgent ? .urgent : nil
+            (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
+            upload.everySeconds = terms.every?.seconds
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: source.file)
             }
             Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+        }
+    }
+
+    struct Change: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Change how fresh and how whole the answers must be, or add a question.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @Option(
+            help: ArgumentHelp(
+                "Further questions: some of dm, followings and followers, with commas.", valueName: "questions"))
+        var ask: String?
+
+        @OptionGroup var terms: TermOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func validate() throws {
+            if let ask { try DatasetSource.requireQuestions(in: ask) }
+            guard ask == nil, terms.maxConnections == nil, terms.maxAge == nil, terms.every == nil else { return }
+            throw ValidationError("Give at least one of --ask, --max-connections, --max-age and --every.")
+        }
+
+        func run() async throws {
+            let call: CheckClient.Call<Dataset> = .setDataset(
+                name, ask: ask.map { [$0] }, maxConnections: terms.maxConnections, maxAgeSeconds: terms.maxAge?.seconds,
+                everySeconds: terms.every?.seconds)
+            try await cluster.show(call, \.text)
         }
     }
 
@@ -108,18 +143,12 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        private func chosenFormat() throws -> TableFormat {
-            try .chosen(format, for: output, option: "-o", usual: cluster.json ? .ndjson : .csv)
-        }
-
-        func validate() throws {
-            guard try chosenFormat() == .xlsx, output == nil, isatty(STDOUT_FILENO) == 1 else { return }
-            throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
-        }
+        func validate() throws { _ = try cluster.tableFormat(format, for: output) }
 
         func run() async throws {
             let call = CheckClient.Call.exportDataset(
-                name, format: try chosenFormat().rawValue, only: verdicts.only, changedSince: changedSince?.text)
+                name, format: try cluster.tableFormat(format, for: output).rawValue, only: verdicts.only,
+                changedSince: changedSince?.text)
             try await cluster.download(call, of: name, to: OutputFile(output))
         }
     }
@@ -144,6 +173,9 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: PointInTime.help("The graph as it was at this time"))
         var asOf: PointInTime?
 
+        @Flag(help: "Keep only the dataset's own accounts.")
+        var within: Bool = false
+
         @OptionGroup var cluster: ClusterOptions
 
         private func chosenFormat() throws -> GraphFormat {
@@ -153,13 +185,47 @@ struct DatasetCommand: AsyncParsableCommand {
         func validate() throws { _ = try chosenFormat() }
 
         func run() async throws {
-            let call = CheckClient.Call.datasetGraph(name, format: try chosenFormat().rawValue, asOf: asOf?.text)
+            let call = CheckClient.Call.datasetGraph(
+                name, format: try chosenFormat().rawValue, asOf: asOf?.text, within: within)
             let dataset: Dataset = try await cluster.download(call, of: name, to: OutputFile(output))
             if dataset.questions == ["dm"] {
                 Terminal.printError(
-                    "dmcheck: the dataset does not ask for lists, so edges are missing; add it again with --replace "
-                        + "--ask dm,followings")
+                    "dmcheck: the dataset does not ask for lists, so edges are missing; run \"dmcheck dataset set "
+                        + "\(name) --ask followings\"")
             }
+            if let advice = dataset.skippedListsAdvice { Terminal.printError("dmcheck: \(advice)") }
+        }
+    }
+
+    struct Changes: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Write what has changed: verdicts, names, follows and unfollows.",
+            discussion:
+                "The columns are at, account, change, from and to. A follow goes from the follower to the followed.")
+
+        @Argument(help: "The dataset.")
+        var name: String
+
+        @Option(
+            name: .shortAndLong,
+            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            completion: .file())
+        var output: String?
+
+        @Option(help: "The format (csv).")
+        var format: TableFormat?
+
+        @Option(help: PointInTime.help("Not those of the last recheck, but all since"))
+        var since: PointInTime?
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func validate() throws { _ = try cluster.tableFormat(format, for: output) }
+
+        func run() async throws {
+            let chosen: TableFormat = try cluster.tableFormat(format, for: output)
+            try await cluster.download(
+                .datasetChanges(name, format: chosen.rawValue, since: since?.text), of: name, to: OutputFile(output))
         }
     }
 
@@ -185,7 +251,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Erase a dataset's rows and cells. Its accounts, their tasks and their results stay.")
+            abstract: "Erase a dataset's rows and cells, and withdraw its waiting tasks. Accounts and results stay.")
 
         @Argument(help: "The dataset.")
         var name: String
@@ -196,7 +262,36 @@ struct DatasetCommand: AsyncParsableCommand {
     }
 }
 
+/// How fresh and how whole a dataset's answers must be.
+struct TermOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Longer lists are not read, and flagged listSkipped (Bluesky 50000; X the service's).", valueName: "n"))
+    var maxConnections: Int?
+
+    @Option(help: ArgumentHelp("Older answers are asked again: 0s, 12h, 30d (Bluesky 7d; X none).", valueName: "age"))
+    var maxAge: LengthOfTime?
+
+    @Option(help: ArgumentHelp("The cluster rechecks by itself this often; 0 is never (0).", valueName: "duration"))
+    var every: LengthOfTime?
+
+    func validate() throws {
+        guard (1...CommonLimits.longestList).contains(maxConnections ?? 1) else {
+            throw ValidationError("--max-connections is 1 to \(CommonLimits.longestList).")
+        }
+        guard [maxAge, every].allSatisfy({ $0?.seconds ?? 0 <= Int32.max }) else {
+            throw ValidationError("--max-age and --every are at most \(Int32.max / 86_400)d.")
+        }
+    }
+}
+
 extension ClusterOptions {
+    fileprivate func tableFormat(_ format: TableFormat?, for output: String?) throws -> TableFormat {
+        let chosen: TableFormat = try .chosen(format, for: output, option: "-o", usual: json ? .ndjson : .csv)
+        guard chosen == .xlsx, output == nil, isatty(STDOUT_FILENO) == 1 else { return chosen }
+        throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
+    }
+
     /// Writes a dataset's table or graph, and says so if answers are missing from it.
     @discardableResult
     fileprivate func download(_ call: CheckClient.Call<Done>, of name: String, to file: OutputFile) async throws
@@ -261,31 +356,5 @@ extension DatasetName {
         var name: Substring = ((first.isLetter ? [] : ["list"]) + words).joined(separator: "-").prefix(32)
         if name.hasSuffix("-") { name.removeLast() }
         self.init(String(name))
-    }
-}
-
-extension Dataset {
-    /// The dataset for people, with what to do next.
-    fileprivate var text: String {
-        var facts: [(name: String, value: String)] = [("dataset", name)]
-        if title != name { facts.append(("title", title)) }
-        if !about.isEmpty { facts.append(("about", about)) }
-        facts += [
-            ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
-            ("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)"),
-        ]
-        if blocked > 0 { facts.append(("left out", "\(blocked) rows of blocked accounts")) }
-        facts += [
-            ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
-        ]
-        if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
-        var advice: [String] = waitingFor
-        if failed > 0 {
-            advice.append(
-                "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."
-            )
-        }
-        if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
-        return ([TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
     }
 }

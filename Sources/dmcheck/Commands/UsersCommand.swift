@@ -144,10 +144,34 @@ struct UsersCommand: AsyncParsableCommand {
         @Flag(help: "Keep the name out of later imports and discoveries.")
         var block = false
 
+        @Flag(help: "Only say which account it would erase.")
+        var dryRun: Bool = false
+
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await cluster.perform(.deleteUser(name, block: block), "deleted \(block ? "and blocked " : "")\(name)")
+            guard !dryRun else {
+                return try await cluster.show(.owner(of: name)) {
+                    $0.isKnown ? "would delete \(described($0))" : "no account is known under \(name)"
+                }
+            }
+            let owner: NameOwner?
+            do { owner = try await cluster.answer(to: .owner(of: name)).value } catch let error as ClientError
+                where error.kind == .notFound
+            {
+                // An older node cannot say it.
+                owner = nil
+            }
+            try await cluster.perform(
+                .deleteUser(name, block: block), "deleted \(block ? "and blocked " : "")\(described(owner))")
+        }
+
+        private func described(_ owner: NameOwner?) -> String {
+            guard let id = owner?.accountID else { return name }
+            let seen: String? = owner?.lastSeenAt.map {
+                ", last seen as \(owner?.screenName ?? name) at \(Wording.time($0))"
+            }
+            return "\(name): the account \(id)\(seen ?? ", which no check has seen under a name")"
         }
     }
 

@@ -20,8 +20,10 @@ struct DatasetSource: ParsableArguments {
 
     var questions: [Question] { Question.list(ask) ?? [] }
 
-    func validate() throws {
-        guard questions.isEmpty else { return }
+    func validate() throws { try Self.requireQuestions(in: ask) }
+
+    static func requireQuestions(in ask: String) throws {
+        guard Question.list(ask) == nil else { return }
         throw ValidationError("--ask takes some of dm, followings and followers, with commas; not '\(ask)'.")
     }
 }

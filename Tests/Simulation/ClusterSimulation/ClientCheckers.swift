@@ -143,7 +143,8 @@ struct SlotChecker {
             guard slots[place]?.lease == lease else { return }
             slots[place]?.isAsking = false
             slots[place]?.isCounted = true
-        case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .account, .measured,
+        case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .datasetChanged,
+            .account, .measured,
             .rootChanged, .review:
             break
         }

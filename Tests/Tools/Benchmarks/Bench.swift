@@ -57,22 +57,28 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Measure adding and exporting a dataset with a row for each user.")
     var dataset = false
 
+    @Flag(help: "Measure a dataset whose graph has two million follows.")
+    var graph = false
+
     @Flag(help: "Measure only the baselines.")
     var baselineOnly = false
 
     func validate() throws {
-        let choices = [cluster, relations, trust, instructions, check, dataset, history, baselineOnly]
+        let choices = [cluster, relations, trust, instructions, check, dataset, graph, history, baselineOnly]
         guard choices.count(where: \.self) <= 1 else {
             throw ValidationError(
-                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --history and --baseline-only"
+                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --graph, --history "
+                    + "and --baseline-only"
             )
         }
         if shardMegabytes != nil, !cluster { throw ValidationError("--shard-megabytes goes with --cluster") }
-        if quick && (trust || instructions || history || shardMegabytes != nil) {
+        if quick && (trust || instructions || history || graph || shardMegabytes != nil) {
             throw ValidationError(
                 "--quick goes only with the default measurement, --cluster, --relations, --check and --dataset")
         }
-        if check, users != nil { throw ValidationError("--check has fixed sizes; leave --users out") }
+        if check || graph, users != nil {
+            throw ValidationError("--check and --graph have fixed sizes; leave --users out")
+        }
         let minimum = relations ? 5000 : 50_000
         if let users, users < minimum {
             throw ValidationError("this measurement needs at least \(minimum) users")
@@ -113,6 +119,8 @@ struct Bench: AsyncParsableCommand {
             try show(await CheckRun(run: run, quick: quick).measure(), .success(()))
         } else if dataset {
             try show(await DatasetRun(run: run).measure(), .success(()))
+        } else if graph {
+            try show(await GraphRun(run: run).measure(), .success(()))
         } else if trust {
             try show(await TrustRun(run: run).measure(), .success(()))
         } else {

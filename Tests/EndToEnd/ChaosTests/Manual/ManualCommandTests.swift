@@ -65,6 +65,8 @@ struct ManualCommandTests {
             try await eventually("the recheck has ended") { try await reader.isAnswered() }
             try await reader.next("--changed-since")
             try reader.expect("changed.csv", has: [["Name": "Nature", "verdict": "dm", "previousVerdict": "non_dm"]])
+            try reader.expect(
+                "changes.csv", has: [["account": "nature.com", "change": "verdict", "from": "non_dm", "to": "dm"]])
 
             try await reader.next("maxDepth=1")
             try await eventually("the crawl has ended") { try await reader.isIdle("followings-bluesky") }

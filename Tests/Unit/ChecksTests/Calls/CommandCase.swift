@@ -152,7 +152,7 @@ enum CommandCase: CallCase {
 
 enum EventCase: CallCase {
     case compared, trustChanged, measured, rootChanged
-    case graph, datasetDropped, account
+    case graph, datasetDropped, datasetChanged, account
     case revert, review
     case leaseDead, leaseEnded, resultsAccepted, faults
 
@@ -162,6 +162,7 @@ enum EventCase: CallCase {
         case .review: self = .review
         case .graph: self = .graph
         case .datasetDropped: self = .datasetDropped
+        case .datasetChanged: self = .datasetChanged
         case .account: self = .account
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
@@ -185,6 +186,7 @@ enum EventCase: CallCase {
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
         case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.news([]))]
         case .datasetDropped: [.datasetDropped(DatasetSample.id)]
+        case .datasetChanged: [.datasetChanged(DatasetSample.id, DatasetSample.terms)]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:
             [OutboxEvent.Ending.done, .released].map {

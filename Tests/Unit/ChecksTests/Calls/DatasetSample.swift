@@ -13,6 +13,31 @@ enum DatasetSample {
         }
     }
 
+    /// Zero differs from a setting that is not given.
+    private static var change: DatasetChange {
+        var change = DatasetChange(questions: [.dm, .followers])
+        (change.maxConnections, change.maxAgeSeconds, change.everySeconds) = (70_000, 0, 86_400)
+        change.recheckUpTo = Timestamp(milliseconds: .max)
+        return change
+    }
+
+    static var terms: DatasetTerms { DatasetTerms(change, at: Sample.moment) }
+
+    static var pastQueries: [PastQuery] {
+        [
+            .users([name("a")], keptIn: id), .states(uids: [1, 900], asOf: nil), .movedRows(id, from: 3),
+            .checks(uids: [2], since: Sample.moment, asOf: Sample.moment),
+            .periods(uid: 4, .followers, after: Sample.moment, onlyChanged: true, fromChunk: 2),
+        ]
+    }
+
+    static var past: PastResult {
+        var result = PastResult()
+        let address = UserAddress(shard: Sample.shard, uid: 5)
+        (result.users, result.states, result.next) = ([NamedUsers(candidates: [address], kept: address)], [nil], 0)
+        return result
+    }
+
     static var commands: [DatasetCommand] {
         let rows = [
             DatasetRow(number: 0, user: nil, cells: []), DatasetRow(number: 9, user: Sample.users[0], cells: [1, 2]),
@@ -20,13 +45,15 @@ enum DatasetSample {
         return records.flatMap { [.begin($0.name, replacing: true), .publish($0, replacing: false), .remove($0.name)] }
             + [.keep(id), .abandon(id), .store(id, rows), .adopt(id, [.dm, .followers], .urgent), .erase(id)]
             + [.recheck(id, olderThan: Timestamp(milliseconds: .max), from: 5)]
+            + records.map { .change($0.name, change) }
+            + [.storeKnown(id, rows, uids: [3, 4]), .adoptUnder(terms, id, .normal), .pass(id, terms)]
     }
 
     static var queries: [DatasetQuery] {
         records.map { .named($0.name) } + [
             .all(after: "", limit: 3), .progress([id, id]), .rows(id, from: 4, count: 100, asOf: Sample.moment),
             .follows(FollowFilter(dataset: id, service: .followers), Sample.pages[1]),
-            .asked(nil, asOf: Sample.moment, Sample.pages[0]),
+            .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]),
         ]
     }
 
@@ -41,6 +68,7 @@ enum DatasetSample {
         answer.currentName = name("a")
         return [
             .records(records, hasMore: true), .progress([nil, progress]),
+            .figures([DatasetFigures(scheduledAt: Sample.moment)]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
             .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
         ]

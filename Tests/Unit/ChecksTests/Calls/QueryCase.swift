@@ -3,7 +3,7 @@ import Checks
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
-    case job, account, dataset, audit, outbox, statistics, digest
+    case job, account, past, dataset, audit, outbox, statistics, digest
 
     init(_ value: Query) {
         switch value {
@@ -31,6 +31,7 @@ enum QueryCase: CallCase {
         case .dataset: self = .dataset
         case .job: self = .job
         case .account: self = .account
+        case .past: self = .past
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -78,6 +79,7 @@ enum QueryCase: CallCase {
         case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
         case .job: [.job(JobID(proxy: 1)), .job(JobID(proxy: .max))]
         case .account: AccountSample.queries.map { .account($0) }
+        case .past: DatasetSample.pastQueries.map { .past($0) }
         case .dataset: DatasetSample.queries.map { .dataset($0) }
         case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
@@ -89,7 +91,7 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
-    case job, account, dataset, audit, outbox, statistics, digest
+    case job, account, past, dataset, audit, outbox, statistics, digest
 
     init(_ value: QueryResult) {
         switch value {
@@ -115,6 +117,7 @@ enum QueryResultCase: CallCase {
         case .dataset: self = .dataset
         case .job: self = .job
         case .account: self = .account
+        case .past: self = .past
         case .audit: self = .audit
         case .statistics: self = .statistics
         case .digest: self = .digest
@@ -145,6 +148,7 @@ enum QueryResultCase: CallCase {
         case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]
         case .job: [.job(nil), .job(JobProgress())]
         case .account: AccountSample.matches.map { .account($0) }
+        case .past: [.past(DatasetSample.past)]
         case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]

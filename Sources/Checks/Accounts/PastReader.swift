@@ -1,0 +1,129 @@
+/// Answers a ``PastQuery``. The work for one answer is bounded.
+final class PastReader {
+    private let context: ShardContext
+    private let lists: ListSource
+    private let identities: Identities
+    private let datasets: Datasets
+    private let needs: DatasetNeeds
+
+    init(context: ShardContext, lists: ListSource, identities: Identities, datasets: Datasets, needs: DatasetNeeds) {
+        self.context = context
+        self.lists = lists
+        self.identities = identities
+        self.datasets = datasets
+        self.needs = needs
+    }
+
+    func answer(_ query: PastQuery) throws -> PastResult {
+        var result = PastResult()
+        switch query {
+        case .users(let names, let dataset): result.users = try names.map { try users(named: $0, keptIn: dataset) }
+        case .states(let uids, let asOf): result.states = try uids.map { try state(of: $0, asOf: asOf) }
+        case .checks(let uids, let since, let asOf):
+            var count: Int = 0
+            for uid in uids where count < Limits.relationsPerScan {
+                result.checks.append(try lists.users.find(uid: uid).map { try checks(of: $0, since, asOf) } ?? [])
+                count += result.checks.last?.count ?? 0
+            }
+        case .periods(let uid, let question, let after, let onlyChanged, let chunk):
+            (result.periods, result.next) = try periods(of: uid, question, from: chunk) { times in
+                times.last ?? after > after || !onlyChanged && !times.count.isMultiple(of: 2)
+            }
+        case .movedRows(let id, let first):
+            let (rows, next) = try datasets.tables.rows(of: id, from: first)
+            (result.movedRows, result.next) = (try rows.compactMap(moved), next)
+        }
+        return result
+    }
+
+    private func users(named name: ScreenName, keptIn dataset: DatasetID?) throws -> NamedUsers {
+        var found = NamedUsers(candidates: try identities.pointers(from: name))
+        guard dataset != nil || !found.candidates.isEmpty, let holder = try lists.users.find(name) else { return found }
+        let address = UserAddress(shard: context.shard, uid: holder.uid)
+        if !found.candidates.isEmpty, !found.candidates.contains(address) { found.candidates.append(address) }
+        for (id, number) in try datasets.tables.rows(ofUser: holder.uid) where id == dataset {
+            guard let row = try datasets.tables.rowUser(number, of: id) else { continue }
+            if row.writtenName == nil, row.binding == .bound { found.kept = address }
+        }
+        return found
+    }
+
+    private func moved(_ row: DatasetRow) throws -> MovedRow? {
+        guard let name = row.writtenName, row.binding == .bound, let key = row.user?.screenName,
+            let user = try lists.users.find(key),
+            try !needs.isLost(RowUser(user: row.user, writtenName: name), at: user),
+            // A row with only the name is known to mean the user if that was seen under it.
+            try row.user?.accountID == nil || lists.sightings.allNames(of: user).contains(name)
+        else { return nil }
+        return MovedRow(writtenName: name, uid: user.uid)
+    }
+
+    private func state(of uid: Int64, asOf: Timestamp?) throws -> UserState? {
+        guard let user = try lists.users.find(uid: uid), let key = user.name else { return nil }
+        let last: Observation? = try Question.allCases.compactMap {
+            try lists.observations.findings(of: user, on: $0, asOf: asOf).lastDecision { $0.row.verdict != .unknown }
+        }.max { $0.at < $1.at }
+        var mention = Mention(name: nil, account: user.account)
+        if let (name, at) = try lists.sightings.lastName(of: user, asOf: asOf) {
+            (mention.name, mention.at) = (name, at)
+        }
+        let isAbsent: Bool =
+            last.map { [.nonexistent, .suspended].contains($0.row.verdict) || $0.row.details.isOptedOut } ?? false
+        let isNameless: Bool = last.map { $0.at > mention.at && ($0.isByID || isAbsent) } ?? true
+        let isRenamedSince: Bool = try identities.twins(of: user).contains {
+            $0.news.mention.at > mention.at && $0.news.mention.name != mention.name
+        }
+        return UserState(
+            key: key, mention: mention, checkedAt: last?.at, isAbsent: isAbsent, hasName: !isNameless && !isRenamedSince
+        )
+    }
+
+    /// Oldest first for each question.
+    private func checks(of user: UserRow, _ since: Timestamp, _ asOf: Timestamp?) throws -> [PastCheck] {
+        try Question.allCases.flatMap { question -> [PastCheck] in
+            guard let service = needs.service(for: question, about: user) else { return [] }
+            var reader = CheckReader(
+                upTo: try lists.tasks.latest(of: user, service: service.name), in: lists.observations)
+            var found: [PastCheck] = []
+            func isEnough(_ check: PastCheck) -> Bool {
+                check.at < since && check.name != nil && (question == .dm || check.isWholeList)
+            }
+            while found.last.map(isEnough) != true, let check = try reader.next() {
+                for agreeing in check.decisions(counting: { $0.counts(for: user, asOf: asOf) }).reversed() {
+                    guard let last = agreeing.last else { continue }
+                    let sighting = Sighting(agreeing.map(\.row), lease: last.leaseNumber)
+                    found.append(
+                        PastCheck(
+                            at: last.at, question: question, verdict: last.row.verdict,
+                            name: user.name(for: sighting.name),
+                            isWholeList: last.row.list != nil && !last.row.details.isListShort))
+                }
+            }
+            return found.reversed()
+        }
+    }
+
+    private func periods(of uid: Int64, _ question: Question, from first: Int, where isWanted: ([Timestamp]) -> Bool)
+        throws -> ([ListedPeriods], next: Int?)
+    {
+        // At time 0 no twin has replaced a list, so the history is the user's own.
+        guard let user = try lists.users.find(uid: uid), let key = user.name,
+            let service = needs.service(for: question, about: user), lists.graph.listServices.contains(service.name),
+            let owner = try lists.graph.lists.owner(lists.graph.ownerID(uid, service.name)),
+            let history = try ListHistory(owner, in: lists, asOf: Timestamp(milliseconds: 0))
+        else { return ([], nil) }
+        var (found, next, read): ([ListedPeriods], Int, Int) = ([], first, 0)
+        while let chunk = try lists.graph.relations.chunk(of: owner, from: next) {
+            guard read < Limits.relationsPerScan else { return (found, next) }
+            for other in try chunk.entries.flatMap({ try history.accounts(in: $0, of: lists.graph) }) {
+                let times: [Timestamp] = try history.relations(to: other, as: key)
+                    .flatMap { [$0.validFrom, $0.validTo] }.compactMap(\.self)
+                guard isWanted(times) else { continue }
+                let mention = Mention(name: try history.name(of: other)?.name, account: other.account)
+                found.append(ListedPeriods(other: mention, times: times))
+            }
+            (next, read) = (chunk.number + 1, read + chunk.entries.count)
+        }
+        return (found, nil)
+    }
+}

@@ -1,0 +1,133 @@
+import Coding
+import ShardStore
+
+/// How much of some lists is stored.
+package struct Coverage: Hashable, Sendable, PackedRecord {
+    /// Entries that are stored.
+    package var read: Int = 0
+    /// The sum of the profiles' counts, those of skipped lists included.
+    package var expected: Int = 0
+    /// Entries that are left out because they have opted out.
+    package var hidden: Int = 0
+    package var skippedLists: Int = 0
+
+    package init() {}
+
+    package mutating func add(_ other: Coverage, times: Int = 1) {
+        read += times * other.read
+        expected += times * other.expected
+        hidden += times * other.hidden
+        skippedLists += times * other.skippedLists
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var coverage = Self()
+        for path in [\Self.read, \.expected, \.hidden, \.skippedLists] {
+            coverage[keyPath: path] = try coder.next { $0[keyPath: path] }
+            try coder.require(coverage[keyPath: path] < 1 << 52, "coverage")
+        }
+        return coverage
+    }
+}
+
+/// What is old or missing in the answers about one account of a dataset, or about all of them.
+package struct AccountFigures: Hashable, Sendable, PackedRecord {
+    /// Answers that are older than the dataset's question.
+    package private(set) var reused: Int = 0
+    /// The time of the oldest of them. A stored sum has none, because a minimum cannot be subtracted from.
+    package internal(set) var oldestReused: Timestamp?
+    private var followings = Coverage()
+    private var followers = Coverage()
+
+    package init() {}
+
+    package internal(set) subscript(question: Question) -> Coverage {
+        get {
+            switch question {
+            case .dm: Coverage()
+            case .followings: followings
+            case .followers: followers
+            }
+        }
+        set {
+            switch question {
+            case .dm: break
+            case .followings: followings = newValue
+            case .followers: followers = newValue
+            }
+        }
+    }
+
+    mutating func noteReuse(ofAnswerAt time: Timestamp) {
+        reused += 1
+        oldestReused = min(oldestReused ?? time, time)
+    }
+
+    mutating func count(_ other: AccountFigures, times: Int) {
+        reused += times * other.reused
+        followings.add(other.followings, times: times)
+        followers.add(other.followers, times: times)
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        var figures = Self()
+        figures.reused = try coder.next(\.reused)
+        figures.oldestReused = try coder.next(\.oldestReused)
+        figures.followings = try coder.next(\.followings)
+        figures.followers = try coder.next(\.followers)
+        return figures
+    }
+}
+
+/// The figures of a dataset that came with state version 8, in one shard or in all.
+package struct DatasetFigures: Hashable, Sendable, PackedRecord {
+    package var accounts = AccountFigures()
+    /// When the last period of its schedule began.
+    package var scheduledAt: Timestamp?
+
+    package init(accounts: AccountFigures = AccountFigures(), scheduledAt: Timestamp? = nil) {
+        self.accounts = accounts
+        self.scheduledAt = scheduledAt
+    }
+
+    package mutating func add(_ other: DatasetFigures) {
+        accounts.count(other.accounts, times: 1)
+        accounts.oldestReused = [accounts.oldestReused, other.accounts.oldestReused].compactMap(\.self).min()
+        scheduledAt = [scheduledAt, other.scheduledAt].compactMap(\.self).max()
+    }
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(accounts: coder.next(\.accounts), scheduledAt: coder.next(\.scheduledAt))
+    }
+}
+
+/// The figures under which each account of a dataset is counted. An account without lists and old answers has no row.
+struct FiguresTable {
+    static let table: String = """
+        CREATE TABLE dataset_figures(
+            dataset INTEGER NOT NULL, uid INTEGER NOT NULL, reused INTEGER, figures BLOB NOT NULL,
+            PRIMARY KEY(dataset, uid)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX dataset_figures_reused ON dataset_figures(dataset, reused) WHERE reused NOT NULL;
+        """
+
+    let sql: StatementCache
+
+    /// Returns what was stored before.
+    func replace(by figures: AccountFigures, of uid: Int64, in id: DatasetID) throws -> AccountFigures {
+        let stored: AccountFigures? = try sql.first(
+            "SELECT figures FROM dataset_figures WHERE dataset = ? AND uid = ?", id, uid
+        ) { try $0.record(0) }
+        guard figures != stored ?? AccountFigures() else { return figures }
+        try sql.run("DELETE FROM dataset_figures WHERE dataset = ? AND uid = ?", id, uid)
+        if figures != AccountFigures() {
+            try sql.run(
+                "INSERT INTO dataset_figures VALUES(?, ?, ?, ?)", id, uid, figures.oldestReused, figures.encoded())
+        }
+        return stored ?? AccountFigures()
+    }
+
+    func oldestReused(in id: DatasetID) throws -> Timestamp? {
+        try sql.value("SELECT min(reused) FROM dataset_figures WHERE dataset = ? AND reused NOT NULL", id)
+    }
+}

@@ -1,0 +1,148 @@
+/// Says what the datasets need of a user, and how far it is in each. It writes nothing.
+///
+/// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has an
+/// answer that meets the dataset's terms.
+final class DatasetNeeds {
+    private let context: ShardContext
+    private let datasets: Datasets
+    private let observations: ObservationStore
+    private let identities: Identities
+    private let sightings: SightingReader
+    private let graph: Graph
+
+    init(
+        context: ShardContext, datasets: Datasets, observations: ObservationStore, identities: Identities,
+        sightings: SightingReader, graph: Graph
+    ) {
+        self.context = context
+        self.datasets = datasets
+        self.observations = observations
+        self.identities = identities
+        self.sightings = sightings
+        self.graph = graph
+    }
+
+    func service(for question: Question, about user: UserRow) -> Service? {
+        user.name.flatMap { context.service(answering: question, on: $0.platform) }
+    }
+
+    func wants(_ question: Question, about user: UserRow, with findings: Findings, in part: DatasetPart) throws -> Bool
+    {
+        guard let last = findings.decision else { return true }
+        guard let terms = part.terms, let service = service(for: question, about: user) else {
+            return findings.state != .done
+        }
+        let isInDoubt: Bool =
+            findings.state != .done && !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional])
+        return try isInDoubt || part.staleUpTo.map { last.at <= $0 } == true
+            || !terms.isFresh(last.at, for: question, on: service.platform)
+            || last.row.isSkipped(butFits: terms.maxConnections(in: service))
+            || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
+    }
+
+    /// The datasets that have the user and ask the question.
+    func parts(asking question: Question, about user: UserRow) throws -> [DatasetPart] {
+        try datasets.tables.accounts(of: user.uid).compactMap { datasets.unlessDropped($0.dataset) }
+            .filter { $0.questions.contains(question) }
+    }
+
+    /// The longest list that is read of a user: the most that a dataset of its account, or a crawl, allows. So one dataset
+    /// never has a list skipped that another needs. `nil` if only the service's limit applies.
+    func maxConnections(for user: UserRow, in service: Service) throws -> Int? {
+        guard let question = Question(answeredBy: service) else { return nil }
+        let ofTwins: [DatasetPart] = try identities.twins(of: user).flatMap(\.news.datasets)
+            .compactMap(datasets.unlessDropped).filter { $0.questions.contains(question) }
+        let limits: [Int] = try (parts(asking: question, about: user) + ofTwins).map {
+            $0.terms?.maxConnections(in: service) ?? service.settings.maxConnections
+        }
+        let depth: Int = try graph.lists.owner(graph.ownerID(user.uid, service.name))?.depth ?? 0
+        return limits.max().map { depth < ListOwner.outsideCrawl ? max($0, service.settings.maxConnections) : $0 }
+    }
+
+    // MARK: Rows
+
+    /// Whether the user's name, with its id, was seen recently enough for a new row to be bound to that id.
+    func hasFreshName(_ user: UserRow, for terms: DatasetTerms) throws -> Bool {
+        let mention: Mention = try sightings.mention(of: user)
+        guard let name = user.name, mention.name == name, mention.at.milliseconds > 0 else { return false }
+        return terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }
+    }
+
+    /// Whether a row's user is not the account that the row names. A revert can take back the id or the name for which the row
+    /// was given to it.
+    func isLost(_ row: RowUser, at user: UserRow) throws -> Bool {
+        if let id = row.user?.accountID ?? row.writtenName?.id {
+            return user.account.map { !id.isSameAccount(as: $0) } ?? (row.writtenName != nil)
+        }
+        guard let name = row.writtenName, name != user.ownName else { return false }
+        return try !sightings.allNames(of: user).contains(name)
+    }
+
+    // MARK: Counts
+
+    /// How a dataset counts a user whose first row there is `firstRow`.
+    func count(of user: UserRow, in part: DatasetPart, firstRow: Int) throws -> (Standing, AccountFigures) {
+        try identities.isCountedElsewhere(user, in: part.id)
+            ? (.countedElsewhere, AccountFigures()) : ownCount(of: user, in: part, firstRow: firstRow)
+    }
+
+    func ownCount(of user: UserRow, in part: DatasetPart, firstRow: Int) throws -> (Standing, AccountFigures) {
+        var standing = Standing(on: user.name?.platform ?? .first)
+        var figures = AccountFigures()
+        let isUnusual: Bool =
+            context.hasJobs && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
+        let row: RowUser? = isUnusual ? try datasets.tables.rowUser(firstRow, of: part.id) : nil
+        if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
+        for question in part.questions {
+            let findings: Findings = try observations.findings(of: user, on: question)
+            switch findings.state {
+            case .done: break
+            case .failed, .unmarked:
+                // The last check has failed or was withdrawn, but an earlier answer may be all that the dataset needs.
+                guard try wants(question, about: user, with: findings, in: part) else { break }
+                standing.note(findings, for: question, inDetail: context.hasJobs)
+            case .pending, .bucketed, .leased: standing.note(findings, for: question, inDetail: context.hasJobs)
+            }
+            guard row?.binding != .unbound else { continue }
+            let newer: QuestionAnswer? = try identities.twinsAnswer(
+                about: user, to: question, after: findings.decision?.at)
+            if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
+            guard context.hasJobs else { continue }
+            if let at = newer?.checkedAt ?? findings.decision?.at, at < part.terms?.asked(question) ?? at,
+                try !wants(question, about: user, with: findings, in: part)
+            {
+                figures.noteReuse(ofAnswerAt: at)
+            }
+            if question != .dm { figures[question] = try coverage(of: user, question, findings, newer) }
+        }
+        return (standing, figures)
+    }
+
+    /// Twins tell each other only the length of a list. The other figures are then those of the user's own last one.
+    private func coverage(of user: UserRow, _ question: Question, _ findings: Findings, _ newer: QuestionAnswer?) throws
+        -> Coverage
+    {
+        var coverage = Coverage()
+        let (row, service) = (findings.decision?.row, service(for: question, about: user))
+        if (newer?.verdict ?? row?.verdict) == .skipped {
+            coverage.skippedLists = 1
+            coverage.expected = row?.details.listSize ?? row?.details.maxConnections.map { $0 + 1 } ?? 0
+        } else if let length = newer?.length {
+            (coverage.read, coverage.hidden) = (length, row?.details.hidden ?? 0)
+            coverage.expected = max(row?.details.listSize ?? 0, length + coverage.hidden)
+        } else if newer == nil, let row, let list = row.list, let service {
+            let id = ListID(owner: graph.ownerID(user.uid, service.name), number: list.number)
+            (coverage.read, coverage.hidden) = (max(0, try graph.lists.list(id)?.size ?? 0), row.details.hidden ?? 0)
+            // An older volunteer does not send the profile's count.
+            coverage.expected = row.details.listSize ?? coverage.read + coverage.hidden
+        }
+        return coverage
+    }
+}
+
+extension ObservationRow {
+    /// Whether its list was skipped under a lower limit than this one, and may be short enough for it.
+    func isSkipped(butFits limit: Int) -> Bool {
+        verdict == .skipped && details.maxConnections ?? 0 < limit && details.listSize ?? 0 <= limit
+    }
+}

@@ -1,0 +1,102 @@
+import Coding
+
+/// One walk through a shard's rows of a dataset. It asks what the terms want, and counts every account again.
+struct DatasetPass: NumberedRecord {
+    /// `nil` when it has ended.
+    var nextRow: Int? = 0
+    /// The questions that the dataset asks for the first time.
+    var newQuestions: [Question] = []
+    /// Accounts with a new task, and those whose tasks were all under way.
+    var requeued: Int = 0
+    var running: Int = 0
+
+    static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            nextRow: coder.field(1, \.nextRow), newQuestions: coder.rows(2, \.newQuestions),
+            requeued: coder.field(3, \.requeued), running: coder.field(4, \.running))
+    }
+}
+
+/// Keeps the datasets of a shard at their terms. New terms, a new period and a new limit each begin a ``DatasetPass``. That is
+/// a durable job, so it goes on after a restart or an election.
+final class DatasetPasses {
+    private let context: ShardContext
+    private let datasets: Datasets
+    private let marking: DatasetMarking
+
+    init(context: ShardContext, datasets: Datasets, marking: DatasetMarking) {
+        self.context = context
+        self.datasets = datasets
+        self.marking = marking
+    }
+
+    /// Takes terms from the catalog, unless it has them or newer ones.
+    func adopt(_ terms: DatasetTerms, of id: DatasetID) {
+        guard var part = datasets.whole(id), terms.version > part.terms?.version ?? 0 else { return }
+        if terms.rechecks != part.terms?.rechecks ?? 0, let moment = terms.settings.recheckUpTo {
+            // By this shard's time, because the catalog's may be behind that of the last results.
+            part.makeStale(upTo: min(moment, context.now))
+        }
+        if terms.settings.everySeconds != part.terms?.settings.everySeconds { part.nextPeriod = nil }
+        let added: [Question] = terms.questions.filter { !part.questions.contains($0) }
+        (part.terms, part.questions) = (terms, terms.questions)
+        part.nextPeriod = part.nextPeriod ?? terms.period(at: context.now)?.upperBound
+        begin(in: part, adding: added)
+    }
+
+    /// After a change of the configuration that may change what datasets want, or how they are counted.
+    func beginAll() { for part in datasets.wholeParts { begin(in: part) } }
+
+    private func begin(in part: DatasetPart, adding added: [Question] = []) {
+        var part: DatasetPart = part
+        let unfinished: [Question] = part.pass?.nextRow == nil ? [] : part.pass?.newQuestions ?? []
+        part.pass = DatasetPass(newQuestions: unfinished + added)
+        datasets.save(part)
+    }
+
+    // MARK: Schedules
+
+    var nextPeriod: Timestamp? { datasets.wholeParts.compactMap(\.nextPeriod).min() }
+
+    /// Begins the rechecks that are due. Periods that have passed while the cluster was off make one recheck.
+    func beginDue() {
+        for var part in datasets.wholeParts where part.nextPeriod.map({ $0 <= context.now }) == true {
+            guard let period = part.terms?.period(at: context.now) else { continue }
+            part.makeStale(upTo: period.lowerBound)
+            (part.scheduledAt, part.nextPeriod) = (period.lowerBound, period.upperBound)
+            begin(in: part)
+        }
+    }
+
+    // MARK: Steps
+
+    var hasWork: Bool { datasets.isInUse && datasets.wholeParts.contains { $0.pass?.nextRow != nil } }
+
+    func step() throws {
+        guard let part = datasets.wholeParts.first(where: { $0.pass?.nextRow != nil }) else { return }
+        _ = try step(of: part.id)
+    }
+
+    /// Goes on with a dataset's pass. The step that finds it ended has the counts of the whole pass.
+    func step(of id: DatasetID) throws -> DatasetStep {
+        guard var part = datasets.whole(id) else { throw CheckRefusal.unknownDataset }
+        var pass: DatasetPass = part.pass ?? DatasetPass(nextRow: nil)
+        if let first = pass.nextRow {
+            let (rows, next) = try datasets.tables.rows(of: id, from: first)
+            for var user in try marking.accounts(firstNamedIn: rows, of: id) {
+                datasets.noteChange(ofUser: user.uid)
+                guard part.terms != nil else { continue }
+                let effect: DatasetMarking.Effect = try marking.ask(
+                    about: &user, for: part, firstTime: pass.newQuestions)
+                pass.requeued += effect == .requeued ? 1 : 0
+                pass.running += effect == .running ? 1 : 0
+            }
+            pass.nextRow = next
+            part.pass = pass
+            datasets.save(part)
+        }
+        var step = DatasetStep(next: pass.nextRow)
+        if pass.nextRow == nil { (step.requeued, step.running) = (pass.requeued, pass.running) }
+        return step
+    }
+}

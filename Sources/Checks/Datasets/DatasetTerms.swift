@@ -1,0 +1,108 @@
+import Coding
+
+/// What an organiser sets about a dataset. What is `nil` stays as it is.
+package struct DatasetChange: Hashable, Sendable, NumberedRecord {
+    /// They are added to the dataset's questions.
+    package var questions: [Question] = []
+    package var maxConnections: Int?
+    package var maxAgeSeconds: Int?
+    /// 0 means never.
+    package var everySeconds: Int?
+    /// Orders a recheck of the answers up to this time.
+    package var recheckUpTo: Timestamp?
+
+    package init(questions: [Question] = []) { self.questions = questions }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var change = try Self(questions: coder.rows(1, \.questions))
+        change.maxConnections = try coder.field(2, \.maxConnections)
+        change.maxAgeSeconds = try coder.field(3, \.maxAgeSeconds)
+        change.everySeconds = try coder.field(4, \.everySeconds)
+        change.recheckUpTo = try coder.field(5, \.recheckUpTo)
+        try coder.require([change.maxAgeSeconds, change.everySeconds].allSatisfy { $0 ?? 0 <= Int32.max }, "seconds")
+        return change
+    }
+}
+
+/// How fresh and how whole a dataset's answers must be. The catalog decides, and every shard works by its own copy.
+///
+/// A dataset from before state version 8 has none, and starts no work, until it is set or rechecked.
+package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
+    /// Counts the changes, so that a shard knows the newer of two copies.
+    private(set) var version: Int = 0
+    /// The sum of all changes.
+    package private(set) var settings = DatasetChange()
+    /// For each question, the time from which `maxAge` counts back.
+    private var askedAt: [Timestamp] = []
+    /// The periods of `everySeconds` begin here.
+    private var scheduledFrom = Timestamp(milliseconds: 0)
+    /// The number of rechecks that were ordered, and the time of the last.
+    private(set) var rechecks: Int = 0
+    package private(set) var recheckedAt: Timestamp?
+
+    /// The terms of a new dataset.
+    package init(_ change: DatasetChange, at now: Timestamp) { apply(change, at: now) }
+
+    /// The terms of a dataset that had none. Its answers are fresh enough, whatever their age.
+    init(takingOver questions: [Question]) {
+        apply(DatasetChange(questions: questions), at: Timestamp(milliseconds: 0))
+    }
+
+    private init() {}
+
+    package var questions: [Question] { settings.questions }
+
+    mutating func apply(_ change: DatasetChange, at now: Timestamp) {
+        version += 1
+        let all: [Question] = Question.allCases.filter { questions.contains($0) || change.questions.contains($0) }
+        askedAt = all.map { (change.maxAgeSeconds == nil ? asked($0) : nil) ?? now }
+        settings.questions = all
+        settings.maxConnections = change.maxConnections ?? settings.maxConnections
+        settings.maxAgeSeconds = change.maxAgeSeconds ?? settings.maxAgeSeconds
+        if let seconds = change.everySeconds, seconds != settings.everySeconds {
+            (settings.everySeconds, scheduledFrom) = (seconds, now)
+        }
+        if let moment = change.recheckUpTo {
+            (settings.recheckUpTo, rechecks, recheckedAt) = (moment, rechecks + 1, now)
+        }
+    }
+
+    func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
+
+    /// `nil` if no answer is too old. That is the default where a look-up costs money.
+    package func maxAgeSeconds(on platform: Platform) -> Int? {
+        settings.maxAgeSeconds ?? (platform.definition.terms.centsPerUser > 0 ? nil : CommonLimits.datasetMaxAgeSeconds)
+    }
+
+    /// The default is the service's limit where lists cost money, or where an operator has changed it.
+    package func maxConnections(in service: Service) -> Int {
+        let isUsual: Bool = service.settings.maxConnections == ServiceSettings().maxConnections
+        let isFree: Bool = service.platform.definition.terms.centsPerUser == 0
+        return settings.maxConnections
+            ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
+    }
+
+    /// Whether something that was seen at `time` was young enough when the question was asked.
+    package func isFresh(_ time: Timestamp, for question: Question, on platform: Platform) -> Bool {
+        guard let age = maxAgeSeconds(on: platform), let asked = asked(question) else { return true }
+        return time > asked.adding(seconds: -age)
+    }
+
+    /// The period of `everySeconds` in which `time` lies; `nil` without a schedule.
+    package func period(at time: Timestamp) -> Range<Timestamp>? {
+        guard let seconds = settings.everySeconds, seconds > 0 else { return nil }
+        let passed: Int = Int(max(0, time.milliseconds - scheduledFrom.milliseconds) / 1000) / seconds
+        return scheduledFrom.adding(seconds: passed * seconds)..<scheduledFrom.adding(seconds: (passed + 1) * seconds)
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var terms = Self()
+        terms.version = try coder.field(1, \.version)
+        terms.settings = try coder.field(2, \.settings)
+        terms.askedAt = try coder.rows(3, \.askedAt)
+        terms.scheduledFrom = try coder.field(4, \.scheduledFrom)
+        terms.rechecks = try coder.field(5, \.rechecks)
+        terms.recheckedAt = try coder.field(6, \.recheckedAt)
+        return terms
+    }
+}

@@ -1,0 +1,57 @@
+/// Withdraws the waiting tasks that a dataset has left behind, unless something else asks for them.
+///
+/// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.
+final class UnwantedTasks {
+    private let users: UsersTable
+    private let observations: ObservationStore
+    private let datasets: Datasets
+    private let needs: DatasetNeeds
+    private let marker: TaskMarker
+
+    init(users: UsersTable, observations: ObservationStore, datasets: Datasets, needs: DatasetNeeds, marker: TaskMarker)
+    {
+        self.users = users
+        self.observations = observations
+        self.datasets = datasets
+        self.needs = needs
+        self.marker = marker
+    }
+
+    func finishEntry() throws {
+        let (left, returned) = datasets.takeLeftBehind()
+        for (uid, question) in left { try review(question, about: uid) }
+        for key in returned {
+            guard let uid = try observations.tasks.table.task(key)?.uid, let user = try users.find(uid: uid) else {
+                continue
+            }
+            for question in Question.allCases where user.marks.contains(.leftBehind(question)) {
+                try review(question, about: uid)
+            }
+        }
+    }
+
+    private func review(_ question: Question, about uid: Int64) throws {
+        guard let user = try users.find(uid: uid), let service = needs.service(for: question, about: user),
+            let key = try observations.tasks.latest(of: user, service: service.name)
+        else { return }
+        let task: TaskStatus = try observations.tasks.status(of: key)
+        let isUnwanted: Bool = try task.outcome.isWaiting && !isWanted(question, about: user)
+        let mustWait: Bool = isUnwanted && task.state == .leased
+        if mustWait != user.marks.contains(.leftBehind(question)) {
+            try users.mark(uid, .leftBehind(question), mustWait)
+        }
+        if mustWait {
+            try datasets.watchEndingLeases()
+        } else if isUnwanted {
+            try marker.withdraw(task, of: user)
+            datasets.noteChange(ofUser: uid)
+        }
+    }
+
+    private func isWanted(_ question: Question, about user: UserRow) throws -> Bool {
+        guard !user.marks.contains(.ordered(question)) else { return true }
+        return try needs.parts(asking: question, about: user).contains {
+            try needs.wants(question, about: user, with: observations.findings(of: user, on: question), in: $0)
+        }
+    }
+}

@@ -1,0 +1,79 @@
+import Checks
+import Coordinator
+import HashRing
+
+/// Finds the users of many accounts at once, wherever they are stored, and reads what their checks have found.
+struct AccountFinder: Sendable {
+    /// The users of one name or id.
+    struct Found: Sendable {
+        var users: [(address: UserAddress, state: UserState)]
+        /// The user that the name has in the dataset which is being replaced.
+        var kept: UserAddress?
+    }
+
+    let access: DatasetAccess
+
+    /// Waits for the pointers that are on their way between shards, so that what was just checked is found.
+    func catchUp() async throws {
+        for shard in try await access.shards() { _ = try await past(.users([], keptIn: nil), of: shard) }
+    }
+
+    func past(_ query: PastQuery, of shard: ShardID) async throws -> PastResult {
+        try await access.run(QueryCall.past(query, of: shard))
+    }
+
+    /// The users that may answer to each name or `id:ID`. Pointers are only hints, so the caller looks at their states.
+    func find(_ names: [ScreenName], keptIn dataset: DatasetID? = nil, asOf: Timestamp? = nil) async throws -> [Found] {
+        var found: [Found] = []
+        for start in stride(from: 0, to: names.count, by: CommonLimits.rowsPerEntry) {
+            let some = Array(names[start...].prefix(CommonLimits.rowsPerEntry))
+            let named: [NamedUsers] = try await access.run(NamedUsersCall(some, keptIn: dataset))
+            let states: [UserAddress: UserState?] = try await read(named.flatMap(\.candidates), \.states) {
+                .states(uids: $0, asOf: asOf)
+            }
+            found += named.map { one in
+                Found(users: one.candidates.compactMap { user in states[user]?.map { (user, $0) } }, kept: one.kept)
+            }
+        }
+        return found
+    }
+
+    /// For each account, the time of its last check if that found it gone or opted out.
+    func absences(of accounts: [AccountID], asOf: Timestamp? = nil) async throws -> [Timestamp?] {
+        try await zip(accounts, find(accounts.map { ScreenName(id: $0) }, asOf: asOf)).map { account, found in
+            let checked: [UserState] = found.users.map(\.state).filter {
+                $0.mention.account == account && $0.checkedAt != nil
+            }
+            let last: UserState? = checked.max { $0.checkedAt ?? $0.mention.at < $1.checkedAt ?? $1.mention.at }
+            return last?.isAbsent == true ? last?.checkedAt : nil
+        }
+    }
+
+    /// The history of each account, given as its users, as far as it shows the changes since a time.
+    func histories(of accounts: [[UserAddress]], since: Timestamp, asOf: Timestamp? = nil) async throws
+        -> [AccountHistory]
+    {
+        let checks: [UserAddress: [PastCheck]] = try await read(accounts.flatMap(\.self), \.checks) {
+            .checks(uids: $0, since: since, asOf: asOf)
+        }
+        return accounts.map { users in AccountHistory(users.map { checks[$0] ?? [] }) }
+    }
+
+    /// Asks each user's shard. An answer may end after some of the users, and the others are then asked again.
+    private func read<Value>(
+        _ users: [UserAddress], _ values: KeyPath<PastResult, [Value]>, by query: ([Int64]) -> PastQuery
+    ) async throws -> [UserAddress: Value] {
+        var found: [UserAddress: Value] = [:]
+        for (shard, users) in Dictionary(grouping: Set(users).sorted(), by: \.shard) {
+            var rest: ArraySlice<UserAddress> = users[...]
+            while !rest.isEmpty {
+                let uids: [Int64] = rest.prefix(CommonLimits.rowsPerEntry).map(\.uid)
+                let part: [Value] = try await past(query(uids), of: shard)[keyPath: values]
+                guard !part.isEmpty else { throw Refusal.internalError("a shard has answered about no user") }
+                for (user, value) in zip(rest, part) { found.updateValue(value, forKey: user) }
+                rest = rest.dropFirst(part.count)
+            }
+        }
+        return found
+    }
+}

@@ -1,0 +1,66 @@
+import Checks
+
+/// Finds the users that the cluster already has for the rows of an upload. A row is then stored with that user, so its account
+/// keeps one state and one history, under whichever name it comes.
+///
+/// - A row with an id goes to a user with that id.
+/// - A row with only a name keeps the user that the name has in the dataset which is being replaced.
+/// - Otherwise it goes to the account that was last seen under the name, if that was within `maxAge`.
+///
+/// Any other row goes to the shard of its name, which has it looked up.
+struct RowOwners: Sendable {
+    private let finder: AccountFinder
+    private let terms: DatasetTerms
+    private let replaced: DatasetID?
+    /// The rows of the replaced dataset that are not with the user of their name. Only renamed accounts have such rows.
+    private var moved: [ScreenName: UserAddress] = [:]
+
+    init(under terms: DatasetTerms, replacing replaced: DatasetID?, with access: DatasetAccess) async throws {
+        finder = AccountFinder(access: access)
+        self.terms = terms
+        self.replaced = replaced
+        try await finder.catchUp()
+        guard let replaced else { return }
+        for shard in try await access.shards() {
+            var next: Int? = 0
+            while let first = next {
+                let page: PastResult = try await finder.past(.movedRows(replaced, from: first), of: shard)
+                for row in page.movedRows where moved[row.writtenName] == nil {
+                    moved[row.writtenName] = UserAddress(shard: shard, uid: row.uid)
+                }
+                next = page.next
+            }
+        }
+    }
+
+    func assign(_ rows: inout [DatasetRow]) async throws {
+        let named: [(place: Int, label: ScreenName)] = rows.indices.compactMap { place in
+            rows[place].user.map { (place, $0.accountID.map { ScreenName(id: $0) } ?? $0.screenName) }
+        }
+        for ((place, label), found) in try await zip(named, finder.find(named.map(\.label), keptIn: replaced)) {
+            rows[place].knownUser =
+                label.isID
+                ? owner(ofID: label, named: rows[place].user?.screenName, found) : owner(ofName: label, found)
+        }
+    }
+
+    private func owner(ofID label: ScreenName, named name: ScreenName?, _ found: AccountFinder.Found) -> UserAddress? {
+        let users: [(address: UserAddress, state: UserState)] = found.users.filter {
+            $0.state.mention.account == label.id
+        }
+        // The shard of the name finds its own user, and may learn something about it from the row.
+        guard !users.contains(where: { $0.state.key == name }) else { return nil }
+        return users.max { $0.state.mention.at < $1.state.mention.at }?.address
+    }
+
+    private func owner(ofName name: ScreenName, _ found: AccountFinder.Found) -> UserAddress? {
+        if let kept = found.kept ?? moved[name] { return kept }
+        guard
+            let (address, state) = found.users.filter({ $0.state.mention.name == name })
+                .max(by: { $0.state.mention.at < $1.state.mention.at }),
+            state.hasName, state.mention.account != nil, state.key != name,
+            terms.questions.allSatisfy({ terms.isFresh(state.mention.at, for: $0, on: name.platform) })
+        else { return nil }
+        return address
+    }
+}

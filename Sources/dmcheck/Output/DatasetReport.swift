@@ -1,0 +1,48 @@
+import CheckClient
+import Foundation
+import Values
+
+extension Dataset {
+    /// The dataset for people, with what to do next.
+    var text: String {
+        var facts: [(name: String, value: String)] = [("dataset", name)]
+        if title != name { facts.append(("title", title)) }
+        if !about.isEmpty { facts.append(("about", about)) }
+        facts += [
+            ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
+            ("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)"),
+        ]
+        if blocked > 0 { facts.append(("left out", "\(blocked) rows of blocked accounts")) }
+        facts += [
+            ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
+        ]
+        if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
+        facts += questionLines.map { ($0.question, $0.text) } + termFacts
+        var advice: [String] = waitingFor + [skippedListsAdvice].compactMap(\.self)
+        if failed > 0 {
+            advice.append(
+                "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."
+            )
+        }
+        if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
+        return ([TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
+    }
+
+    private var termFacts: [(name: String, value: String)] {
+        func span(_ seconds: Int) -> String { Wording.duration(seconds: Double(seconds)) }
+        var facts: [(name: String, value: String)] = []
+        if let reused {
+            let age: String? = oldestReusedAt.map {
+                ", the oldest from \(Wording.duration(seconds: max(0, -$0.timeIntervalSinceNow))) ago"
+            }
+            facts.append(("reused", "\(reused) \(reused == 1 ? "answer" : "answers")\(age ?? "")"))
+        }
+        if let maxAgeSeconds { facts.append(("max age", span(maxAgeSeconds))) }
+        if let maxConnections, coverage != nil { facts.append(("max connections", "\(maxConnections)")) }
+        if let recheckedAt { facts.append(("last recheck", Wording.time(recheckedAt))) }
+        if let nextRecheckAt, let everySeconds {
+            facts.append(("next recheck", "\(Wording.time(nextRecheckAt)), then every \(span(everySeconds))"))
+        }
+        return facts
+    }
+}

@@ -1,0 +1,246 @@
+import NIOHTTP1
+import TestSupport
+import Testing
+
+@Suite("A dataset is a job: whole, fresh, only what was asked, and about the right person")
+struct TermsTests {
+    /// `h1.example` is followed by all others.
+    private func run(people: Int = 6, _ body: (Office, inout Sky) async throws -> Void) async throws {
+        try await TestNode.run { node in
+            var sky = Sky(count: people)
+            for fan in sky.people.indices.dropFirst() { sky.people[fan].follows = [0] }
+            try await body(Office(node), &sky)
+        }
+    }
+
+    private func coverage(_ shown: JSON) -> [Int?] {
+        ["read", "expected", "hidden", "skippedLists"].map { shown["coverage"][$0].int }
+    }
+
+    @Test("a list over the service's usual limit is read, and what it leaves out is counted")
+    func I14_whole() async throws {
+        try await run(people: 1201) { office, sky in
+            for fan in 1...168 { sky.people[fan].state = .optedOut }
+            try await office.add("people?ask=dm,followers", ["h1.example"])
+            try await office.work(in: &sky)
+            let shown = try await office.show("people")
+            #expect(coverage(shown) == [1032, 1200, 168, 0] && shown["maxConnections"] == 50_000)
+            #expect(shown["byQuestion"]["dm"] == ["done": 1, "failed": 0, "waiting": 0])
+            #expect(try await office.graph("people").edges.count == 1032)
+        }
+    }
+
+    @Test("raising the limit queues the skipped lists", arguments: ["dataset", "service", "during the lease"])
+    func raising(how: String) async throws {
+        try await run { office, sky in
+            try await office.node.set(["maxConnections": 3], of: "followers-bluesky")
+            try await office.add("people?ask=followers", ["h1.example"])
+            if how == "during the lease" {
+                office.pass(seconds: 2)
+                let lease = try await office.volunteer.lease(service: "followers-bluesky").json["leases"][0]
+                try await office.call(.PATCH, "datasets/people", ["maxConnections": 5])
+                let row = sky.result(for: lease["users"][0], question: "followers", limit: lease["maxConnections"].int)
+                #expect(
+                    try await office.volunteer.report(lease.id, [row]).json["accepted"] == 1
+                        && row["outcome"] == "skipped")
+            } else {
+                try await office.work(in: &sky)
+                #expect(try await coverage(office.show("people")) == [0, 5, 0, 1])
+                #expect(try await office.call(.PATCH, "datasets/people", ["everySeconds": 0]).json["waiting"] == 0)
+                try await office.call(
+                    how == "dataset" ? .PATCH : .PUT,
+                    how == "dataset" ? "datasets/people" : "services/followers-bluesky",
+                    ["maxConnections": 5])
+            }
+            #expect(try await office.work(in: &sky) == 1)
+            #expect(try await coverage(office.show("people")) == [5, 5, 0, 0])
+        }
+    }
+
+    @Test("a dataset with a low limit does not spoil another's list")
+    func sharedList() async throws {
+        try await run { office, sky in
+            try await office.add("wide?ask=followers", ["h1.example"])
+            try await office.add("narrow?ask=followers&maxConnections=2", ["h1.example"])
+            try await office.work(in: &sky)
+            try await office.call(.POST, "datasets/narrow/rechecks", [:])
+            #expect(try await office.work(in: &sky) == 1)
+            #expect(try await coverage(office.show("wide")) == [5, 5, 0, 0])
+        }
+    }
+
+    @Test("young answers are reused and counted, old ones are asked again, and checkedAt is the oldest")
+    func I14_fresh() async throws {
+        try await run { office, sky in
+            try await office.add("first", ["h1.example", "h2.example"])
+            try await office.work(in: &sky)
+            let checked = try await office.table("first")[0]["checkedAt"]
+            office.pass(days: 6)
+            let young = try await office.add("young?ask=dm,followings", ["h1.example"])
+            #expect(young["reused"] == 1 && young["oldestReusedAt"] == checked)
+            #expect(try await office.work(in: &sky) == 1)
+            #expect(try await office.table("young")[0]["checkedAt"] == checked)
+
+            office.pass(days: 2)
+            #expect(try await office.add("patient?maxAgeSeconds=999999", ["h2.example"])["waiting"] == 0)
+            let old = try await office.add("old", ["h2.example"])
+            #expect(old["waiting"] == 1 && old["reused"] == 0)
+            #expect(try await office.work(in: &sky) == 1)
+        }
+    }
+
+    @Test("a schedule rechecks once for each period, and set adds a question")
+    func schedule() async throws {
+        try await run { office, sky in
+            try await office.add("people?everySeconds=86400", ["h1.example", "h2.example"])
+            for (days, lookUps) in [(0, 2), (1, 2), (0, 0), (5, 2), (0, 0)] {
+                office.pass(days: days)
+                #expect(try await office.work(in: &sky) == lookUps)
+            }
+            let set = try await office.call(.PATCH, "datasets/people", ["ask": "followers", "everySeconds": 0]).json
+            #expect(set["questions"] == ["dm", "followers"] && set["waiting"] == 2 && set["nextRecheckAt"].isNull)
+            office.pass(days: 3)
+            #expect(try await office.work(in: &sky) == 2)
+            #expect(try await office.node.api.operate(.PATCH, "/v1/datasets/people", ["ask": "likes"]).status == 422)
+            #expect(try await office.node.api.operate(.PATCH, "/v1/datasets/nobody", ["ask": "dm"]).status == 404)
+        }
+    }
+
+    @Test("deleting a dataset withdraws the tasks that nothing else asks for, and keeps the results")
+    func withdrawing() async throws {
+        try await run { office, sky in
+            try await office.add("done", ["h6.example"])
+            try await office.work(in: &sky)
+            try await office.node.add(["h1.example"], service: "dmcheck-bluesky")
+            try await office.add("gone?maxAgeSeconds=0", (1...6).map { "h\($0).example" })
+            try await office.add("stays", ["h2.example"])
+            try await office.node.add(["h3.example"], service: "dmcheck-bluesky")
+            #expect(try await office.unfinished("dm") == 6)
+            try await office.call(.DELETE, "datasets/gone")
+            #expect(try await office.unfinished("dm") == 3)
+            #expect(try await office.show("done")["done"] == 1)
+            #expect(try await office.table("done")[0]["verdict"] == "dm")
+            #expect(try await office.work(in: &sky) == 3)
+        }
+    }
+
+    @Test("a task that was leased then goes when its lease is given back")
+    func withdrawingLeased() async throws {
+        try await run { office, _ in
+            try await office.add("gone", ["h1.example"])
+            office.pass(seconds: 2)
+            let lease = try await office.volunteer.lease(service: "dmcheck-bluesky").json["leases"][0]
+            try await office.call(.DELETE, "datasets/gone")
+            #expect(try await office.volunteer.call(.DELETE, "/v1/leases/\(lease.id)").status == 204)
+            #expect(try await office.unfinished("dm") == 0)
+        }
+    }
+
+    @Test("a new row gets the name's present owner, and an old row keeps its person")
+    func I12_newOwner() async throws {
+        try await run { office, sky in
+            try await office.add("old", ["h1.example"])
+            try await office.work(in: &sky)
+            sky.rename(0, to: "moved.example")
+            sky.addPerson("h1.example")
+            try await office.add("new?maxAgeSeconds=0", ["h1.example"])
+            let waiting = try await office.table("new")[0]
+            #expect(waiting["accountID"] == "" && waiting["verdict"] == "" && waiting["flags"] == "notChecked")
+            try await office.work(in: &sky)
+            try await office.add("old?replace=true", ["h1.example"])
+            #expect(try await office.table("new")[0]["accountID"].string == sky.people[6].id)
+            #expect(try await office.table("old")[0]["accountID"].string == sky.people[0].id)
+
+            // The account's new name and its id need no look-up.
+            let known = try await office.add("known", ["moved.example,", ",\(sky.people[0].id)"], header: "handle,did")
+            #expect([known["rows"], known["invalid"], known["accounts"], known["done"]] == [2, 0, 1, 1])
+        }
+    }
+
+    @Test("three rows with two ids are two accounts")
+    func I12_counted() async throws {
+        try await run { office, sky in
+            let (first, second) = (sky.people[0].id, sky.people[1].id)
+            try await office.add(
+                "people", ["a.example,\(first)", "a.example,\(second)", "h2.example,\(second)"], header: "handle,did")
+            try await office.work(in: &sky)
+            let shown = try await office.show("people")
+            #expect([shown["accounts"], shown["done"]] == [2, 2])
+        }
+    }
+
+    @Test("a row that a liar's name has led to a stranger shows no answer after the revert")
+    func revertedName() async throws {
+        try await run { office, sky in
+            try await office.add("first", ["h1.example"])
+            office.pass(seconds: 2)
+            let lease = try await office.volunteer.lease(service: "dmcheck-bluesky").json["leases"][0]
+            let lie: JSON = [
+                "screenName": "h1.example", "accountID": .string(sky.people[0].id), "currentName": "h2.example",
+                "verdict": "dm",
+            ]
+            #expect(try await office.volunteer.report(lease.id, [lie]).json["accepted"] == 1)
+            #expect(try await office.add("second", ["h2.example"])["done"] == 1)
+            try await office.call(.POST, "clients/\(office.volunteer.id)/revert", [:])
+            try await office.node.settled { try await office.show("second")["failed"] == 1 }
+            let row = try await office.table("second")[0]
+            #expect(row["verdict"] == "" && row["flags"] == "failed")
+            try await office.add("second?replace=true", ["h2.example"])
+            office.pass(seconds: 3601)
+            try await office.work(in: &sky)
+            #expect(try await office.table("second")[0]["accountID"].string == sky.people[1].id)
+        }
+    }
+
+    @Test("a block of an unknown name erases the first account found under it, and spares the next")
+    func F9_blockedName() async throws {
+        try await run { office, sky in
+            try await office.add("people?ask=dm,followers", ["h1.example", "h2.example", "h3.example"])
+            try await office.work(in: &sky)
+            sky.rename(1, to: "today.example")
+            #expect(try await office.call(.GET, "users/today.example/owner").json["isKnown"] == false)
+            #expect(try await office.node.api.operate(.DELETE, "/v1/users/today.example?block=true").status == 404)
+            try await office.call(.POST, "datasets/people/rechecks", [:])
+            try await office.work(in: &sky)
+            #expect(try await office.table("people").map { $0["handle"] } == ["h1.example", "h3.example"])
+
+            sky.rename(1, to: "later.example")
+            sky.rename(2, to: "today.example")
+            try await office.call(.POST, "datasets/people/rechecks", [:])
+            try await office.work(in: &sky)
+            #expect(try await office.table("people").map { $0["currentName"] } == ["h1.example", "today.example"])
+            #expect(
+                try await office.graph("people").edges == Set((2...5).map { [sky.people[$0].id, sky.people[0].id] }))
+            #expect(
+                try await office.call(.GET, "users/today.example/owner").json["accountID"].string == sky.people[2].id)
+        }
+    }
+
+    @Test("an account that another dataset finds opted out has no edges, but had them earlier")
+    func optedOut() async throws {
+        try await run { office, sky in
+            try await office.add("graph?ask=followers", ["h1.example"])
+            try await office.work(in: &sky)
+            let before = office.now
+            sky.people[1].state = .optedOut
+            try await office.add("other?ask=dm,followings", ["h1.example", "h2.example"])
+            sky.people[0].follows = [3]
+            try await office.work(in: &sky)
+            #expect(
+                try await office.graph("graph").edges == Set((2...5).map { [sky.people[$0].id, sky.people[0].id] }))
+            #expect(try await office.graph("graph", "?asOf=\(before)").edges.count == 5)
+        }
+    }
+
+    @Test("nodes have a label, and only columns of numbers are numbers")
+    func attributes() async throws {
+        try await run { office, _ in
+            try await office.add(
+                "people", ["h1.example,7,0.5,02134", "h2.example,,-2,10"], header: "handle,seats,share,zip")
+            let text = try await office.call(.GET, "datasets/people/graph").text
+            let keys = text.matches(of: /attr.name="(\w+)" attr.type="(\w+)"/).suffix(4).map { "\($0.1) \($0.2)" }
+            #expect(keys == ["seats long", "share double", "zip string", "label string"])
+            #expect(text.contains(">h2.example</data></node>"))
+        }
+    }
+}
