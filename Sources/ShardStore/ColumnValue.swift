@@ -105,14 +105,22 @@ extension [UInt8]: ColumnValue {
 /// `nil` is `NULL`.
 extension Optional: ColumnValue where Wrapped: ColumnValue {
     @inlinable
-    package func bind(to parameters: inout StatementParameters) {
-        if let value = self { value.bind(to: &parameters) } else { parameters.appendNull() }
-    }
+    package func bind(to parameters: inout StatementParameters) { parameters.append(orNull: self) }
 
     @inlinable
     package static func read(_ column: StoredColumn) -> Wrapped?? {
         if column.isNull { return .some(nil) }
         guard let value = Wrapped.read(column) else { return .none }
         return .some(value)
+    }
+}
+
+extension StatementParameters {
+    /// A function of its own, which must not be inlined. When two threads first use an optional type at once, Swift 6.3.1 can
+    /// hand one of them metadata without a size, and a copy then overwrites its stack. This function is given only the wrapped
+    /// type, so it asks the runtime for the optional one, and that waits until the metadata are complete.
+    @inlinable @inline(never)
+    mutating func append<Wrapped: ColumnValue>(orNull value: Wrapped?) {
+        if let value { value.bind(to: &self) } else { appendNull() }
     }
 }

@@ -31,6 +31,11 @@ struct YearTests {
                     "--url", node.api.base, "--ca", folder + "/certs/ca.pem", "--token-file",
                     folder + "/operator.token",
                 ]
+                // A backup waits for timers of the node.
+                let ticking = Task {
+                    while (try? await node.api.call(.GET, "/healthz")) != nil { clock.advance(by: .milliseconds(5)) }
+                }
+                defer { ticking.cancel() }
                 let run = try await CommandRun.of(["backup", "--out", scratch + "/backup"] + access, scratch: scratch)
                 try #require(run.status == 0, "\(run.errorOutput)")
                 folder = scratch + "/restored"
