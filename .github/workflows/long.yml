@@ -102,6 +102,7 @@ jobs:
           - Scripts/sanitize address
           - Scripts/fuzz --seconds 300
           - Scripts/planted-faults
+          - DMCHECK_YEARS=100 Scripts/test YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018
     runs-on: ubuntu-latest

@@ -9,11 +9,13 @@ package struct PastCheck: Hashable, Sendable, PackedRecord {
     package var name: ScreenName?
     /// Whether it has a list that shows who has left.
     package var isWholeList: Bool
+    /// Whether it found the account gone or opted out.
+    package var isAbsent: Bool
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             at: coder.next(\.at), question: coder.next(\.question), verdict: coder.next(\.verdict),
-            name: coder.next(\.name), isWholeList: coder.next(\.isWholeList))
+            name: coder.next(\.name), isWholeList: coder.next(\.isWholeList), isAbsent: coder.next(\.isAbsent))
     }
 }
 
@@ -90,22 +92,29 @@ package struct AccountHistory: Sendable {
         return all.count - start < 2 || all.last?.check.at ?? since < since ? [] : Array(all[start...])
     }
 
-    /// When another account has come into the lists or has left them. A short list shows nobody leaving, and the first list
+    /// Whether the account was gone or had opted out at the end of a period, as far as the nearest check since its start shows.
+    package func wasAbsent(atEndOf period: ClosedRange<Timestamp>) -> Bool {
+        func distance(_ check: PastCheck) -> Int64 { abs(check.at.milliseconds - period.upperBound.milliseconds) }
+        return checks.map(\.check).filter { $0.at > period.lowerBound && $0.verdict != .unknown }
+            .min { distance($0) < distance($1) }?.isAbsent ?? false
+    }
+
+    /// Between which lists another account has come into the lists or has left them. A short list shows nobody leaving, and the first list
     /// shows no change.
     ///
     /// - Parameter periods: for each user that has listed it.
     package static func changes(
         of periods: [(user: Int, periods: ListedPeriods)], in lists: [(user: Int, check: PastCheck)]
     )
-        -> [(at: Timestamp, isListed: Bool)]
+        -> [(period: ClosedRange<Timestamp>, isListed: Bool)]
     {
-        var changes: [(at: Timestamp, isListed: Bool)] = []
-        var wasListed: Bool?
+        var changes: [(period: ClosedRange<Timestamp>, isListed: Bool)] = []
+        var last: (at: Timestamp, isListed: Bool)?
         for (user, list) in lists {
             let isListed: Bool = periods.contains { $0.user == user && $0.periods.contains(list.at) }
             guard isListed || list.isWholeList else { continue }
-            if wasListed == !isListed { changes.append((list.at, isListed)) }
-            wasListed = isListed
+            if let last, last.isListed != isListed { changes.append((last.at...list.at, isListed)) }
+            last = (list.at, isListed)
         }
         return changes
     }

@@ -73,7 +73,10 @@ final class AccountWork {
             try live(uid).map { try found.take(sighting, of: $0) }
             if let name = sighting.name?.other { try eraseIfBlocked(uid, foundAs: name) }
         }
-        for uid in notes.redecided.sorted() { try live(uid).map(found.decideAgain) }
+        for uid in notes.redecided.sorted() {
+            try live(uid).map(found.decideAgain)
+            datasets.noteDoubt(about: uid)
+        }
         for uid in notes.identified.sorted() { try live(uid).map(announce) }
         for uid in notes.changed.sorted() {
             guard let user = try live(uid), user.marks.contains(.twins) else { continue }
@@ -198,6 +201,7 @@ final class AccountWork {
         }
         try identities.keep(news, of: twin, for: user.uid)
         datasets.noteChange(ofUser: user.uid)
+        if news.answers.contains(where: { $0.verdict == .skipped }) { datasets.noteDoubt(about: user.uid) }
         if !known.contains(twin) { identities.send(try self.news(of: user), from: user.uid, to: twin) }
     }
 

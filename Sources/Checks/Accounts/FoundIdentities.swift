@@ -45,7 +45,8 @@ final class FoundIdentities {
             // An older client does not say under which name it has found an account.
             let isSilent: Bool =
                 try sighting.name == nil && !sighting.isMissing && !leases.lease(numbered: sighting.lease).isByID
-            try marking.settleRows(of: user, hasName: isSilent || user.name(for: sighting.name) == user.ownName)
+            try marking.settleRows(
+                of: user, hasName: isSilent || user.account == nil || user.name(for: sighting.name) == user.ownName)
             user = try users.find(uid: user.uid) ?? user
         }
         // Nothing says that a row without an id has meant an account that was never seen under the row's name.

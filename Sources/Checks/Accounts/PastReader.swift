@@ -67,8 +67,7 @@ final class PastReader {
         if let (name, at) = try lists.sightings.lastName(of: user, asOf: asOf) {
             (mention.name, mention.at) = (name, at)
         }
-        let isAbsent: Bool =
-            last.map { [.nonexistent, .suspended].contains($0.row.verdict) || $0.row.details.isOptedOut } ?? false
+        let isAbsent: Bool = last?.row.showsAbsence ?? false
         let isNameless: Bool = last.map { $0.at > mention.at && ($0.isByID || isAbsent) } ?? true
         let isRenamedSince: Bool = try identities.twins(of: user).contains {
             $0.news.mention.at > mention.at && $0.news.mention.name != mention.name
@@ -96,7 +95,8 @@ final class PastReader {
                         PastCheck(
                             at: last.at, question: question, verdict: last.row.verdict,
                             name: user.name(for: sighting.name),
-                            isWholeList: last.row.list != nil && !last.row.details.isListShort))
+                            isWholeList: last.row.list != nil && !last.row.details.isListShort,
+                            isAbsent: last.row.showsAbsence))
                 }
             }
             return found.reversed()
@@ -126,4 +126,8 @@ final class PastReader {
         }
         return (found, nil)
     }
+}
+
+extension ObservationRow {
+    fileprivate var showsAbsence: Bool { [.nonexistent, .suspended].contains(verdict) || details.isOptedOut }
 }

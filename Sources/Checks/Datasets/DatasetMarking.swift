@@ -44,6 +44,9 @@ final class DatasetMarking {
         var part: DatasetPart = try datasets.livePart(id)
         guard part.state != .whole else { return DatasetStep() }
         (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
+        // A new version of a dataset finishes the last recheck of the old one.
+        part.scheduledAt = terms?.lastScheduled(at: context.now)
+        for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.hasAccounts {
             // What a name means can depend on the row before.
@@ -128,9 +131,7 @@ final class DatasetMarking {
     /// A row with only a name means the name's present owner. If the user was not seen under it lately, the row has no answer
     /// until the next check has shown that the user still has the name.
     private func unbindIfInDoubt(_ row: Int, of part: DatasetPart, from user: inout UserRow) throws {
-        guard let terms = part.terms, user.account != nil, user.name?.isID == false,
-            try !needs.hasFreshName(user, for: terms)
-        else { return }
+        guard let terms = part.terms, try needs.isNameInDoubt(of: user, for: terms) else { return }
         try tables.bindRow(row, of: part.id, .unbound)
         try users.mark(user.uid, .unboundRows)
         user.marks.insert(.unboundRows)
@@ -213,17 +214,20 @@ final class DatasetMarking {
         return step
     }
 
-    /// Asks again for the lists that were skipped under a lease from before their limit was raised.
-    func askAgain(ifSkipped owners: [OwnerID]) throws {
-        for owner in owners where context.hasJobs && datasets.isInUse {
-            guard var user = try users.find(uid: owner.uid), let service = graph.service(of: owner),
-                let question = Question(answeredBy: service),
-                case let findings = try observations.findings(of: user, on: question), findings.state == .done,
-                try needs.parts(asking: question, about: user).compactMap(\.terms).contains(where: {
-                    findings.decision?.row.isSkipped(butFits: $0.maxConnections(in: service)) == true
-                })
-            else { continue }
-            _ = try queue(question, about: &user, with: findings, lane: .normal)
+    /// Asks again where an answer has stopped meeting a dataset's terms: after a revert, or because a list was skipped under a
+    /// lease with a lower limit.
+    func askAboutDoubted() throws {
+        for uid in datasets.takeDoubted() {
+            for question in Question.allCases {
+                guard var user = try users.find(uid: uid),
+                    case let findings = try observations.findings(of: user, on: question),
+                    [.done, .unmarked].contains(findings.state),
+                    try needs.parts(asking: question, about: user).contains(where: {
+                        try $0.terms != nil && needs.wants(question, about: user, with: findings, in: $0)
+                    })
+                else { continue }
+                _ = try queue(question, about: &user, with: findings, lane: .normal)
+            }
         }
     }
 

@@ -37,6 +37,9 @@ final class DatasetNeeds {
         return try isInDoubt || part.staleUpTo.map { last.at <= $0 } == true
             || !terms.isFresh(last.at, for: question, on: service.platform)
             || last.row.isSkipped(butFits: terms.maxConnections(in: service))
+            // A twin that did not know of this dataset has had the list skipped.
+            || last.row.list != nil
+                && identities.twinsAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
             || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
     }
 
@@ -61,11 +64,14 @@ final class DatasetNeeds {
 
     // MARK: Rows
 
-    /// Whether the user's name, with its id, was seen recently enough for a new row to be bound to that id.
-    func hasFreshName(_ user: UserRow, for terms: DatasetTerms) throws -> Bool {
+    /// Whether a new row with the user's name needs a check of whose name it is. It does unless the name was seen lately with
+    /// the user's id. A name that nobody had may have an owner by now.
+    func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
+        guard let name = user.name, !name.isID else { return false }
+        guard user.account != nil else { return try sightings.lastCheck(of: user)?.found == false }
         let mention: Mention = try sightings.mention(of: user)
-        guard let name = user.name, mention.name == name, mention.at.milliseconds > 0 else { return false }
-        return terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }
+        guard mention.name == name, mention.at.milliseconds > 0 else { return true }
+        return !terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }
     }
 
     /// Whether a row's user is not the account that the row names. A revert can take back the id or the name for which the row
@@ -95,13 +101,11 @@ final class DatasetNeeds {
         if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
         for question in part.questions {
             let findings: Findings = try observations.findings(of: user, on: question)
-            switch findings.state {
-            case .done: break
-            case .failed, .unmarked:
-                // The last check has failed or was withdrawn, but an earlier answer may be all that the dataset needs.
-                guard try wants(question, about: user, with: findings, in: part) else { break }
+            // An earlier answer may be all that the dataset needs, whatever becomes of a check for another dataset.
+            let isOrdered: Bool =
+                user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
+            if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
                 standing.note(findings, for: question, inDetail: context.hasJobs)
-            case .pending, .bucketed, .leased: standing.note(findings, for: question, inDetail: context.hasJobs)
             }
             guard row?.binding != .unbound else { continue }
             let newer: QuestionAnswer? = try identities.twinsAnswer(

@@ -67,6 +67,22 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         }
     }
 
+    /// The terms of the dataset's next version. It has its own questions, and keeps the limits and the schedule that it does not set.
+    package func replaced(by change: DatasetChange, at now: Timestamp) -> DatasetTerms {
+        var terms: DatasetTerms = self
+        (terms.settings.questions, terms.askedAt) = ([], [])
+        terms.apply(change, at: now)
+        return terms
+    }
+
+    /// The last recheck that was ordered has made the answers up to this time stale.
+    var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }
+
+    /// When the schedule last began a recheck.
+    func lastScheduled(at time: Timestamp) -> Timestamp? {
+        period(at: time).flatMap { $0.lowerBound > scheduledFrom ? $0.lowerBound : nil }
+    }
+
     func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
 
     /// `nil` if no answer is too old. That is the default where a look-up costs money.

@@ -22,6 +22,8 @@ final class Datasets {
     private var changedTasks: [TaskKey] = []
     /// The tasks that ``UnwantedTasks`` has to look at: those that a dataset has left, and those that a lease has returned.
     private var leftBehind: (left: [(uid: Int64, question: Question)], returned: [TaskKey]) = ([], [])
+    /// The users whose answers may no longer meet the terms, although no task of theirs has changed.
+    private var doubted: Set<Int64> = []
     /// Whether a dataset has ever left a leased task behind.
     private var watchesLeases: Bool
 
@@ -76,6 +78,10 @@ final class Datasets {
     func noteChange(ofUser uid: Int64) { if isInUse { changedUsers.insert(uid) } }
 
     func noteChange(ofTask key: TaskKey) { if isInUse { changedTasks.append(key) } }
+
+    func noteDoubt(about uid: Int64) { if isInUse, context.hasJobs { doubted.insert(uid) } }
+
+    func takeDoubted() -> [Int64] { exchange(&doubted, with: []).sorted() }
 
     /// Counts the changed users again, and writes the changed parts.
     func finishEntry(in store: ObservationStore, _ needs: DatasetNeeds) throws {
@@ -133,6 +139,7 @@ final class Datasets {
             try user.marks.contains(.leftBehind(question)) || !tables.accounts(of: user.uid).isEmpty
         else { return }
         try users.mark(user.uid, .ordered(question))
+        noteChange(ofUser: user.uid)
     }
 
     /// Notes that a dataset no longer has a row of the user. One without terms does not know which tasks are its own.

@@ -191,7 +191,8 @@ final class ShardParts {
     func finishEntry() throws {
         try withdrawals.leasesEnded(graph.takeEndedLeases())
         try accountWork.finishEntry()
-        try marking.askAgain(ifSkipped: graph.skipping)
+        for owner in graph.skipping { datasets.noteDoubt(about: owner.uid) }
+        try marking.askAboutDoubted()
         try unwanted.finishEntry()
         try graphWork.finishEntry()
         try forming.formDue()

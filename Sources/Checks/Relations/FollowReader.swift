@@ -143,8 +143,14 @@ struct FollowReader {
         guard let question = Question(answeredBy: service),
             datasets.whole(dataset)?.questions.contains(question) == true
         else { return false }
-        return try datasets.tables.contains(owner.id.uid, in: dataset)
-            || source.users.find(uid: owner.id.uid).map { try source.sightings.hasTwin($0, in: dataset) } == true
+        guard let user = try source.users.find(uid: owner.id.uid) else { return false }
+        // A row that waits for its name to be confirmed may be about somebody else.
+        let unbound: [Int] = try datasets.tables.unboundRows(of: user).filter { $0.dataset == dataset }.map(\.number)
+        let hasRow: Bool =
+            try unbound.isEmpty
+            ? datasets.tables.contains(user.uid, in: dataset)
+            : datasets.tables.rows(ofUser: user.uid).contains { $0.dataset == dataset && !unbound.contains($0.number) }
+        return try hasRow || source.sightings.hasTwin(user, in: dataset)
     }
 
     private func add(_ entry: ListEntry, to piece: inout FollowPiece, _ history: ListHistory) throws {

@@ -59,6 +59,14 @@ struct AccountFinder: Sendable {
         return accounts.map { users in AccountHistory(users.map { checks[$0] ?? [] }) }
     }
 
+    func histories(ofAccounts accounts: [AccountID], since: Timestamp) async throws -> [AccountHistory] {
+        let users: [[UserAddress]] = try await zip(accounts, find(accounts.map { ScreenName(id: $0) })).map {
+            account, found in
+            found.users.filter { $0.state.mention.account == account }.map(\.address)
+        }
+        return try await histories(of: users, since: since)
+    }
+
     /// Asks each user's shard. An answer may end after some of the users, and the others are then asked again.
     private func read<Value>(
         _ users: [UserAddress], _ values: KeyPath<PastResult, [Value]>, by query: ([Int64]) -> PastQuery

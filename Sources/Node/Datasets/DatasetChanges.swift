@@ -70,19 +70,24 @@ struct DatasetChanges: Sendable {
                 next = page.next
             }
         }
-        let found: [(other: Mention, at: Timestamp, isListed: Bool)] = listed.sorted { $0.key < $1.key }.flatMap {
+        let found: [(other: Mention, period: ClosedRange<Timestamp>, isListed: Bool)] = listed.sorted {
+            $0.key < $1.key
+        }.flatMap {
             _, periods in
             let newest: Mention? = (periods.last { $0.user == lists.last?.user } ?? periods.last)?.periods.other
-            return AccountHistory.changes(of: periods, in: lists).filter { $0.at >= since }.compactMap { change in
-                newest.map { ($0, change.at, change.isListed) }
+            return AccountHistory.changes(of: periods, in: lists).filter { $0.period.upperBound >= since }.compactMap {
+                change in
+                newest.map { ($0, change.period, change.isListed) }
             }
         }
-        let ids: [AccountID] = found.compactMap(\.other.account)
-        let absent = Set(try await zip(ids, finder.absences(of: ids)).filter { $1 != nil }.map(\.0))
-        for (other, at, isListed) in found where isListed || other.account.map(absent.contains) != true {
+        let leavers: [AccountID] = Array(Set(found.filter { !$0.isListed }.compactMap(\.other.account)))
+        let pasts: [AccountID: AccountHistory] = try await Dictionary(
+            uniqueKeysWithValues: zip(leavers, finder.histories(ofAccounts: leavers, since: first.check.at)))
+        for (other, period, isListed) in found {
+            guard isListed || other.account.flatMap({ pasts[$0] })?.wasAbsent(atEndOf: period) != true else { continue }
             let (from, to) = question == .followings ? (owner, other) : (other, owner)
             try changes.add(
-                [owner.label, isListed ? "follow" : "unfollow", from.label, to.label], at: at,
+                [owner.label, isListed ? "follow" : "unfollow", from.label, to.label], at: period.upperBound,
                 pair: "\(from.key) \(to.key)")
         }
     }

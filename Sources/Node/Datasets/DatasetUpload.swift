@@ -31,8 +31,12 @@ package struct DatasetUpload: Sendable {
         // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let hasJobs: Bool = try await access.hasJobs(patiently: false)
-        let terms: DatasetTerms? = hasJobs || !isUsual ? DatasetTerms(settings, at: access.environment.now()) : nil
-        let owners: RowOwners? = try await owners(under: terms, with: access)
+        let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
+        let now: Timestamp = access.environment.now()
+        let terms: DatasetTerms? =
+            hasJobs || !isUsual ? old?.terms?.replaced(by: settings, at: now) ?? DatasetTerms(settings, at: now) : nil
+        var owners: RowOwners?
+        if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
             throw Refusal.internalError("an upload got no id")
         }
@@ -61,12 +65,6 @@ package struct DatasetUpload: Sendable {
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
         return replaced != nil
-    }
-
-    private func owners(under terms: DatasetTerms?, with access: DatasetAccess) async throws -> RowOwners? {
-        guard let terms else { return nil }
-        let old: DatasetRecord? = replaces ? try await access.existingRecord(named: name) : nil
-        return try await RowOwners(under: terms, replacing: old?.id, with: access)
     }
 
     private func storeRows<Chunks: AsyncSequence>(

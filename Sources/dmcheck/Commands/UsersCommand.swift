@@ -155,15 +155,16 @@ struct UsersCommand: AsyncParsableCommand {
                     $0.isKnown ? "would delete \(described($0))" : "no account is known under \(name)"
                 }
             }
-            let owner: NameOwner?
-            do { owner = try await cluster.answer(to: .owner(of: name)).value } catch let error as ClientError
+            let owner: Verbatim<NameOwner>?
+            do { owner = try await cluster.answer(to: .owner(of: name)) } catch let error as ClientError
                 where error.kind == .notFound
             {
                 // An older node cannot say it.
                 owner = nil
             }
-            try await cluster.perform(
-                .deleteUser(name, block: block), "deleted \(block ? "and blocked " : "")\(described(owner))")
+            let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: block))
+            let text: String = "deleted \(block ? "and blocked " : "")\(described(owner?.value))"
+            Terminal.output(cluster.json ? try (owner?.json ?? done.json).line : text)
         }
 
         private func described(_ owner: NameOwner?) -> String {

@@ -58,7 +58,7 @@ final class UpgradeTests {
         let held = try await node.lease("held", of: "manual", as: 2)
         for version in [MixedCluster.Version.old, .old, .new] { try cluster.startVolunteer(version) }
         try await cluster.importUsers()
-        try await node.eventually("/v1/counts") { $0["done"].int ?? 0 > 0 }
+        try await node.eventually("/v1/counts?service=dmcheck") { $0["done"].int ?? 0 > 0 }
         oldResults = try await rows(of: "/v1/export?service=dmcheck&format=ndjson", at: node).filter {
             $0["verdict"].string != nil
         }
@@ -73,6 +73,8 @@ final class UpgradeTests {
             if node.version == .new, oldStateVersion < 3 { try await checkNewFeaturesAreRefused(at: node) }
             if node.version == .new, oldStateVersion < StateVersion.datasets {
                 try await checkDatasetsAreRefused(at: node)
+            } else if oldStateVersion == StateVersion.accounts {
+                try await checkOldDatasets(at: node)
             }
         }
         let node = try #require(cluster.nodes.last)
@@ -147,6 +149,20 @@ final class UpgradeTests {
         try await node.call(.GET, "/v1/users/refused", status: [404])
     }
 
+    /// Nodes of both versions add, recheck and replace a dataset alike. Its terms must wait for the upgrade.
+    private func checkOldDatasets(at node: Member) async throws {
+        // The volunteers' counts stay as they are, because these accounts are on Bluesky.
+        let file = "handle,did\nsame.example,\nmixed\(lastClient).example,did:plc:mixed\(lastClient)\n"
+        try await node.call(.PUT, "/v1/datasets/mixed?replace=true&ask=dm,followers", csv: file, status: [200, 201]) {
+            $0["rows"] == 2
+        }
+        try await node.call(.POST, "/v1/datasets/mixed/rechecks", [:])
+        for path in ["", "/export", "/graph"] { try await node.call(.GET, "/v1/datasets/mixed\(path)") }
+        guard node.version == .new else { return }
+        try await node.call(.PATCH, "/v1/datasets/mixed", ["everySeconds": 60], status: [409])
+        try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])
+    }
+
     /// A dataset shows what the old nodes have stored, and has nothing checked again.
     private func checkDatasets(_ cluster: MixedCluster) async throws {
         let file = "screenName\n" + oldResults.map { "\($0["screenName"].string ?? "")\n" }.joined()
@@ -159,7 +175,7 @@ final class UpgradeTests {
             let table = try await rows(of: "/v1/datasets/people/export?format=ndjson", at: node)
             try #require(answers(table) == answers(oldResults), "the export at \(node.name)")
         }
-        try await cluster.node(5).eventually("/v1/counts") { $0["done"].int == cluster.imported }
+        try await cluster.node(5).eventually("/v1/counts?service=dmcheck") { $0["done"].int == cluster.imported }
         try await checkDigests(at: cluster.node(5))
     }
 
@@ -187,7 +203,9 @@ final class UpgradeTests {
         }
         let node = cluster.node(5)
         try await node.report(["screenName": "held", "verdict": "dm"], under: heldLease, as: 2)
-        try await node.eventually("/v1/counts") { $0["done"].int == cluster.imported && $0["failed"] == 0 }
+        try await node.eventually("/v1/counts?service=dmcheck") {
+            $0["done"].int == cluster.imported && $0["failed"] == 0
+        }
         let allWork = cluster.volunteers.allSatisfy(\.isRunning)
         try #require(allWork, "a volunteer has stopped; see volunteers.log")
     }
@@ -214,7 +232,7 @@ final class UpgradeTests {
                     && manual(user["tasks"]).map { $0["state"] != "done" } == [true]
             }
         }
-        try await node.eventually("/v1/counts") { $0["done"].int == cluster.imported }
+        try await node.eventually("/v1/counts?service=dmcheck") { $0["done"].int == cluster.imported }
         try await checkDigests(at: node)
     }
 }

@@ -99,7 +99,13 @@ final class DatasetOperator: SimulatedActor {
             guard let upload = entry.current, cluster.random.oneIn(2) else { return add() }
             switch Int.random(in: 0..<4, using: &cluster.random) {
             case 0: remove()
-            case 1: run({ .recheck(upload.record.id, olderThan: Timestamp(milliseconds: .max), from: $0) }, in: shards)
+            case 1 where upload.record.terms == nil:
+                run({ .recheck(upload.record.id, olderThan: Timestamp(milliseconds: .max), from: $0) }, in: shards)
+            case 1:
+                // The catalog's event and each shard's job do the rest.
+                var change = DatasetChange()
+                change.recheckUpTo = Timestamp(milliseconds: .max)
+                step(.change(entry.name, change)) { _ in }
             default: export(entry)
             }
         }
@@ -114,6 +120,10 @@ final class DatasetOperator: SimulatedActor {
             var record = DatasetRecord(id: id, name: entry.name)
             // Nobody reads lists here, so their accounts wait for ever.
             record.questions = cluster.random.oneIn(4) ? [.dm, .followings] : [.dm]
+            // Every third is added as release 84331f4 does it.
+            if !id.rawValue.isMultiple(of: 3) {
+                record.terms = DatasetTerms(DatasetChange(questions: record.questions), at: Timestamp(milliseconds: 0))
+            }
             let upload = DatasetModel.Upload(record: record, rows: file(for: id), began: began)
             store(upload.rows[...], of: upload)
         }
@@ -144,7 +154,11 @@ final class DatasetOperator: SimulatedActor {
     }
 
     private func adopt(_ upload: DatasetModel.Upload) {
-        run({ _ in .adopt(upload.record.id, upload.record.questions, .normal) }, in: shards) { [self] in
+        let (id, terms) = (upload.record.id, upload.record.terms)
+        run(
+            { _ in terms.map { .adoptUnder($0, id, .normal) } ?? .adopt(id, upload.record.questions, .normal) },
+            in: shards
+        ) { [self] in
             upload.adopted = cluster.time
             if !givesUp(upload) { publish(upload) }
         }

@@ -73,7 +73,7 @@ final class SimulatedDatasets {
                 guard let machine = cluster.machine(shard), let kept = try keptCounts(of: record, in: machine) else {
                     continue
                 }
-                let actual = try count(record, in: machine)
+                let actual = try count(record, in: machine, kept: kept)
                 if kept != actual { report("shard \(shard) counts \(kept) for \(record.name), and has \(actual)") }
             }
         }
@@ -90,7 +90,9 @@ final class SimulatedDatasets {
             byVerdict: Dictionary(uniqueKeysWithValues: kept.byVerdict.map { ($0.verdict, $0.count) }))
     }
 
-    private func count(_ record: DatasetRecord, in machine: any SimulatedShard) throws -> Counts {
+    /// An account with an answer and a waiting task is done if the task is another dataset's, so there `kept` decides.
+    private func count(_ record: DatasetRecord, in machine: any SimulatedShard, kept: Counts) throws -> Counts {
+        var mayBeDone = 0
         var (rows, next): ([AnsweredRow], Int?) = ([], 0)
         while let first = next,
             case .dataset(.rows(let page)) = try machine.query(
@@ -107,17 +109,24 @@ final class SimulatedDatasets {
                 continue
             }
             let states = services.map { service in user.tasks.first { $0.service == service }?.state }
-            if states.allSatisfy({ $0 == .done }) {
+            // A later task may be withdrawn or fail, while the dataset has the answer that it needs.
+            let isAnswered = record.terms != nil && answer.flags.isDisjoint(with: [.failed, .notChecked])
+            if states.contains(where: { [.pending, .bucketed, .leased].contains($0) }) {
+                counts.waiting += 1
+                if isAnswered { mayBeDone += 1 }
+            } else if isAnswered || states.allSatisfy({ $0 == .done }) {
                 counts.done += 1
-            } else if states.allSatisfy({ $0 == .done || $0 == .failed }) {
+            } else if states.contains(.failed) {
                 counts.failed += 1
             } else {
-                counts.waiting += 1
+                report("\(record.name) needs an answer about \(answer.user.screenName), and no task waits")
             }
             let verdict = user.verdicts.last { $0.validTo == nil }?.verdict
             if let verdict { counts.byVerdict[verdict, default: 0] += 1 }
             if answer.verdict != verdict { report("the row of \(answer.user.screenName) lacks its user's verdict") }
         }
+        let done = min(mayBeDone, max(0, kept.done - counts.done))
+        (counts.done, counts.waiting) = (counts.done + done, counts.waiting - done)
         return counts
     }
 

@@ -210,7 +210,7 @@ struct AccountsTests {
         try shards.register(one)
         _ = try add(shards, "5", mark: true)
         _ = try report(shards, try shards.lease(one)[0], "6")
-        shards.advance(seconds: 86_399)
+        try shards.idle(seconds: 86_399)
         try shards.apply(.purge)
         #expect(try shards.state("a") == .bucketed)
         shards.advance(seconds: 1)

@@ -59,7 +59,7 @@ struct WritingTests {
     func graph() {
         func text(_ format: GraphFormat) -> String {
             let writer = GraphWriter(
-                format, attributes: [.init("id"), .init("A\"", isFlag: true), .init("a\""), .init("")])
+                format, attributes: [.init("id"), .init("A\"", kind: .flag), .init("a\""), .init("")])
             var bytes = writer.header
             writer.node("a", values: ["<\u{1}&", "true", ""], into: &bytes)
             writer.edge(from: "a", to: "b", into: &bytes)

@@ -157,6 +157,78 @@ struct TermsTests {
         }
     }
 
+    @Test("a name that nobody had is looked up again, and has no edges until then")
+    func nameInDoubt() async throws {
+        try await run { office, sky in
+            try await office.add("old?ask=dm,followers", ["ghost.example", "h1.example"])
+            try await office.work(in: &sky)
+            sky.addPerson("ghost.example")
+            #expect(try await office.add("new", ["ghost.example"])["waiting"] == 1)
+            try await office.add("doubted?ask=followers&maxAgeSeconds=0", ["h1.example"])
+            #expect(try await office.graph("doubted").edges == [])
+            #expect(try await office.work(in: &sky) == 2)
+            #expect(try await office.table("new")[0]["verdict"] == "dm")
+            #expect(try await office.graph("doubted").edges.count == 5)
+        }
+    }
+
+    @Test("a list that was skipped under the account's new name is read again for the dataset that needs it")
+    func skippedByTwin() async throws {
+        try await run { office, sky in
+            try await office.add("wide?ask=followers", ["h1.example"])
+            try await office.work(in: &sky)
+            sky.rename(0, to: "moved.example")
+            try await office.add("narrow?ask=followers&maxConnections=2", ["moved.example"])
+            #expect(try await office.work(in: &sky) == 2)
+            #expect(try await coverage(office.show("wide")) == [5, 5, 0, 0])
+        }
+    }
+
+    @Test("another dataset's recheck leaves a dataset done, and a revert after its withdrawal has the account checked")
+    func otherRecheck() async throws {
+        try await run { office, sky in
+            for name in ["stays", "gone"] { try await office.add(name, ["h1.example"]) }
+            try await office.work(in: &sky)
+            try await office.call(.POST, "datasets/gone/rechecks", [:])
+            #expect(try await [office.show("gone")["waiting"], office.show("stays")["waiting"]] == [1, 0])
+            try await office.call(.DELETE, "datasets/gone")
+            try await office.call(.POST, "clients/\(office.volunteer.id)/revert", [:])
+            try await office.node.settled { try await office.unfinished("dm") == 1 }
+            #expect(try await office.show("stays")["waiting"] == 1)
+        }
+    }
+
+    @Test("a new version keeps the limits, the schedule and an unfinished recheck")
+    func replacing() async throws {
+        try await run { office, sky in
+            let first = try await office.add("people?everySeconds=86400&maxConnections=90000", ["h1.example"])
+            try await office.work(in: &sky)
+            try await office.call(.POST, "datasets/people/rechecks", [:])
+            let second = try await office.add("people?replace=true", ["h1.example"])
+            #expect(second["waiting"] == 1 && second["maxConnections"] == 90_000)
+            #expect(second["nextRecheckAt"] == first["nextRecheckAt"] && !first["nextRecheckAt"].isNull)
+            #expect(try await office.work(in: &sky) == 1)
+            #expect(try await office.add("people?replace=true", ["h1.example"])["waiting"] == 0)
+        }
+    }
+
+    @Test("an account that was gone long ago can unfollow")
+    func returned() async throws {
+        try await run { office, sky in
+            sky.people[1].state = .deactivated
+            try await office.add("ids", [sky.people[1].id], header: "did")
+            try await office.work(in: &sky)
+            sky.people[1].state = .active
+            try await office.add("people?ask=followers", ["h1.example"])
+            try await office.work(in: &sky)
+            sky.people[1].follows = []
+            try await office.call(.POST, "datasets/people/rechecks", [:])
+            try await office.work(in: &sky)
+            let changes = try await office.lines("datasets/people/changes?format=ndjson")
+            #expect(changes.map { [$0["change"], $0["from"]] } == [["unfollow", "h2.example"]])
+        }
+    }
+
     @Test("three rows with two ids are two accounts")
     func I12_counted() async throws {
         try await run { office, sky in

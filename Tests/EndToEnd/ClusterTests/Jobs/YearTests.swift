@@ -211,7 +211,9 @@ private struct Year {
                 for (old, new) in steps(checks(of: person, question).filter { $0.list != nil }) {
                     let (before, after) = (old.list ?? [], new.list ?? [])
                     follows.formUnion(pairs(after.subtracting(before)))
-                    let isThere = { !["nonexistent", "protected"].contains(checks(of: $0).last?.verdict) }
+                    let isThere = { other in
+                        !["nonexistent", "protected"].contains(checks(of: other).last { $0.month > old.month }?.verdict)
+                    }
                     unfollows.formUnion(pairs(before.subtracting(after).filter(isThere)))
                 }
             }

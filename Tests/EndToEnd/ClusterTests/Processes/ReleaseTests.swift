@@ -163,6 +163,13 @@ extension RealNodes {
         @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases)
         func offers(release: String) async throws {
             try await serve { api in
+                // Some metrics have a series only for each sampled service.
+                _ = try await api.operate(.PUT, "/v1/services/sampled", ["trust": "sampled"])
+                _ = try await api.operate(
+                    .POST, "/v1/users", ["users": [["screenName": "ada"]], "mark": ["service": "sampled"]])
+                try await eventually("the metrics of trust appear") {
+                    try await api.call(.GET, "/metrics").text.contains("dmcheck_known_users")
+                }
                 var offered: [String: String] = [:]
                 guard case .object(let paths) = try await api.call(.GET, "/openapi.json").json["paths"] else { return }
                 for case (let path, .object(let methods)) in paths {
@@ -260,7 +267,13 @@ extension JSON {
     /// Whether it equals an older answer, apart from added fields.
     fileprivate func extends(_ old: JSON) -> Bool {
         switch (self, old) {
-        case (.object(let fields), .object(let old)): old.allSatisfy { fields[$0.key]?.extends($0.value) == true }
+        case (.object(let fields), .object(let old)):
+            old.allSatisfy { key, value in
+                // Release 84331f4 gave a row the newest of its checks, and the manual corrects that to the oldest.
+                key == "checkedAt" && value != ""
+                    ? fields[key] != "" && fields[key]?.string ?? "~" <= value.string ?? ""
+                    : fields[key]?.extends(value) == true
+            }
         case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1) }
         default: self == old
         }

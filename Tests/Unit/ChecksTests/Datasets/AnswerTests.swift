@@ -113,6 +113,9 @@ struct AnswerTests {
         let long = "a: " + Crawl.names(0..<2500).sorted().joined(separator: " ")
         #expect(try crawl.shards.follows() == [long, "empty: "])
         #expect(try crawl.shards.follows(FollowFilter(asOf: first)) == ["a: b c"])
-        #expect(try crawl.shards.follows(FollowFilter(dataset: crawl.shards.addDataset(["empty"]))) == ["empty: "])
+        #expect(
+            try crawl.shards.follows(FollowFilter(dataset: crawl.shards.addDataset(["empty"], ask: [.followings]))) == [
+                "empty: "
+            ])
     }
 }

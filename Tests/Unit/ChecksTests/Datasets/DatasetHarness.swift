@@ -63,7 +63,23 @@ extension Shards {
             let page = AnsweredPage(merging: pages)
             (rows, next) = (rows + page.rows, page.next)
         }
-        return rows
+        return try rows.map(joiningTwins)
+    }
+
+    /// Gives a row the history of all users of its account, as a node does.
+    private func joiningTwins(_ row: AnsweredRow) throws -> AnsweredRow {
+        guard row.users.count > 1, var answer = row.answer else { return row }
+        let checks = try row.users.map { user in
+            let past = PastQuery.checks(uids: [user.uid], since: Timestamp(milliseconds: 0), asOf: nil)
+            guard case .past(let result) = try query(.past(past), of: user.shard) else {
+                throw CheckRefusal.unknownDataset
+            }
+            return result.checks[0]
+        }
+        AccountHistory(checks).complete(&answer, asksDM: true, isPresent: true)
+        var joined = row
+        joined.answer = answer
+        return joined
     }
 
     func cells(_ id: DatasetID, width: Int = 700) throws -> [String] {

@@ -10,7 +10,7 @@ struct RevertWithTrustTests {
         try campaign.add(10)
         try campaign.work(volunteers[0], saying: .nonDM)
         if hasFailed {
-            shards.advance(seconds: 86_400)
+            try shards.idle(seconds: 86_400)
             try shards.apply(.purge)
             #expect(try shards.counts().failed == 10)
         }
