@@ -11,11 +11,14 @@ package struct PastCheck: Hashable, Sendable, PackedRecord {
     package var isWholeList: Bool
     /// Whether it found the account gone or opted out.
     package var isAbsent: Bool
+    /// Whether it found nobody under the user's name before any check found the account. That says nothing about the account.
+    package var isAboutName: Bool = false
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             at: coder.next(\.at), question: coder.next(\.question), verdict: coder.next(\.verdict),
-            name: coder.next(\.name), isWholeList: coder.next(\.isWholeList), isAbsent: coder.next(\.isAbsent))
+            name: coder.next(\.name), isWholeList: coder.next(\.isWholeList), isAbsent: coder.next(\.isAbsent),
+            isAboutName: coder.next(\.isAboutName))
     }
 }
 
@@ -45,9 +48,12 @@ package struct AccountHistory: Sendable {
     /// `user` is the place of the check's user among those that were given.
     private let checks: [(user: Int, check: PastCheck)]
 
+    /// - Parameter checksOfUsers: first those of the row's own user. Only its name is the row's.
     package init(_ checksOfUsers: [[PastCheck]]) {
-        checks = checksOfUsers.enumerated().flatMap { user, checks in checks.map { (user, $0) } }
-            .enumerated().sorted { ($0.element.1.at, $0.offset) < ($1.element.1.at, $1.offset) }.map(\.element)
+        checks = checksOfUsers.enumerated().flatMap { user, checks in
+            checks.filter { user == 0 || !$0.isAboutName }.map { (user, $0) }
+        }
+        .enumerated().sorted { ($0.element.1.at, $0.offset) < ($1.element.1.at, $1.offset) }.map(\.element)
     }
 
     private var verdicts: [PastCheck] { checks.map(\.check).filter { $0.question == .dm } }
@@ -95,7 +101,7 @@ package struct AccountHistory: Sendable {
     /// Whether the account was gone or had opted out at the end of a period, as far as the nearest check since its start shows.
     package func wasAbsent(atEndOf period: ClosedRange<Timestamp>) -> Bool {
         func distance(_ check: PastCheck) -> Int64 { abs(check.at.milliseconds - period.upperBound.milliseconds) }
-        return checks.map(\.check).filter { $0.at > period.lowerBound && $0.verdict != .unknown }
+        return checks.map(\.check).filter { $0.at > period.lowerBound && $0.verdict != .unknown && !$0.isAboutName }
             .min { distance($0) < distance($1) }?.isAbsent ?? false
     }
 

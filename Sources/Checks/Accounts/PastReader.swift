@@ -79,7 +79,7 @@ final class PastReader {
 
     /// Oldest first for each question.
     private func checks(of user: UserRow, _ since: Timestamp, _ asOf: Timestamp?) throws -> [PastCheck] {
-        try Question.allCases.flatMap { question -> [PastCheck] in
+        var all: [PastCheck] = try Question.allCases.flatMap { question -> [PastCheck] in
             guard let service = needs.service(for: question, about: user) else { return [] }
             var reader = CheckReader(
                 upTo: try lists.tasks.latest(of: user, service: service.name), in: lists.observations)
@@ -101,6 +101,10 @@ final class PastReader {
             }
             return found.reversed()
         }
+        if user.marks.contains(.foundID), let first = all.filter({ $0.verdict != .nonexistent }).map(\.at).min() {
+            for index in all.indices where all[index].at < first { all[index].isAboutName = true }
+        }
+        return all
     }
 
     private func periods(of uid: Int64, _ question: Question, from first: Int, where isWanted: ([Timestamp]) -> Bool)

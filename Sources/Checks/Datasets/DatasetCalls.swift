@@ -110,7 +110,7 @@ final class DatasetCalls {
         named.screenName = row.writtenName ?? named.screenName
         answered.answer = AccountAnswer(user: named, flags: [.notChecked])
         guard let user,
-            var answer = try answers.answer(about: user, to: part.questions, writtenAs: row.writtenName, asOf: asOf)
+            var answer = try answers.answer(about: user, to: part.questions, writtenAs: named.screenName, asOf: asOf)
         else { return answered }
         if answer.flags.contains(.failed), part.terms != nil,
             try !needs.ownCount(of: user, in: part, firstRow: row.number).0.hasAnyFailed

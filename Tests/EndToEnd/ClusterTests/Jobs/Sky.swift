@@ -36,6 +36,9 @@ struct Sky {
     private(set) var checks: [Int: [Check]] = [:]
     /// The names that were looked up without an id, with whom they led to.
     var foundByName: [(name: String, person: Int)] = []
+    /// The names that a look-up has found nobody under, and those who were found under one of them later.
+    private var missed: Set<String> = []
+    private(set) var foundLate: Set<Int> = []
     private var lastHandle = 0
 
     init(count: Int) {
@@ -106,9 +109,11 @@ struct Sky {
         let key = question == "dm" ? "verdict" : "outcome"
         let id = user["accountID"].string
         guard let number = id.map({ id in people.firstIndex { $0.id == id } }) ?? owner(of: name) else {
+            missed.insert(name)
             return .object(row.merging([key: "nonexistent"]) { $1 })
         }
         if id == nil { foundByName.append((name, number)) }
+        if id == nil, missed.remove(name) != nil { foundLate.insert(number) }
         let person = people[number]
         let isThere = person.state != .deactivated
         if isThere { (row["accountID"], row["currentName"]) = (.string(person.id), person.handle.map(JSON.string)) }

@@ -169,7 +169,10 @@ private struct Year {
             }
             let (person, verdicts) = (sky.people[number], checks(of: number, "dm").map(\.verdict))
             let verdict = dataset.isRefreshed ? person.verdict : verdicts.last ?? ""
-            #expect(found == [person.id, verdict, verdicts.last { $0 != verdict } ?? ""], "\(place): \(line)")
+            // A row's name may have been nobody's before it was this person's.
+            let previous =
+                [verdicts.last { $0 != verdict } ?? ""] + (sky.foundLate.contains(number) ? ["nonexistent"] : [])
+            #expect(previous.contains { found == [person.id, verdict, $0] }, "\(place): \(line)")
             guard dataset.isRefreshed else { continue }
             #expect(line["checkedAt"].string ?? "" >= monthStart, "\(place): \(line)")
             guard person.state != .deactivated, let handle = person.handle else { continue }
@@ -196,7 +199,8 @@ private struct Year {
         var unfollows: Set<[Int]> = []
         for person in dataset.people {
             let labels = sky.people[person].labels
-            for (old, new) in steps(checks(of: person, "dm")) where old.verdict != new.verdict {
+            for (old, new) in steps(checks(of: person, "dm"))
+            where old.verdict != new.verdict && !sky.foundLate.contains(person) {
                 take("verdict", "of \(labels)") { labels.contains($0[1]) && $0[2...] == [old.verdict, new.verdict] }
             }
             for (old, new) in steps(checks(of: person).filter { $0.name != nil }) where old.name != new.name {
@@ -218,6 +222,8 @@ private struct Year {
                 }
             }
         }
+        let late = dataset.people.intersection(sky.foundLate).flatMap { sky.people[$0].labels }
+        rows.removeAll { $0[0] == "verdict" && late.contains($0[1]) }
         // Two people may have had one handle, so rows are matched by their ends' labels and then counted.
         for (kind, pairs) in ["follow": follows, "unfollow": unfollows] {
             for pair in pairs {
@@ -258,7 +264,9 @@ private struct Year {
             if let handle = person.handle { #expect(graph.ids[handle] == person.id, "\(place): \(handle)") }
         }
         let inside = edges.filter { $0.allSatisfy(dataset.people.contains) }
-        #expect(try await office.graph(dataset.name, "?within=true").edges == ids(inside), "\(place), within")
+        #expect(
+            try await office.graph(dataset.name, "?within=true").edges.symmetricDifference(ids(inside)) == [],
+            "\(place), within \(dataset.rows)")
         datasets[index].earlier.append((office.now, dataset.people, edges))
     }
 }
