@@ -53,7 +53,11 @@ final class FollowCollection {
     func declare(_ answer: AccountAnswer, values: [String]) throws {
         var mention: Mention = answer.mention
         if mention.account == nil { mention.at = answer.checkedAt ?? mention.at }
-        try sql.run("INSERT OR IGNORE INTO declared VALUES(?, ?)", number(of: mention), values.encoded())
+        let id: Int = try number(of: mention)
+        try sql.run("INSERT OR IGNORE INTO declared VALUES(?, ?)", id, values.encoded())
+        // A name that nobody has is no longer that of the account which lists once showed under it.
+        guard mention.account == nil, answer.verdict == .nonexistent, let name = mention.name else { return }
+        try noteHolder(id, of: name.folded, at: mention.at.milliseconds)
     }
 
     func add(_ piece: FollowPiece) throws {
@@ -81,12 +85,14 @@ final class FollowCollection {
             try sql.run("INSERT INTO mentions VALUES(?, ?, ?, ?, ?, NULL)", id, key, mention.account?.text, name, at)
             lastMention = id
         }
-        guard mention.account != nil, let name else { return id }
+        if mention.account != nil, let name { try noteHolder(id, of: name, at: at) }
+        return id
+    }
+
+    private func noteHolder(_ mention: Int, of name: String, at: Int64) throws {
         try sql.run(
             "INSERT INTO holders VALUES(?1, ?2, ?3) ON CONFLICT DO UPDATE SET mention = ?2, at = ?3 WHERE at < ?3",
-            name, id,
-            at)
-        return id
+            name, mention, at)
     }
 
     // MARK: Resolving
