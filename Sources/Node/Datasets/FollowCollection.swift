@@ -224,7 +224,7 @@ extension StatementCache {
         try connection.execute(
             """
             PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
-            PRAGMA cache_size = -32768;
+            PRAGMA cache_size = -8192;
             \(tables)
             BEGIN;
             """)

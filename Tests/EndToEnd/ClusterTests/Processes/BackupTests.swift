@@ -133,9 +133,9 @@ extension RealNodes {
 
 extension API {
     /// Adds or replaces a dataset.
-    func addDataset(_ name: String, _ lines: [String]) async throws {
+    func addDataset(_ name: String, query: String = "", _ lines: [String]) async throws {
         let answer = try await raw(
-            .PUT, "/v1/datasets/\(name)?replace=true", token: operatorToken,
+            .PUT, "/v1/datasets/\(name)?replace=true\(query)", token: operatorToken,
             body: ByteBuffer(string: lines.joined(separator: "\n")), headers: [("content-type", "text/csv")])
         try #require([200, 201].contains(answer.status), "\(answer.text)")
     }

@@ -73,7 +73,8 @@ extension RealNodes {
         }
 
         private func expectDataset(_ api: API, hasBluesky: Bool) async throws {
-            try await api.addDataset("people", ["screenName", "ada", "bob", "cy.example.org", "dee"])
+            try await api.addDataset(
+                "people", query: "&maxAgeSeconds=\(60 * 86_400)", ["screenName", "ada", "bob", "cy.example.org", "dee"])
             let cells = try await api.operate(.GET, "/v1/datasets/people/rows").json["items"].array.map { row in
                 ["verdict", "previousVerdict", "flags"].map { row[$0].string ?? "" }
             }
