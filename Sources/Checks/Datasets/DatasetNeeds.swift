@@ -65,10 +65,12 @@ final class DatasetNeeds {
     // MARK: Rows
 
     /// Whether a new row with the user's name needs a check of whose name it is. It does unless the name was seen lately with
-    /// the user's id. A name that nobody had may have an owner by now.
+    /// the user's id. A name that nobody had may have an owner by now, unless no answer is too old.
     func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
         guard let name = user.name, !name.isID else { return false }
-        guard user.account != nil else { return try sightings.lastCheck(of: user)?.found == false }
+        guard user.account != nil else {
+            return try terms.maxAgeSeconds(on: name.platform) != nil && sightings.lastCheck(of: user)?.found == false
+        }
         let mention: Mention = try sightings.mention(of: user)
         guard mention.name == name, mention.at.milliseconds > 0 else { return true }
         return !terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }

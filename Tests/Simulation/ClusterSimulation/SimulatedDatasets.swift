@@ -122,8 +122,6 @@ final class SimulatedDatasets {
                 report("\(record.name) needs an answer about \(answer.user.screenName), and no task waits")
             }
             let verdict = user.verdicts.last { $0.validTo == nil }?.verdict
-            // A name that nobody had is looked up again for a new row, which has no verdict until then.
-            if record.terms != nil, verdict == .nonexistent, answer.verdict == nil, states[0] != .done { continue }
             if let verdict { counts.byVerdict[verdict, default: 0] += 1 }
             if answer.verdict != verdict { report("the row of \(answer.user.screenName) lacks its user's verdict") }
         }
