@@ -101,8 +101,8 @@ struct FollowReader {
             try filter.dataset.map({ try isAsked(owner, of: service, in: $0) }) ?? true,
             let history = try ListHistory(owner, in: source)
         else { return true }
+        let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
         if cursor.list == 0 {
-            let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
             // In the cluster's graph, a list that can no longer be read stays as it was last seen, but it ends with its
             // account. A dataset has what a new check would find.
             let latest = try findings.lastDecision {
@@ -120,8 +120,11 @@ struct FollowReader {
         }
         // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
         let whole: (at: Timestamp, isByID: Bool)? = try history.lastWhole(upTo: cursor.list)
+        // An account whose name is broken was not seen under it, and another one may have it by now.
+        let isNameless: Bool = findings.decision.map { $0.isByID && $0.row.foundName == nil } ?? false
         var piece: FollowPiece = try FollowPiece(
-            owner: source.sightings.mention(of: history.user, asOf: filter.asOf, orSeenAt: cursor.at),
+            owner: source.sightings.mention(
+                of: history.user, asOf: filter.asOf, orSeenAt: isNameless ? nil : cursor.at),
             direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
         // Older results have no names. Of twins, the one that came later has the later name.
         if piece.owner.at.milliseconds == 0 { piece.owner.at = history.user.added }

@@ -75,7 +75,13 @@ struct Office {
             pass(seconds: 2)
             idleRounds += 1
             for (question, service) in Self.services.sorted(by: <) {
-                for lease in try await volunteer.lease(count: 10, service: service).json["leases"].array {
+                var answer = try await volunteer.lease(count: 10, service: service)
+                // A volunteer that has let many leases die is throttled.
+                if let seconds = answer.json["retryAfterSeconds"].int, answer.status == 429 {
+                    pass(seconds: seconds + 1)
+                    answer = try await volunteer.lease(count: 10, service: service)
+                }
+                for lease in answer.json["leases"].array {
                     guard leases < limit else { return lookUps }
                     node.clock.advance(by: .milliseconds(20))
                     let rows = lease["users"].array.map {

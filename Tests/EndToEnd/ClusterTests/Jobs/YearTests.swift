@@ -187,9 +187,13 @@ private struct Year {
         let table = try await office.lines("datasets/\(dataset.name)/changes?format=ndjson&since=\(monthStart)")
         var rows = table.map { line in ["change", "account", "from", "to"].map { line[$0].string ?? "" } }
         seen.formUnion(rows.map { $0[0] })
-        func take(_ kind: String, _ what: String, where fits: ([String]) -> Bool) {
-            let index = rows.firstIndex { $0[0] == kind && fits($0) }
-            #expect(index != nil, "\(place): no \(kind) \(what) in \(table)")
+        // Somebody else may have a former handle of the person, so a row under the present one comes first.
+        func take(_ kind: String, of person: Sky.Person, _ step: [String?]) {
+            let fitting = rows.indices.filter {
+                rows[$0][0] == kind && person.labels.contains(rows[$0][1]) && [rows[$0][2], rows[$0][3]] == step
+            }
+            let index = fitting.first { rows[$0][1] == person.handle } ?? fitting.first
+            #expect(index != nil, "\(place): no \(kind) of \(person.labels) in \(table)")
             if let index { rows.remove(at: index) }
         }
         func steps(_ checks: [Sky.Check]) -> [(Sky.Check, Sky.Check)] {
@@ -198,13 +202,12 @@ private struct Year {
         var follows: Set<[Int]> = []
         var unfollows: Set<[Int]> = []
         for person in dataset.people {
-            let labels = sky.people[person].labels
             for (old, new) in steps(checks(of: person, "dm"))
             where old.verdict != new.verdict && !sky.foundLate.contains(person) {
-                take("verdict", "of \(labels)") { labels.contains($0[1]) && $0[2...] == [old.verdict, new.verdict] }
+                take("verdict", of: sky.people[person], [old.verdict, new.verdict])
             }
             for (old, new) in steps(checks(of: person).filter { $0.name != nil }) where old.name != new.name {
-                take("name", "of \(labels)") { labels.contains($0[1]) && [$0[2], $0[3]] == [old.name, new.name] }
+                take("name", of: sky.people[person], [old.name, new.name])
             }
             for question in dataset.questions.dropFirst() {
                 func pairs(_ others: Set<Int>) -> [[Int]] {
