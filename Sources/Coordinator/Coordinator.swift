@@ -81,6 +81,12 @@ package struct Coordinator: Sendable {
         operations.filter { !($0.value is WaitWatch) }.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
     }
 
+    /// The entries that its groups have applied; `nil` while one is being written.
+    package var appliedEntries: UInt64? {
+        context.node.groups.contains(where: \.isWriting)
+            ? nil : context.node.groups.reduce(0) { $0 + $1.handedOut.rawValue }
+    }
+
     /// A violated invariant of consensus, if the rules record violations instead of ending the process.
     package var broken: String? { context.node.groups.lazy.compactMap { $0.raft?.broken }.first }
 

@@ -146,6 +146,8 @@ struct HostedGroup: Sendable {
 
     /// Proposals whose outcome is not known yet.
     var inFlight: Int { unproposed.count + proposed.count + applying.count }
+    /// Whether a command waits for the disk or the applier.
+    var isWriting: Bool { !proposed.isEmpty || !applying.isEmpty }
     var leads: Bool { raft?.isLeader ?? false }
     /// Whether this node is the only voter.
     var isOnlyVoter: Bool {

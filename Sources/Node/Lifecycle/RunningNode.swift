@@ -25,6 +25,7 @@ package final class RunningNode: Sendable {
     /// The datasets, for the program that runs the node.
     package let datasets: DatasetAccess
     private let ownerSocket: OwnerSocket
+    private let host: CoordinatorHost
     private let group: ServiceGroup
     private let serving: Task<Void, any Error>
 
@@ -32,12 +33,13 @@ package final class RunningNode: Sendable {
     package var socket: String { ownerSocket.path }
 
     private init(
-        http: HostPort, datasets: DatasetAccess, socket: OwnerSocket, group: ServiceGroup,
+        http: HostPort, datasets: DatasetAccess, socket: OwnerSocket, host: CoordinatorHost, group: ServiceGroup,
         serving: Task<Void, any Error>
     ) {
         self.http = http
         self.datasets = datasets
         ownerSocket = socket
+        self.host = host
         self.group = group
         self.serving = serving
     }
@@ -163,8 +165,18 @@ package final class RunningNode: Sendable {
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),
-            datasets: DatasetAccess(services.environment, caller: .node), socket: socket, group: group, serving: serving
+            datasets: DatasetAccess(services.environment, caller: .node), socket: socket, host: services.host,
+            group: group, serving: serving
         )
+    }
+
+    /// Waits until nothing is being written, and returns the number of entries that the node has applied. Whoever moves
+    /// its clock can tell by it when the work that was due is done.
+    package func rest() async throws -> UInt64 {
+        while true {
+            if let entries = await host.appliedEntries() { return entries }
+            try await Task.sleep(for: .milliseconds(1))
+        }
     }
 
     /// Finishes pending requests and stops. All acknowledged writes are durable.

@@ -85,6 +85,12 @@ package actor CoordinatorHost: CallPerforming {
     /// Whether this node leads the shard and has finished taking over from the previous leader.
     func serves(_ shard: ShardID) -> Bool { coordinator.serves(shard) }
 
+    /// ``Coordinator/appliedEntries``, once it has handled what has arrived.
+    func appliedEntries() -> UInt64? {
+        work()
+        return coordinator.appliedEntries
+    }
+
     /// Transfers leadership, and returns when that is done or timed out. The node keeps serving meanwhile.
     func handOver() async {
         if isHandedOver { return }

@@ -2,6 +2,7 @@ import Coordinator
 import Foundation
 import NIOCore
 import NIOHTTP1
+import Node
 import TestSupport
 import Testing
 import Values
@@ -67,13 +68,15 @@ struct Office {
         return ["pending", "bucketed", "leased"].reduce(0) { $0 + (counts[$1].int ?? 0) }
     }
 
-    /// Reports until the cluster has had no work for some seconds, or for so many leases. Returns the number of look-ups.
+    /// Reports until the cluster has had no work and has written nothing for some seconds, or for so many leases. Returns
+    /// the number of look-ups.
     @discardableResult
     func work(in sky: inout Sky, leases limit: Int = .max) async throws -> Int {
         var (lookUps, leases, idleRounds) = (0, 0, 0)
         while idleRounds < 3 {
+            let before = try await node.running.rest()
             pass(seconds: 2)
-            idleRounds += 1
+            idleRounds = try await node.running.rest() == before ? idleRounds + 1 : 0
             for (question, service) in Self.services.sorted(by: <) {
                 var answer = try await volunteer.lease(count: 10, service: service)
                 // A volunteer that has let many leases die is throttled.

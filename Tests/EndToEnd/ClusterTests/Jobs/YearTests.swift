@@ -248,9 +248,8 @@ private struct Year {
         if let (at, _, edges) = dataset.earlier.first(where: {
             $0.people.filter { !sky.people[$0].isBlocked } == dataset.people
         }) {
-            #expect(
-                try await office.graph(dataset.name, "?asOf=\(at)").edges.symmetricDifference(ids(edges)) == [],
-                "\(place), as of \(at)")
+            let wrong = try await office.graph(dataset.name, "?asOf=\(at)").edges.symmetricDifference(ids(edges))
+            #expect(wrong == [], "\(place), as of \(at): \(wrong)")
             seen.insert("asOf")
         }
         guard dataset.isRefreshed else { return }

@@ -9,7 +9,8 @@ final class ManualClock: NodeClock {
     private struct Sleeper {
         let id: UInt64
         let deadline: Duration
-        let continuation: CheckedContinuation<Bool, Never>
+        /// Its argument says whether the time has come.
+        let wake: @Sendable (Bool) -> Void
     }
 
     private struct State {
@@ -41,7 +42,7 @@ final class ManualClock: NodeClock {
             state.sleepers.removeAll { $0.deadline <= now }
             return woken
         }
-        for sleeper in woken { sleeper.continuation.resume(returning: true) }
+        for sleeper in woken { sleeper.wake(true) }
     }
 
     func sleep(until deadline: Duration) async throws {
@@ -54,7 +55,7 @@ final class ManualClock: NodeClock {
                 let answer: Bool? = state.withLock { state in
                     if state.cancelled.remove(id) != nil { return false }
                     if deadline <= state.moment.monotonic { return true }
-                    state.sleepers.append(Sleeper(id: id, deadline: deadline, continuation: continuation))
+                    state.sleepers.append(Sleeper(id: id, deadline: deadline) { continuation.resume(returning: $0) })
                     return nil
                 }
                 if let answer { continuation.resume(returning: answer) }
@@ -67,7 +68,7 @@ final class ManualClock: NodeClock {
                 }
                 return state.sleepers.remove(at: position)
             }
-            sleeper?.continuation.resume(returning: false)
+            sleeper?.wake(false)
         }
         state.withLock { _ = $0.cancelled.remove(id) }
         if !reached { throw CancellationError() }
@@ -76,10 +77,14 @@ final class ManualClock: NodeClock {
     func schedule(
         at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
     ) -> @Sendable () -> Void {
-        let timer = Task {
-            try await sleep(until: deadline)
-            loop.execute(action)
+        // Without a task in between, the loop has the action before anything that follows the advance.
+        let id: UInt64? = state.withLock { state in
+            guard deadline > state.moment.monotonic else { return nil }
+            state.nextID += 1
+            state.sleepers.append(Sleeper(id: state.nextID, deadline: deadline) { _ in loop.execute(action) })
+            return state.nextID
         }
-        return { timer.cancel() }
+        if id == nil { loop.execute(action) }
+        return { self.state.withLock { $0.sleepers.removeAll { $0.id == id } } }
     }
 }

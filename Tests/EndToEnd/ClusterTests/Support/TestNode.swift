@@ -15,6 +15,7 @@ struct TestNode: Sendable {
     let clock: ManualClock
     let api: API
     let folder: String
+    let running: RunningNode
 
     /// Runs `body` against a fresh node and then cleans up.
     static func run(shards: Int = 4, _ body: (TestNode) async throws -> Void) async throws {
@@ -47,7 +48,7 @@ struct TestNode: Sendable {
             operatorToken: token.trimmingCharacters(in: .whitespacesAndNewlines))
         let outcome: Result<Void, any Error>
         do {
-            try await body(TestNode(clock: clock, api: api, folder: folder))
+            try await body(TestNode(clock: clock, api: api, folder: folder, running: node))
             outcome = .success(())
         } catch {
             outcome = .failure(error)
@@ -108,6 +109,7 @@ extension TestNode {
         for _ in 0..<tries {
             if try await condition() { return }
             clock.advance(by: .milliseconds(10))
+            _ = try await running.rest()
         }
         #expect(try await condition(), sourceLocation: sourceLocation)
     }
