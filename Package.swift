@@ -57,7 +57,7 @@ let package = Package(
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CZip", providers: [.apt(["libzip-dev"])]),
         .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
-        .systemLibrary(name: "CXlsxWriter", providers: [.apt(["libxlsxwriter-dev"])]),
+        .systemLibrary(name: "CUchardet", providers: [.apt(["libuchardet-dev"])]),
         .target(name: "Values", dependencies: ["Coding", "HashRing"], swiftSettings: strict),
         .target(name: "API", dependencies: ["Coding", "HashRing", "Values"], swiftSettings: strict),
         .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
@@ -93,7 +93,7 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Tables", dependencies: ["CExpat", "Checks", "CXlsxWriter", "CZip", "CZlib", "Files", "Values"],
+            name: "Tables", dependencies: ["CExpat", "Checks", "CUchardet", "CZip", "CZlib", "Files", "Values"],
             swiftSettings: strict),
         .target(
             name: "Coordinator",
@@ -205,6 +205,7 @@ let package = Package(
             name: "ReleasedNames", dependencies: ["CheckClient"], path: "Tests/Fixtures/Releases/Names",
             packageAccess: false,
             swiftSettings: unoptimized),
+        .target(name: "Packing", dependencies: ["CZlib"], path: "Tests/Tools/Packing", swiftSettings: strict),
         .target(name: "SeededRandom", path: "Tests/Tools/SeededRandom", swiftSettings: strict),
         .target(
             name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/Tools/CrawlModel", swiftSettings: strict),
@@ -277,7 +278,7 @@ let package = Package(
             path: "Tests/Unit/ChecksTests",
             swiftSettings: unoptimized),
         .testTarget(
-            name: "TablesTests", dependencies: ["Checks", "CZlib", "SeededRandom", "Tables"],
+            name: "TablesTests", dependencies: ["Checks", "Files", "Packing", "SeededRandom", "Tables"],
             path: "Tests/Unit/TablesTests", swiftSettings: unoptimized
         ),
         .testTarget(
@@ -316,7 +317,7 @@ let package = Package(
             name: "FuzzedDecoders",
             dependencies: [
                 "API", "Checks", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
-                "PeerNetwork", "Tables", "Wire",
+                "Files", "Packing", "PeerNetwork", "Tables", "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
             ],

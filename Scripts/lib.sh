@@ -6,9 +6,9 @@ set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034  # the scripts' own
 default_dir=.cluster
-# Debian and Ubuntu: the program uses the system's SQLite, libcrypto and zlib, and for workbooks libzip, expat and
-# libxlsxwriter; the scripts ask nodes with curl.
-needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libzip-dev libexpat1-dev libxlsxwriter-dev curl)
+# Debian and Ubuntu: the program uses the system's SQLite, libcrypto and zlib, and for people's files libzip, expat and
+# uchardet; the scripts ask nodes with curl.
+needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libzip-dev libexpat1-dev libuchardet-dev curl)
 
 # The nodes of the scripts are on this machine, which no proxy reaches.
 export no_proxy="127.0.0.1,localhost,${no_proxy:-${NO_PROXY:-}}"

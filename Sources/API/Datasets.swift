@@ -8,8 +8,9 @@ package struct AddDataset: APIOperation {
         problems: [.conflict])
     @Path package var name: String = ""
     @QueryItem(note: "of dm, followings, followers, with commas; dm if not given") package var ask: String? = nil
-    @QueryItem(.length(1...1000), note: "the heading of the accounts, or its number from 1")
-    package var column: String? = nil
+    @QueryItem(.length(1...1000), note: FileReading.columnNote) package var column: String? = nil
+    @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
+    @QueryItem(.length(1...100), note: FileReading.encodingNote) package var encoding: String? = nil
     @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
     @QueryItem(note: "normal if not given") package var priority: Lane? = nil
     @QueryItem(.length(0...200), note: "the name if not given") package var title: String? = nil
@@ -56,8 +57,9 @@ package struct PreviewDataset: APIOperation {
     package static let endpoint: Endpoint<DatasetPreview> = Endpoint(
         Self(), .POST, "/v1/dataset-previews", "Show how a file, or its beginning, would be read; nothing is stored",
         access: .operator, body: .file, answers: .json(200, "The first rows"))
-    @QueryItem(.length(1...1000), note: "the heading of the accounts, or its number from 1")
-    package var column: String? = nil
+    @QueryItem(.length(1...1000), note: FileReading.columnNote) package var column: String? = nil
+    @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
+    @QueryItem(.length(1...100), note: FileReading.encodingNote) package var encoding: String? = nil
     @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
 }
 
@@ -256,6 +258,8 @@ public struct Dataset: Model {
     public var byQuestion: ByQuestion?
     /// How much of all its lists is stored; `nil` if it asks for none.
     public var coverage: Coverage?
+    /// How its file was read. Only the answer to the upload has it.
+    public var reading: FileReading?
 
     package static let schemaNote: String =
         "rows: with the invalid ones, without the blocked ones; accounts = done + failed + waiting; "
@@ -294,6 +298,7 @@ package struct DatasetPreview: Model {
     package var column: Int = 0
     package var otherSheets: Int = 0
     package var rows: [Row] = []
+    package var reading: FileReading?
 
     package static let schemaNote: String = "column: the number of the accounts' column, from 1"
     package init() {}

@@ -10,6 +10,7 @@ package struct AddUsers: APIOperation {
     @QueryItem(note: "for a stream: mark its users with this") package var priority: Lane? = nil
     @QueryItem(.length(1...1000), note: "for a stream: the heading of the column of accounts, or its number from 1")
     package var column: String? = nil
+    @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
     @QueryItem(.length(1...100), note: "for a workbook: the name of the sheet; the first if not given")
     package var sheet: String? = nil
     @QueryItem(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false

@@ -59,6 +59,17 @@ package struct Answer: Sendable {
         headers = problem.headerFields
     }
 
+    /// A stream that ends with the ``EndMark`` that its client has sent. Other answers state their length.
+    package func ending(with mark: String) -> Answer {
+        guard case .stream(let type, let produce) = body, !hasLength, EndMark.isValid(mark) else { return self }
+        var answer: Answer = with(EndMark.field, mark)
+        answer.body = .stream(contentType: type) { write in
+            try await produce(write)
+            try await write(Array(mark.utf8))
+        }
+        return answer
+    }
+
     package func with(_ name: String, _ value: String) -> Answer {
         var answer = self
         answer.headers.append((name, value))

@@ -23,6 +23,27 @@ package struct Cell: Hashable, Sendable {
     }
 
     var isBlank: Bool { text.utf8.allSatisfy { $0 <= .space } }
+    /// Whether it can be a name or an id.
+    var isValue: Bool { kind != .json && kind != .flag }
+}
+
+/// What a user has decided about a file. What is `nil` is found from its contents.
+package struct ReadingChoices: Sendable {
+    /// The value of ``idColumn`` for a file whose ids are not to be used.
+    package static let noColumn: String = "none"
+
+    /// The column of accounts: its heading, its number from 1, or a path into its JSON, such as `user.handle`.
+    package var column: String?
+    package var idColumn: String?
+    package var sheet: String?
+    package var encoding: String?
+
+    package init(column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil) {
+        self.column = column
+        self.idColumn = idColumn
+        self.sheet = sheet
+        self.encoding = encoding
+    }
 }
 
 /// How a file is read.
@@ -35,38 +56,56 @@ package struct ReadingOptions: Sendable {
     }
 
     package var purpose: Purpose
-    /// The column of accounts: its heading, or its number from 1.
-    package var column: String?
-    package var sheet: String?
+    package var choices: ReadingChoices
     /// An existing private folder for temporary files.
     package var scratchFolder: String
     /// The sender says that the text is NDJSON, so it is read as that even if its first line is broken.
     package var isNDJSON: Bool = false
 
-    package init(purpose: Purpose, column: String? = nil, sheet: String? = nil, scratchFolder: String) {
+    package init(purpose: Purpose, choices: ReadingChoices = ReadingChoices(), scratchFolder: String) {
         self.purpose = purpose
-        self.column = column
-        self.sheet = sheet
+        self.choices = choices
         self.scratchFolder = scratchFolder
     }
 }
 
-/// The columns of a table.
-package struct TableLayout: Hashable, Sendable {
-    /// The owner's headings as written; they may be empty or repeated. The added columns of an earlier answer table are
-    /// not among them. The list grows when a row has more cells or a new key.
-    package var headings: [String]
-    /// An index into ``headings``.
-    package var accountColumn: Int
-    /// The sheets of a workbook besides the one that was read.
-    package var otherSheets: Int
-    /// Whether an account was read from a cell's link, which the cells do not keep.
-    package var hasLinks: Bool = false
+/// How a workbook shows a row.
+package struct RowLook: Hashable, Sendable {
+    package struct Place: Hashable, Sendable {
+        /// The code of a number format, or ``builtIn`` and its number. It is empty for the general format.
+        package var format: String
+        package var isHidden: Bool
 
-    package init(headings: [String], accountColumn: Int, otherSheets: Int = 0) {
-        self.headings = headings
-        self.accountColumn = accountColumn
-        self.otherSheets = otherSheets
+        package init(format: String = "", isHidden: Bool = false) {
+            self.format = format
+            self.isHidden = isHidden
+        }
+    }
+
+    /// No code of a format can begin with it.
+    static let builtIn: Character = "\u{1}"
+
+    /// By column. There may be fewer or more than cells.
+    package var places: [Place]
+    package var isHidden: Bool
+
+    package init(places: [Place] = [], isHidden: Bool = false) {
+        self.places = places
+        self.isHidden = isHidden
+    }
+
+    /// Without the places from this column on, where the answers stand in a new table.
+    package func limited(to width: Int) -> RowLook { RowLook(places: Array(places.prefix(width)), isHidden: isHidden) }
+
+    /// About the bytes that it takes when it is stored.
+    var size: Int { places.reduce(0) { $0 + $1.format.utf8.count + 3 } }
+
+    subscript(column: Int) -> Place {
+        get { column < places.count ? places[column] : Place() }
+        set {
+            while places.count <= column { places.append(Place()) }
+            places[column] = newValue
+        }
     }
 }
 
@@ -78,6 +117,9 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var previousVerdict: String
     /// If it is not empty, the answer may be about another column. It counts only for the account with this id.
     package var onlyForID: String
+    /// The rest of the answer, which a dataset does not store. The length of a list that was not asked for is `nil`.
+    package var currentName: String = "", flags: String = ""
+    package var followings: String?, followers: String?
 
     package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
     {
@@ -100,6 +142,10 @@ package struct TableRow: Hashable, Sendable {
     package var earlier: EarlierAnswer?
     /// Why there is no ``user``.
     package var invalid: InvalidRow?
+    /// `nil` if a workbook shows it plainly, and for other files.
+    package var look: RowLook?
+    /// Its bytes in the decoded text, or in the XML of its sheet.
+    var span: Range<Int> = 0..<0
 
     package init(line: Int, cells: [Cell], user: UserReference? = nil, earlier: EarlierAnswer? = nil) {
         self.line = line
@@ -158,8 +204,13 @@ struct Record {
     var cells: [Cell]
     /// Set if the format could not read the row properly.
     var fault: InvalidRow?
-    /// The profile addresses that cells of a workbook link to, by column.
+    /// What stands behind cells, by column: the profile that a label links to, or the name in a JSON value.
     var links: [Int: String] = [:]
+    /// The id beside a name in a JSON value.
+    var nestedID: Cell?
+    var look: RowLook?
+    /// Its bytes in the decoded text, or in the XML of its sheet.
+    var span: Range<Int> = 0..<0
     /// An empty row stands directly above this one.
     var followsGap: Bool = false
 

@@ -103,9 +103,16 @@ package enum TableLimits {
     static let blockBytes: Int = 64 << 10
     /// Bytes from which the encoding and the format are detected.
     static let beginningBytes: Int = 256
+    /// Bytes from which a code page is detected, counted from the first that is not ASCII.
+    static let codePageBytes: Int = 256 << 10
     /// The length of a user's text in a message, and the number of columns or sheets that it lists.
     package static let shownCharacters: Int = 64
     static let shownColumns: Int = 30
+
+    /// Refuses a file whose rows are far larger than itself. A workbook can repeat one long text in every cell.
+    static func check(rowBytes: Int, fileBytes: Int) throws(TableError) {
+        if rowBytes / 4 > fileBytes { try check(unpacked: rowBytes, packed: fileBytes) }
+    }
 
     /// Refuses a compressed file that grows too much.
     static func check(unpacked: Int, packed: Int) throws(TableError) {

@@ -50,7 +50,7 @@ package enum WrittenName {
 
     /// The owner of a profile's address: `alice` for `https://x.com/alice`.
     package static func pageOwner(_ text: Substring) -> (owner: Substring, platform: Platform)? {
-        var parts = text.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 5).map(Substring.init)[...]
+        var parts = text.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 7).map(Substring.init)[...]
         guard parts.count > 1 else { return nil }
         if let scheme = parts.first?.lowercased(), scheme == "https:" || scheme == "http:" { parts = parts.dropFirst() }
         guard let host = parts.popFirst()?.lowercased() else { return nil }

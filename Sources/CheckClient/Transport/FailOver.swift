@@ -125,6 +125,10 @@ package struct AttemptError: Error {
         let error: ClientError =
             if let problem, problem.status == status {
                 .refused(problem)
+            } else if status == 413 {
+                .badInput(
+                    "a proxy in front of the node refuses a request of this size (413); raise its limit (nginx: "
+                        + "client_max_body_size 0), gzip the file, or give --url the node's own address")
             } else {
                 .malformedAnswer("status \(status) without a problem document")
             }

@@ -243,8 +243,11 @@ extension ClusterClient {
     package func stream(_ call: Call<Done>) async throws(ClientError) -> some AsyncSequence<[UInt8], any Error>
         & Sendable
     {
-        let response = try await download(call, seconds: Limits.streamSeconds) { $0 }
-        return response.body.map { Array(buffer: $0) }
+        let mark: String = UUID().uuidString
+        let response = try await download(call, seconds: Limits.streamSeconds, endMark: mark) { $0 }
+        // A node of an earlier release knows no mark.
+        return WholeBody(
+            body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [])
     }
 
     /// Downloads the piece of a snapshot at `offset`. The node chooses its size.
@@ -259,12 +262,13 @@ extension ClusterClient {
 
     /// Makes a call whose answer is not JSON. If `read` fails, the next node is tried.
     private func download<Result: Sendable>(
-        _ call: Call<Done>, seconds: Double, read: (HTTPClientResponse) async throws -> Result
+        _ call: Call<Done>, seconds: Double, endMark: String? = nil, read: (HTTPClientResponse) async throws -> Result
     ) async throws(ClientError) -> Result {
         try await failingOver { (node) async throws(AttemptError) in
             let route = self.route(to: node)
             var request = self.request(call, at: node, body: nil)
             request.headers.replaceOrAdd(name: "accept", value: "*/*")
+            if let endMark { request.headers.add(name: EndMark.field, value: endMark) }
             do {
                 let response = try await route.http.execute(request, timeout: .seconds(Int64(seconds)))
                 guard response.status == .ok else { throw AttemptError(response, try await response.collected()) }

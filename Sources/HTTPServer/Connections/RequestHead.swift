@@ -10,7 +10,7 @@ package struct RequestHead: Sendable {
     /// The path with the query.
     package let target: String
     package private(set) var authorization, contentType, idempotencyKey, traceparent: String?
-    package private(set) var contentEncoding: String?
+    package private(set) var contentEncoding, endMark: String?
     package private(set) var contentLength: Int?
     /// The values of `X-Forwarded-For`, in order.
     private(set) var forwardedFor: [String] = []
@@ -82,6 +82,7 @@ package struct RequestHead: Sendable {
         case "content-type": contentType.join(value)
         case "idempotency-key": idempotencyKey.join(value)
         case "accept": accept = value
+        case "dmcheck-end-mark": endMark = value
         case "cookie": cookies.join(value)
         case "origin": origin.join(value)
         case "sec-fetch-site": fetchSite.join(value)

@@ -6,7 +6,8 @@ import Tables
 /// One row of an answer table.
 package struct AnswerRow: Sendable {
     /// As many as the dataset has headings.
-    let ownCells: [Cell]
+    package let ownCells: [Cell]
+    private(set) var look: RowLook?
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
     private let earlier: EarlierAnswer?
@@ -23,7 +24,7 @@ package struct AnswerRow: Sendable {
         let stored = try StoredCells(encoded: row.cells)
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
         self.init(ownCells: filled, answer: row.answer, earlier: stored.earlier)
-        users = row.users
+        (users, look) = (row.users, stored.look?.limited(to: columns))
     }
 
     package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }
@@ -79,22 +80,28 @@ package struct AnswerTable: Sendable {
         own.contains(wanted) ? heading("dmcheck_" + wanted, beside: own) : wanted
     }
 
-    package func cells(of row: AnswerRow) -> [Cell] {
+    /// The headings of the added columns, each with its plain form.
+    package var addedHeadings: [(plain: String, heading: String)] {
+        zip(added, headings.suffix(added.count)).map { ($0.rawValue, $1) }
+    }
+
+    package func cells(of row: AnswerRow) -> [Cell] { row.ownCells + addedCells(of: row) }
+
+    package func addedCells(of row: AnswerRow) -> [Cell] {
         let change: (at: Timestamp?, from: Verdict?) = row.lastChange
-        return row.ownCells
-            + added.map { column in
-                switch column {
-                case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
-                case .currentName: Cell(row.answer?.currentName?.folded ?? "")
-                case .verdict: Cell(row.answer?.verdict?.name ?? "")
-                case .followings: Self.cell(row.answer?.followings)
-                case .followers: Self.cell(row.answer?.followers)
-                case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
-                case .changedAt: Cell(change.at?.text ?? "")
-                case .previousVerdict: Cell(change.from?.name ?? "")
-                case .flags: Cell(row.flags.text)
-                }
+        return added.map { column in
+            switch column {
+            case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
+            case .currentName: Cell(row.answer?.currentName?.folded ?? "")
+            case .verdict: Cell(row.answer?.verdict?.name ?? "")
+            case .followings: Self.cell(row.answer?.followings)
+            case .followers: Self.cell(row.answer?.followers)
+            case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
+            case .changedAt: Cell(change.at?.text ?? "")
+            case .previousVerdict: Cell(change.from?.name ?? "")
+            case .flags: Cell(row.flags.text)
             }
+        }
     }
 
     private static func cell(_ count: Int?) -> Cell { count.map { Cell(String($0), kind: .number) } ?? Cell("") }
@@ -120,7 +127,7 @@ package struct RowFilter: Sendable {
         return words.contains(nil) ? nil : words.compactMap(\.self)
     }
 
-    func keeps(_ row: AnswerRow) -> Bool {
+    package func keeps(_ row: AnswerRow) -> Bool {
         if let only, !only.contains(where: { $0 == row.answer?.verdict }) { return false }
         if let changedSince, row.lastChange.at.map({ $0 < changedSince }) ?? true { return false }
         guard let text, !text.isEmpty else { return true }

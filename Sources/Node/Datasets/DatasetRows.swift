@@ -48,23 +48,16 @@ package struct DatasetRows: Sendable {
     }
 
     /// Writes the remaining rows as an answer table.
-    ///
-    /// - Parameter inspect: sees every row before the filter, and may change it.
-    package consuming func writeTable(
-        _ format: TableFormat, sheet: String? = nil, keeping filter: RowFilter,
-        inspect: (inout AnswerRow) -> Void = { _ in },
-        to write: ([UInt8]) async throws -> Void
-    ) async throws {
+    consuming func writeTable(
+        _ format: TableFormat, keeping filter: RowFilter, to write: ([UInt8]) async throws -> Void
+    )
+        async throws
+    {
         let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
-        let writer = try TableWriter(
-            format, headings: table.headings, sheet: sheet, scratchFolder: access.environment.scratchFolder)
+        let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
         while let rows = try await next() {
-            let kept: [[Cell]] = rows.compactMap { _, row in
-                var row = row
-                inspect(&row)
-                return filter.keeps(row) ? table.cells(of: row) : nil
-            }
-            let bytes: [UInt8] = try writer.add(kept)
+            let kept: [AnswerRow] = rows.map(\.row).filter(filter.keeps)
+            let bytes: [UInt8] = try writer.add(kept.map(table.cells), looks: kept.map(\.look))
             if !bytes.isEmpty { try await write(bytes) }
         }
         try await writer.finish(write)

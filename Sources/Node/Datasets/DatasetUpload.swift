@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coordinator
 import Tables
@@ -12,8 +13,9 @@ package struct DatasetUpload: Sendable {
     package var settings: DatasetChange
     package var title: String?
     package var about: String?
-    package var column: String?
-    package var sheet: String?
+    package var choices = ReadingChoices()
+    /// Whether the row of this number has its answer from elsewhere. It is then stored without its account.
+    package var isAnswered: @Sendable (Int, TableRow) -> Bool = { _, _ in false }
     package var lane: Lane = .normal
     package var replaces: Bool = false
 
@@ -22,11 +24,13 @@ package struct DatasetUpload: Sendable {
         settings = DatasetChange(questions: questions)
     }
 
-    /// Returns whether a dataset was replaced. After an error, the dataset is either whole or not there.
+    /// Returns whether a dataset was replaced, and how the file was read. After an error, the dataset is either whole or not there.
     ///
     /// - Throws: ``TableError`` for the file, before any account is added; a ``Refusal`` of the cluster.
     @discardableResult
-    package func store<Chunks: AsyncSequence>(_ file: Chunks, with access: DatasetAccess) async throws -> Bool
+    package func store<Chunks: AsyncSequence>(_ file: Chunks, with access: DatasetAccess) async throws -> (
+        hasReplaced: Bool, notes: ReadingNotes
+    )
     where Chunks.Element == [UInt8] {
         // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
@@ -49,9 +53,12 @@ package struct DatasetUpload: Sendable {
         }
         defer { heartbeat.cancel() }
         let replaced: DatasetID?
+        let layout: TableLayout
         do {
-            var record: DatasetRecord = try await storeRows(of: file, in: id, for: owners, with: access)
-            record.terms = terms
+            layout = try await storeRows(of: file, in: id, for: owners, withLooks: hasJobs, with: access)
+            var record = DatasetRecord(id: id, name: name)
+            (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", settings.questions)
+            (record.headings, record.accountColumn, record.terms) = (layout.headings, layout.accountColumn, terms)
             try await access.runInAllShards { _ in
                 terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
             }
@@ -64,21 +71,21 @@ package struct DatasetUpload: Sendable {
         }
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
-        return replaced != nil
+        return (replaced != nil, layout.notes)
     }
 
+    /// - Parameter withLooks: every node can read how a workbook has shown a row.
     private func storeRows<Chunks: AsyncSequence>(
-        of file: Chunks, in id: DatasetID, for owners: RowOwners?, with access: DatasetAccess
-    )
-        async throws -> DatasetRecord where Chunks.Element == [UInt8]
-    {
+        of file: Chunks, in id: DatasetID, for owners: RowOwners?, withLooks: Bool, with access: DatasetAccess
+    ) async throws -> TableLayout where Chunks.Element == [UInt8] {
         let options = ReadingOptions(
-            purpose: .dataset, column: column, sheet: sheet, scratchFolder: access.environment.scratchFolder)
+            purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
         var count: Int = 0
         var hasAccount: Bool = false
         let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
-            var numbered: [DatasetRow] = zip(count..., rows).map {
-                DatasetRow(number: $0, user: $1.user, cells: StoredCells($1).bytes)
+            var numbered: [DatasetRow] = zip(count..., rows).map { number, row in
+                let cells = StoredCells(cells: row.cells, earlier: row.earlier, look: withLooks ? row.look : nil)
+                return DatasetRow(number: number, user: isAnswered(number, row) ? nil : row.user, cells: cells.bytes)
             }
             count += rows.count
             hasAccount = hasAccount || rows.contains { $0.user != nil }
@@ -86,9 +93,16 @@ package struct DatasetUpload: Sendable {
             try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
         }
         guard hasAccount else { throw TableError.noAccount(in: layout) }
-        var record = DatasetRecord(id: id, name: name)
-        (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", settings.questions)
-        (record.headings, record.accountColumn) = (layout.headings, layout.accountColumn)
-        return record
+        return layout
+    }
+}
+
+extension FileReading {
+    package init(_ notes: ReadingNotes) {
+        self.init()
+        (sheet, otherSheets, encoding) = (notes.sheet, notes.otherSheets, notes.encoding)
+        (idColumn, remarks) = (notes.idColumn, notes.remarks)
+        (emptyCells, invalidCells) = (notes.emptyCells, notes.invalidCells)
+        firstInvalid = notes.firstInvalid.map { row in .with { ($0.line, $0.value) = (row.line, row.value) } }
     }
 }

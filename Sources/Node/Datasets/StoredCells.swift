@@ -6,16 +6,26 @@ struct StoredCells: Hashable, PackedRecord {
     var cells: [Cell]
     /// What the row said, if the file was an answer table.
     var earlier: EarlierAnswer?
+    /// From state version 8 on.
+    var look: RowLook?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(cells: coder.next(\.cells), earlier: coder.next(\.earlier))
+        try Self(cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look))
     }
 
     var bytes: [UInt8] { encoded() }
 }
 
-extension StoredCells {
-    init(_ row: TableRow) { self.init(cells: row.cells, earlier: row.earlier) }
+extension RowLook: PackedRecord {
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(places: coder.next(\.places), isHidden: coder.next(\.isHidden))
+    }
+}
+
+extension RowLook.Place: PackedRecord {
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(format: coder.next(\.format), isHidden: coder.next(\.isHidden))
+    }
 }
 
 extension Cell: Coded {

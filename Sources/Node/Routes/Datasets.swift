@@ -82,22 +82,26 @@ extension Endpoints {
         guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
         var upload = DatasetUpload(name: name, questions: questions)
         (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
-        (upload.column, upload.sheet) = (operation.column, operation.sheet)
+        upload.choices = ReadingChoices(
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet, encoding: operation.encoding
+        )
         upload.lane = operation.priority ?? .normal
         (upload.settings.maxConnections, upload.settings.maxAgeSeconds) = (
             operation.maxConnections, operation.maxAgeSeconds
         )
         upload.settings.everySeconds = operation.everySeconds
-        let hasReplaced: Bool
+        let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
-            hasReplaced = try await upload.store(file.bytes, with: access(call))
+            stored = try await upload.store(file.bytes, with: access(call))
         } catch let error as TableError {
             throw HTTPProblem(error).closing()
         } catch let refusal as Refusal {
             throw HTTPProblem(refusal, trace: call.trace.traceID).closing()
         }
         do {
-            return Answer(hasReplaced ? 200 : 201, try await summary(of: name, call, patiently: true))
+            var dataset: Dataset = try await summary(of: name, call, patiently: true)
+            dataset.reading = FileReading(stored.notes)
+            return Answer(stored.hasReplaced ? 200 : 201, dataset)
         } catch let refusal as Refusal {
             throw refusal.afterAChange
         }
@@ -105,14 +109,15 @@ extension Endpoints {
 
     private func preview(_ operation: PreviewDataset, _ call: Call) async throws -> DatasetPreview {
         guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
-        let options = ReadingOptions(
-            purpose: .dataset, column: operation.column, sheet: operation.sheet,
-            scratchFolder: environment.scratchFolder)
+        let choices = ReadingChoices(
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet, encoding: operation.encoding
+        )
+        let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
         do {
             _ = try await TableReader.read(file.bytes, options) { layout, rows in
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
-                preview.otherSheets = layout.otherSheets
+                (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
                     .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.user?.screenName.folded) }
                 }

@@ -12,7 +12,7 @@ extension Endpoints {
         if let stream = call.rows { return try await addStream(stream, operation, call) }
         let parameters = [
             ("service", operation.$service), ("priority", operation.$priority), ("ask", operation.ask),
-            ("column", operation.column), ("sheet", operation.sheet),
+            ("column", operation.column), ("sheet", operation.sheet), ("idColumn", operation.idColumn),
         ]
         if let name = parameters.first(where: { $0.1 != nil })?.0 {
             throw MalformedCall(
@@ -32,8 +32,8 @@ extension Endpoints {
 
     /// Reads a file in batches: while one is stored the next is read, and no more than that is read ahead.
     private func addStream(_ stream: RowStream, _ operation: AddUsers, _ call: Call) async throws -> ImportOutcome {
-        var options = ReadingOptions(
-            purpose: .users, column: operation.column, sheet: operation.sheet, scratchFolder: environment.scratchFolder)
+        let choices = ReadingChoices(column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet)
+        var options = ReadingOptions(purpose: .users, choices: choices, scratchFolder: environment.scratchFolder)
         options.isNDJSON = stream.isNDJSON
         let mark = ImportMark(service: operation.service, ask: operation.ask, lane: operation.priority)
         var tally = ImportOutcome()

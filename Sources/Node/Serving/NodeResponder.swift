@@ -56,6 +56,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         gatekeeper.remember(exchange, answer, on: channel)
         note(answer, exchange, after: ContinuousClock.now - begun)
         addCommonFields(to: &answer, exchange)
+        if let mark = request.head.endMark { answer = answer.ending(with: mark) }
         try await request.connection.write(answer, to: request.head.method)
     }
 

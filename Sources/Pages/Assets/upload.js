@@ -2,7 +2,12 @@
 
 import { call, find, input, on, Problem, part, textTable } from "./api.js";
 
-/** @typedef {{ columns: string[], column: number, otherSheets: number, rows: { cells: string[], account?: string }[] }} Preview */
+/**
+ * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
+ *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[] }} Reading
+ * @typedef {{ columns: string[], column: number, otherSheets: number, reading?: Reading,
+ *   rows: { cells: string[], account?: string }[] }} Preview
+ */
 
 // The node chooses the column by the first megabyte.
 const sampleBytes = 2 << 20;
@@ -33,8 +38,22 @@ async function freeName(title) {
   return name;
 }
 
+/** What its owner should know about how a file is read. @param {Reading} reading @returns {string[]} */
+function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCells, firstInvalid }) {
+  const cells = firstInvalid.map(({ line, value }) => `“${value}” in row ${line}`).join(", ");
+  return [
+    otherSheets.length > 0 ? `Only the sheet “${sheet}” is read. These have rows too: ${otherSheets.join(", ")}.` : "",
+    encoding && encoding !== "UTF-8" ? `The text is read as ${encoding}.` : "",
+    // What follows the semicolon is for the command line.
+    ...remarks.filter(remark => !remark.startsWith("if ")).map(remark => `Ids: ${remark.replace(/; --id-column.*/, "")}.`),
+    emptyCells > 0 ? `Rows with an empty cell: ${emptyCells}.` : "",
+    invalidCells > 0 ? `Cells that name no account: ${invalidCells}, such as ${cells}.` : "",
+  ].filter(Boolean);
+}
+
 class UploadForm {
   #column = find("column", HTMLSelectElement);
+  #ids = find("id-column", HTMLSelectElement);
   #reading = new AbortController();
 
   /** @returns {File | undefined} */
@@ -45,14 +64,17 @@ class UploadForm {
   /** @param {string} column @returns {URLSearchParams} */
   #options(column) {
     const sheet = input("sheet").value.trim();
-    return new URLSearchParams({ ...(column && { column }), ...(sheet && { sheet }) });
+    const choices = { column, sheet, idColumn: this.#ids.value, encoding: input("encoding").value.trim() };
+    return new URLSearchParams(Object.entries(choices).filter(([, value]) => value));
   }
 
   /** @returns {Promise<void>} */
   takeFile() {
     input("title").value = this.#file?.name.replace(/\.\w+(\.gz)?$/, "") ?? "";
     input("sheet").value = "";
+    input("encoding").value = "";
     part("sheets").hidden = true;
+    part("encodings").hidden = true;
     return this.preview("");
   }
 
@@ -63,6 +85,7 @@ class UploadForm {
     const { signal } = this.#reading;
     // Start must not send one file with the column of another.
     if (!column) part("preview").hidden = true;
+    if (!column) this.#ids.value = "";
     if (!this.#file) return;
     this.#say("Reading…");
     const body = await beginning(this.#file);
@@ -76,15 +99,23 @@ class UploadForm {
       if (unclear) this.#show(unclear, false);
       else if (!signal.aborted) this.#say(error.message, "failed");
       if (!unclear && this.#file.name.endsWith(".xlsx")) part("sheets").hidden = false;
+      if (error.message.includes("encoding")) part("encodings").hidden = false;
     }
   }
 
   /** @param {Preview} preview @param {boolean} isChosen @returns {void} */
-  #show({ columns, column, otherSheets, rows }, isChosen) {
+  #show({ columns, column, otherSheets, reading, rows }, isChosen) {
     if (rows.length === 0) return this.#say("This file has no rows below its headings.", "failed");
     const headings = columns.map((heading, index) => heading || `column ${index + 1}`);
-    const choices = headings.map((heading, index) => new Option(heading, String(index + 1)));
-    this.#column.replaceChildren(...(isChosen ? [] : [new Option("Please choose", "")]), ...choices);
+    const choices = () => headings.map((heading, index) => new Option(heading, String(index + 1)));
+    this.#column.replaceChildren(...(isChosen ? [] : [new Option("Please choose", "")]), ...choices());
+    if (!this.#ids.value) {
+      const found = new Option(reading?.idColumn ? `${reading.idColumn} (found)` : "None found", "");
+      this.#ids.replaceChildren(found, new Option("Go by the names", "none"), ...choices());
+    }
+    const sentences = isChosen && reading ? findings(reading) : [];
+    part("findings").replaceChildren(...sentences.map(text => Object.assign(document.createElement("li"), { textContent: text })));
+    if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
     this.#column.value = isChosen ? String(column) : "";
     const cells = rows.map(row => [...(isChosen ? [row.account ?? "no account"] : []), ...row.cells]);
     part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
@@ -124,8 +155,10 @@ class UploadForm {
 export function enableUpload(section) {
   const form = new UploadForm();
   input("file").addEventListener("change", () => form.takeFile());
-  input("sheet").addEventListener("change", () => form.preview(""));
-  part("column").addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
+  for (const id of ["sheet", "encoding"]) input(id).addEventListener("change", () => form.preview(""));
+  for (const id of ["column", "id-column"]) {
+    part(id).addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
+  }
   // A browser keeps the chosen file when the page is reloaded.
   if (input("file").files?.length) form.takeFile();
   on(section, "submit", () => form.start());

@@ -78,9 +78,12 @@ struct DatasetPages {
             <input id="file" type="file"></label>
             <p id="reading" role="status" class="note">Excel (.xlsx), CSV, TSV or JSON. Only operators see its columns.</p>
             <div id="sheets" hidden><label for="sheet">Sheet, if not the first</label><input id="sheet" type="text"></div>
+            <div id="encodings" hidden><label for="encoding">Encoding, such as Windows-1250</label><input id="encoding" type="text"></div>
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>
+            <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>
             <div><label for="title">Title</label><input id="title" type="text" maxlength="200" required></div></div>
+            <ul id="findings" class="note"></ul>
             <div id="first-rows" class="wide" tabindex="0"></div>
             <fieldset><legend>Questions</legend>\(choices)</fieldset>
             <div class="buttons"><button id="start">Start</button></div></div></form></section>

@@ -30,7 +30,8 @@ package enum AccountCell {
         private static func cleaned(_ text: String) -> Self {
             guard let plain = WrittenName.trimmed(text) else { return .invalid(.invalidAccountID) }
             if plain.isEmpty || missingIDs.contains(plain.lowercased()) { return .none }
-            if let id = AccountID(String(plain)) { return .known(id) }
+            // rtweet writes an `x` before an id, so that spreadsheets leave it alone.
+            if let id = AccountID(String(plain.trimmingPrefix("x"))) { return .known(id) }
             let digits = plain.prefix { ("0"..."9").contains($0) }
             let rest = plain[digits.endIndex...]
             if rest.first == ".", rest.dropFirst().allSatisfy({ $0 == "0" }) {
@@ -51,6 +52,15 @@ package enum AccountCell {
         let digits = id.text.utf8
         guard digits.count > exactDigits, id.platform.definition.idsAreNumbers else { return false }
         return digits.suffix(min(digits.count - exactDigits, 2)).allSatisfy { $0 == UInt8(ascii: "0") }
+    }
+
+    /// Whether a long id could have come out of a floating-point number: as its exact value, or in its shortest digits.
+    static func mayBeRounded(_ id: AccountID) -> Bool {
+        guard let number = UInt64(id.text), number > 1 << 53 else { return looksRounded(id) }
+        let shortest: [UInt8] = "\(Double(number))".utf8.prefix { $0 != UInt8(ascii: "e") }.filter(\.isDigit)
+        let digits: String.UTF8View = id.text.utf8
+        return looksRounded(id) || UInt64(exactly: Double(number)) == number
+            || digits.starts(with: shortest) && digits.dropFirst(shortest.count).allSatisfy { $0 == UInt8(ascii: "0") }
     }
 
     static func isName(_ text: String) -> Bool { ScreenName(text) != nil }

@@ -1,8 +1,15 @@
 import Checks
 
-/// Chooses the column of accounts, and that of their ids, by the evidence of headings and cells. It never guesses.
+/// Chooses the column of accounts by the evidence of headings and cells. It never guesses.
 struct ColumnChoice {
-    private struct Column {
+    /// The option with which a user chooses a column, and its name over HTTP.
+    enum Option: String {
+        case names = "column", ids = "idColumn"
+
+        var flag: String { self == .names ? "--column" : "--id-column" }
+    }
+
+    struct Column {
         var index: Int
         var text: String
         var heading: Heading
@@ -13,11 +20,11 @@ struct ColumnChoice {
         var isAddresses: Bool { meaning == .address || shape[.address] * 2 > shape.filled }
     }
 
-    private let columns: [Column]
-    private let rows: ArraySlice<Record>
-    private let hasHeader: Bool
-    private let origin: ColumnPlan.Origin
-    private let purpose: ReadingOptions.Purpose
+    let columns: [Column]
+    let rows: ArraySlice<Record>
+    let hasHeader: Bool
+    let origin: ColumnPlan.Origin
+    let purpose: ReadingOptions.Purpose
 
     /// - Parameters:
     ///   - headings: `nil` for a file without a header.
@@ -55,22 +62,29 @@ struct ColumnChoice {
     /// - Parameter wanted: the heading or the number that the user gave.
     func names(wanted: String?) throws(TableError) -> Int {
         guard let wanted else { return try byEvidence().index }
-        let called = Self.columns(called: wanted, in: columns.map(\.text)).map { columns[$0] }
-        let numbered = columns.first { $0.index + 1 == Int(wanted) }
-        guard let column = numbered ?? called.first else {
-            throw unclear("it has no column \(TableError.quoted(wanted))", field: "column")
-        }
-        guard numbered != nil || called.count == 1 else {
-            throw unclear("two columns are called \(TableError.quoted(wanted))", field: "column")
-        }
+        let column: Column = try column(wanted, option: .names)
         if holdsIDs(column), purpose == .users { throw .idsOnly("in column \(label(column))") }
         return column.index
     }
 
-    private func byEvidence() throws(TableError) -> Column {
-        let headed = columns.filter(isHeadedAsAccounts)
+    func column(_ wanted: String, option: Option) throws(TableError) -> Column {
+        let called: [Column] = Self.columns(called: wanted, in: columns.map(\.text)).map { columns[$0] }
+        let numbered: Column? = columns.first { $0.index + 1 == Int(wanted) }
+        guard let column = numbered ?? called.first else {
+            throw unclear("it has no column \(TableError.quoted(wanted))", option: option)
+        }
+        guard numbered != nil || called.count == 1 else {
+            throw unclear("two columns are called \(TableError.quoted(wanted))", option: option)
+        }
+        return column
+    }
+
+    func byEvidence() throws(TableError) -> Column {
+        let headed: [Column] = columns.filter { isHeadedAsAccounts($0) && !isOutranked($0) }
         if let best = try best(of: headed) {
             try refuseOtherPlatform(than: best)
+            if let rival = equalRival(of: best) { throw twoColumns(best, rival) }
+            try refuseOtherNetwork(in: best)
             return best
         }
         if let only = try one(of: columns.filter(\.isCertain)) {
@@ -82,21 +96,26 @@ struct ColumnChoice {
         let filled = columns.filter { $0.shape.filled > 0 }
         let weak: Column? = try byWeakEvidence()
         if purpose == .dataset, let ids = try onlyIDs(among: filled, rather: weak) { return ids }
-        if let weak { return weak }
+        if let weak {
+            try refuseOtherNetwork(in: weak)
+            return weak
+        }
         if purpose == .users,
             let ids = filled.first(where: holdsIDs)
                 ?? (filled.count == 1 && filled[0].shape.isNumbers ? filled[0] : nil)
         {
             let hasOthers = filled.contains { $0.shape.isMostlyNames }
             var error = TableError.idsOnly("in column \(label(ids))")
-            if hasOthers { error.description += ". If it has one, \(remedy)" }
+            if hasOthers { error.description += ". If it has one, \(remedy(.names))" }
             throw error
         }
-        throw unclear("no column clearly holds accounts")
+        let nested: [String] = columns.flatMap { NestedColumn.paths(below: $0.text, in: rows.first?[$0.index] ?? "") }
+        let hint: String = ", but JSON in it may: give --column " + TableError.listing(nested.map(TableError.quoted))
+        throw unclear("no column clearly holds accounts" + (nested.isEmpty ? "" : hint))
     }
 
     /// Whether the heading means an account, and the cells do not say otherwise.
-    private func isHeadedAsAccounts(_ column: Column) -> Bool {
+    func isHeadedAsAccounts(_ column: Column) -> Bool {
         let shape = column.shape
         switch column.meaning {
         case .screenName: return shape.names + shape[.digits] > 0
@@ -108,7 +127,7 @@ struct ColumnChoice {
                 && (column.heading.platform != nil && !column.heading.folded.hasSuffix("name") || !shape.isProse)
         case .phrase: return shape.isMostlyNames && !shape.isProse
         // Many people call a name their `Twitter ID`.
-        case .accountID: return column.heading.platform != nil && shape.isMostlyNames
+        case .accountID: return column.heading.platform != nil && shape.isMostlyNames && !holdsIDs(column)
         case .mention:
             return shape.isCertain
                 || column.heading.platform?.definition.namesResemble == .domains && shape[.domain] * 2 > shape.filled
@@ -170,7 +189,7 @@ struct ColumnChoice {
     }
 
     /// The column whose heading comes first in a list.
-    private func first(of rivals: [Column], by order: [String]) throws(TableError) -> Column? {
+    func first(of rivals: [Column], by order: [String]) throws(TableError) -> Column? {
         for word in order {
             let found = rivals.filter { $0.heading.folded == word }
             if found.count > 1 { throw unclear("two columns are called \(word)") }
@@ -244,15 +263,26 @@ struct ColumnChoice {
     // MARK: Ids
 
     private func holdsIDs(_ column: Column) -> Bool {
-        column.shape.isCertainIDs || column.meaning == .accountID && column.shape.isNumbers
+        guard column.meaning == .accountID, purpose == .dataset else {
+            return column.shape.isCertainIDs || column.meaning == .accountID && column.shape.isNumbers
+        }
+        let shape = IDShape(rows, column: column.index)
+        return column.shape.isCertainIDs || column.shape.isNumbers || shape.isMostlyNumbers || shape.isMostlyCertain
     }
 
     /// The column of ids that has the accounts, unless they fit the names that weak evidence has found.
     private func onlyIDs(among filled: [Column], rather weak: Column?) throws(TableError) -> Column? {
-        let found: [Column] = filled.filter {
-            holdsIDs($0) || filled.count == 1 && hasIDs(inColumn: $0.index) && !numbersRows($0)
+        let found: [Column] = filled.filter { column in
+            let shape = IDShape(rows, column: column.index)
+            // An X archive has nothing but ids. Elsewhere, a table may give its people numbers of its own.
+            guard origin == .objects || !shape.isCounting || filled.count == 1 && !numbersRows(column) else {
+                return false
+            }
+            return holdsIDs(column) || filled.count == 1 && hasIDs(inColumn: column.index) && !numbersRows(column)
         }
-        guard let first = found.first, weak.map({ fits(first, platforms(in: $0)) }) != true else { return nil }
+        guard let first = found.first,
+            weak.map({ IDShape(rows, column: first.index).fits(platforms(in: $0)) }) != true
+        else { return nil }
         func id(_ column: Column, _ row: Record) -> AccountID? {
             let text: String = row.account(at: column.index)
             return AccountCell.certainID(in: text) ?? AccountID(text)
@@ -265,7 +295,7 @@ struct ColumnChoice {
     }
 
     /// Whether the column counts from 0 or 1.
-    private func numbersRows(_ column: Column) -> Bool {
+    func numbersRows(_ column: Column) -> Bool {
         let numbers: [Int?] = rows.map { Int($0[column.index]) }
         return (0...1).contains { first in numbers.elementsEqual(first..<first + numbers.count) { $0 == $1 } }
     }
@@ -276,77 +306,30 @@ struct ColumnChoice {
         return holdsIDs(column) || column.shape.isNumbers && (!hasHeader || column.meaning == .bareID)
     }
 
-    /// Whether most long ids of a column end in the zeros that rounding leaves. A few real ids do, too.
-    func areRounded(inColumn index: Int) -> Bool {
-        let long: [AccountID] = rows.compactMap { AccountID($0[index]) }.filter {
-            $0.text.utf8.count > AccountCell.exactDigits
-        }
-        return long.count(where: AccountCell.looksRounded) * 2 > long.count
-    }
-
-    /// The column with the ids of the accounts in column `names`.
-    ///
-    /// - Parameter isWanted: the user chose the column of names, so the ids may belong to another one.
-    /// - Returns: `isStrict` if a value that is no id makes its row invalid.
-    func ids(beside names: Int, isWanted: Bool) throws(TableError) -> (index: Int, isStrict: Bool)? {
-        guard let own = columns.first(where: { $0.index == names }) else { return nil }
-        let platforms = platforms(in: own)
-        var others = columns.filter { $0.index != names }
-        if isWanted, (try? byEvidence())?.index != names {
-            let hasRival = others.contains {
-                isHeadedAsAccounts($0) && !self.platforms(in: $0).isDisjoint(with: platforms)
-            }
-            if hasRival { return nil }
-            others.removeAll { !fits($0, platforms) }
-        }
-        // Ids of the other platform belong to no name here.
-        others.removeAll { $0.heading.platform.map { !platforms.isEmpty && !platforms.contains($0) } ?? false }
-        if let first = try first(of: others, by: Heading.accountIDs) { return (first.index, true) }
-        let found = others.filter { column in
-            fits(column, platforms)
-                && (column.meaning == .accountID
-                    || column.shape.isCertainIDs && (!hasHeader || column.meaning == .bareID))
-        }
-        return found.count == 1 ? (found[0].index, false) : nil
-    }
-
-    /// Whether the numbers of a column can stand for accounts without their names. They cannot if they count the rows, or
-    /// if the names are of a platform whose ids are no numbers.
-    func believesNumbers(inColumn index: Int, beside names: Int) -> Bool {
-        guard let ids = columns.first(where: { $0.index == index }), !numbersRows(ids),
-            let own = columns.first(where: { $0.index == names })
-        else { return false }
-        let found: Set<Platform> = platforms(in: own)
-        return found.isEmpty || found.contains { $0.definition.idsAreNumbers }
-    }
-
-    private func fits(_ ids: Column, _ platforms: Set<Platform>) -> Bool {
-        platforms.contains { ids.shape[$0.definition.idsAreNumbers ? .digits : .certainID] > 0 }
-    }
-
-    private func platforms(in column: Column) -> Set<Platform> {
+    func platforms(in column: Column) -> Set<Platform> {
         Set(rows.compactMap { ScreenName(typed: $0.account(at: column.index))?.platform })
     }
 
     // MARK: Refusals
 
-    private func twoColumns(_ first: Column, _ second: Column) -> TableError {
+    func twoColumns(_ first: Column, _ second: Column) -> TableError {
         let labels = [first, second].sorted { $0.index < $1.index }.map(label)
         return unclear("two columns hold accounts, \(labels[0]) and \(labels[1])")
     }
 
-    private func unclear(_ cause: String, field: String = "screenName") -> TableError {
-        TableError("\(cause); \(remedy)", field: field)
+    /// - Parameter option: the one that the user gave, and whose value is at fault.
+    func unclear(_ cause: String, option: Option? = nil) -> TableError {
+        TableError("\(cause); \(remedy(option ?? .names))", field: option?.rawValue ?? "screenName")
     }
 
-    private var remedy: String {
-        let shown = columns.filter { !$0.text.isEmpty || $0.shape.filled > 0 }
-        return "choose one with --column HEADING or --column NUMBER (over HTTP: column=). The columns are: "
-            + TableError.listing(shown.map(label))
+    private func remedy(_ option: Option) -> String {
+        let shown: [Column] = columns.filter { !$0.text.isEmpty || $0.shape.filled > 0 }
+        return "choose one with \(option.flag) HEADING or \(option.flag) NUMBER (over HTTP: \(option.rawValue)=). "
+            + "The columns are: " + TableError.listing(shown.map(label))
     }
 
     /// The number of a column, with its heading or else its first cell.
-    private func label(_ column: Column) -> String {
+    func label(_ column: Column) -> String {
         let text = hasHeader ? column.text : rows.lazy.map { $0[column.index] }.first { !$0.isEmpty } ?? ""
         return "\(column.index + 1) \(TableError.quoted(text))"
     }

@@ -18,20 +18,26 @@ struct ColumnPlan {
     let names: Int
     /// The platform that the heading of the names stands for.
     let platform: Platform?
+    let fillers: Fillers
+    /// Set if the names stand within JSON values.
+    let nested: NestedColumn?
     /// Whether the column `names` has ids, and whether a spreadsheet has rounded them.
     let hasOnlyIDs: Bool
     let areOnlyIDsRounded: Bool
-    private(set) var ids: Int?
-    /// Whether a value that is no id makes its row invalid in a list of users.
-    private(set) var areIDsStrict: Bool = false
-    /// Whether a number in the column `ids` is enough for a row without a name, and whether those numbers are rounded.
-    private(set) var believesNumbers: Bool = false
-    private(set) var areIDsRounded: Bool = false
+    private(set) var ids = IDColumn()
     let added: AddedColumns?
     /// Whether the added columns are surely about these names. An answer table does not say which column was checked.
     let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
     let firstLine: Int
+    private(set) var headerRow: Record?
+    private(set) var hasTitles: Bool = false
+
+    /// The heading of the ids that are used.
+    var idHeading: String? {
+        let column: Int? = (added?.usesIDs == true ? added?.positions["accountID"] : nil) ?? ids.index
+        return column.map { header?[$0] ?? "column\($0 + 1)" }
+    }
 
     /// Finds the header and the columns from the first rows of a text or a sheet.
     init(rows sample: [Record], origin: Origin, _ options: ReadingOptions) throws(TableError) {
@@ -40,7 +46,7 @@ struct ColumnPlan {
         if let odd = top.first(where: { $0.cells.contains(where: \.text.hasEndlessMarks) }) {
             throw TableError("a letter on line \(odd.line) has thousands of accents; remove it")
         }
-        let found = HeaderSearch(sample).find(column: options.column)
+        let found = HeaderSearch(sample).find(column: options.choices.column)
         var header = found.header.map { sample[$0].cells.map(\.text) }
         // Some programs fill every row up to the last column that they have.
         if let all = header, all.count > TableLimits.columns {
@@ -48,66 +54,61 @@ struct ColumnPlan {
         }
         try self.init(
             header: header, rows: sample[found.body...], origin: origin, line: sample[found.header ?? 0].line, options)
+        (headerRow, hasTitles) = (found.header.map { sample[$0] }, (found.header ?? found.body) > 0)
     }
 
     /// Finds the columns from the first JSON objects.
     ///
     /// - Parameter isPage: the objects stood in a page of an API.
     init(keys: [String], rows sample: [Record], isPage: Bool, _ options: ReadingOptions) throws(TableError) {
-        try self.init(header: keys, rows: sample[...], origin: .objects, line: 1, options)
-        guard ids == nil, ["username", "screen_name"].contains(keys[names]) else { return }
-        // An object of the X API has `id_str` in version 1. In version 2, its `id` is a text and no row number.
-        if let exact = keys.firstIndex(of: "id_str") {
-            (ids, believesNumbers) = (exact, true)
-        } else if let bare = keys.firstIndex(of: "id") {
-            let cells = sample.filter { !$0[bare].isEmpty }.map { $0.cells[bare] }
-            let areTexts = cells.allSatisfy { $0.kind == .text }
-            let areLong = cells.contains { $0.text.utf8.count > Self.rowNumberDigits }
-            let isCounting = [0, 1].contains { first in zip(cells, first...).allSatisfy { Int($0.text) == $1 } }
-            let isVersion1 = areLong && (keys.contains("name") || keys[names] == "screen_name")
-            if areTexts ? isPage || !isCounting : isVersion1 { (ids, believesNumbers) = (bare, !isCounting) }
-        }
+        try self.init(header: keys, rows: sample[...], origin: .objects, line: 1, isPage: isPage, options)
     }
 
-    private static let rowNumberDigits: Int = 6
-
-    private init(header: [String]?, rows: ArraySlice<Record>, origin: Origin, line: Int, _ options: ReadingOptions)
-        throws(TableError)
-    {
+    private init(
+        header: [String]?, rows: ArraySlice<Record>, origin: Origin, line: Int, isPage: Bool = false,
+        _ options: ReadingOptions
+    ) throws(TableError) {
         let widths = rows.lazy.map { ($0.cells.lastIndex { !$0.isBlank } ?? 0) + 1 }
         let count = header?.count ?? widths.max() ?? 1
         guard count <= TableLimits.columns else { throw .tooManyColumns(line: line) }
-        let added = header.flatMap { AddedColumns($0, rows: rows) }
+        let choices: ReadingChoices = options.choices
+        let nested: NestedColumn? = header.flatMap { NestedColumn(choices, header: $0) }
+        let rows: ArraySlice<Record> = nested.map { rows.map($0.opened)[...] } ?? rows
+        let added: AddedColumns? = header.flatMap { AddedColumns($0, rows: rows, idColumn: choices.idColumn) }
         let own = (0..<count).filter { added?.all.contains($0) != true }
         let choice = ColumnChoice(headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
         self.origin = origin
         self.header = header
         self.count = count
         self.added = added
-        names = try choice.names(wanted: options.column)
+        self.nested = nested
+        names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
         platform = choice.platform(of: names)
+        fillers = Fillers(rows, column: names, purpose: options.purpose)
         areAnswersOwn = added != nil && !choice.hasRival(of: names)
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)
-        areOnlyIDsRounded = hasOnlyIDs && choice.areRounded(inColumn: names)
-        if !hasOnlyIDs, let found = try choice.ids(beside: names, isWanted: options.column != nil) {
-            (ids, areIDsStrict) = found
-            believesNumbers = choice.believesNumbers(inColumn: found.index, beside: names)
-            areIDsRounded = choice.areRounded(inColumn: found.index)
-        }
+        areOnlyIDsRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
+        let isSettled: Bool = hasOnlyIDs || nested?.hasIDs == true || added?.usesIDs == true && choices.idColumn != nil
+        if !isSettled { ids = try choice.ids(beside: names, choices, isPage: isPage) }
     }
 }
 
 /// The columns that an earlier answer table has besides its owner's.
 struct AddedColumns {
-    private let positions: [String: Int]
+    /// By their plain headings.
+    let positions: [String: Int]
     let all: Set<Int>
+    /// Whether `accountID` gives the rows their ids. The user may have chosen another column, or none.
+    let usesIDs: Bool
+    /// Whether a spreadsheet has rounded those ids.
+    let areIDsRounded: Bool
 
     private static let prefix: String = "dmcheck_"
     private static let verdicts: Set<String> = ["", "dm", "non_dm", "protected", "suspended", "nonexistent", "unknown"]
 
     /// `nil` if the header is not that of an answer table.
-    init?(_ header: [String], rows: ArraySlice<Record>) {
+    init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?) {
         func position(_ name: String) -> Int? {
             [Self.prefix + Self.prefix + name, Self.prefix + name, name].lazy.compactMap { header.lastIndex(of: $0) }
                 .first
@@ -138,14 +139,27 @@ struct AddedColumns {
         take(["changedAt", "previousVerdict"], after: "checkedAt", before: "flags") { _, _ in hasVerdict }
         self.positions = positions
         all = Set(positions.values)
+        let ids: Int = positions["accountID"] ?? 0
+        usesIDs = [nil, header[ids], String(ids + 1)].contains(idColumn)
+        areIDsRounded = IDShape(rows, column: ids).hasSurelyLostDigits
     }
 
-    func accountID(in record: Record) -> String { text("accountID", record) }
+    /// `nil` if it is missing or has lost digits.
+    func accountID(in record: Record) -> AccountID? {
+        guard case .known(let id) = AccountCell.Identifier(text("accountID", record)) else { return nil }
+        // This program writes an id as text.
+        let isNumber: Bool = positions["accountID"].map { record.cells[$0].kind == .number } ?? false
+        return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id
+    }
 
     func answer(in record: Record) -> EarlierAnswer {
-        EarlierAnswer(
+        var answer = EarlierAnswer(
             verdict: text("verdict", record), checkedAt: text("checkedAt", record),
             changedAt: text("changedAt", record), previousVerdict: text("previousVerdict", record))
+        (answer.currentName, answer.flags) = (text("currentName", record), text("flags", record))
+        answer.followings = positions["followings"].map { record[$0] }
+        answer.followers = positions["followers"].map { record[$0] }
+        return answer
     }
 
     private func text(_ name: String, _ record: Record) -> String { positions[name].map { record[$0] } ?? "" }

@@ -101,6 +101,8 @@ struct ColumnShape {
     var isCertain: Bool { self[.marked, .address] > 0 && self[.marked, .address, .certainID] * 3 >= filled }
     /// Whether the cells look like the names of people or things: `Ann`, `Bob Smith`.
     var isProse: Bool { self[.word, .other] * 2 > filled || names * 2 < filled }
+    /// Whether many cells cannot be names at all, and none is surely one.
+    var isFreeText: Bool { self[.other] * 3 >= filled && self[.marked, .address, .domain] == 0 }
     var isCertainIDs: Bool { names == 0 && self[.certainID] * 2 > filled }
     var isNumbers: Bool { names == 0 && self[.digits, .number] * 2 > filled }
 }
@@ -174,6 +176,18 @@ struct Heading {
         }
     }
 
+    /// How surely its words mean a platform's accounts, from 0 to 2. Any site has `username`.
+    var sureness: Int {
+        guard isExact else { return platform == nil ? 0 : 2 }
+        return platform != nil || folded.contains("screenname") ? 2 : folded.contains("handle") ? 1 : 0
+    }
+
+    /// Whether it heads the ids of the names under another heading, as `author_id` does for `author_handle`.
+    func isID(of names: Heading) -> Bool {
+        guard let noun = Self.nouns.first(where: names.folded.hasSuffix), names.folded != noun else { return false }
+        return ["id", "idstr", "userid", "did"].contains { names.folded.dropLast(noun.count) + $0 == folded }
+    }
+
     /// Whether every word is known to belong in a heading of accounts or ids.
     var isExact: Bool { meaning != .none && meaning != .mention && meaning != .phrase }
     /// Whether the heading is a usual one for something else, or for a list as a whole.
@@ -182,7 +196,7 @@ struct Heading {
     var isAboutOthers: Bool { Self.others.contains(folded) }
 
     private static func meaning(ofKnown parts: [Substring]) -> Meaning {
-        if parts == ["id"] || parts == ["id", "str"] { return .bareID }
+        if parts == ["id"] || parts == ["id", "str"] || parts == ["uid"] { return .bareID }
         if parts.contains(where: idWords.contains) { return .accountID }
         if parts.contains(where: addressWords.contains) { return .address }
         if parts.contains(where: { platforms[$0] != nil || accountWords.contains($0) }) { return .account }
@@ -215,7 +229,7 @@ struct Heading {
     }
     private static let foreign: [String] = [
         "discord", "facebook", "github", "instagram", "linkedin", "mastodon", "telegram", "threads", "tiktok",
-        "youtube",
+        "youtube", "accountaddress",
     ]
     private static let nouns: [String] = ["handle", "username", "screenname"]
     private static let accountWords: Set<Substring> = [
@@ -224,7 +238,7 @@ struct Heading {
         "usuario", "perfil",
     ]
     private static let addressWords: Set<Substring> = ["url", "urls", "link", "links"]
-    private static let idWords: Set<Substring> = ["id", "ids", "did", "dids"]
+    private static let idWords: Set<Substring> = ["id", "ids", "uid", "did", "dids"]
     /// Longest first, so that the result does not depend on the order of a set.
     private static let vocabulary: [Substring] =
         (Array(platforms.keys) + accountWords + addressWords + idWords + ["name", "names", "str", "social", "media"])
@@ -238,6 +252,6 @@ struct Heading {
         "email", "emails", "mail", "file", "files", "filename", "firstname", "lastname", "fullname", "displayname",
         "surname", "party", "city", "country", "region", "organisation", "organization", "company", "title", "role",
         "category", "type", "group", "date", "year", "age", "note", "notes", "comment", "comments", "description",
-        "bio", "platform", "verdict",
+        "bio", "platform", "verdict", "cursor",
     ]
 }

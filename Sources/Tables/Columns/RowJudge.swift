@@ -35,14 +35,20 @@ struct RowJudge {
                 "its headings are too long: the limit is \(TableLimits.headingBytes >> 10) KiB for all; shorten them")
         }
         layout.headings.append(text)
-        guard plan.origin == .objects, options.column == nil, column != plan.names, column != plan.ids else { return }
+        guard plan.origin == .objects, options.choices.column == nil, column != plan.names, column != plan.ids.index
+        else { return }
         let heading = Heading(text)
         if heading.meaning == .screenName { otherNames.append(column) }
-        if Heading.accountIDs.contains(heading.folded) { otherIDs.append(column) }
+        let takesIDs: Bool = options.choices.idColumn == nil && !plan.ids.doubted.contains(column)
+        if takesIDs, Heading.accountIDs.contains(heading.folded), plan.added?.all.contains(column) != true {
+            otherIDs.append(column)
+        }
     }
 
     mutating func row(_ record: Record) throws(TableError) -> TableRow {
+        let record: Record = plan.nested?.opened(record) ?? record
         var row = TableRow(line: record.line, cells: record.cells)
+        (row.look, row.span) = (record.look, record.span)
         while row.cells.count > plan.count, plan.origin != .objects, row.cells.last?.isBlank == true {
             row.cells.removeLast()
         }
@@ -51,9 +57,9 @@ struct RowJudge {
         case .success(let user): row.user = user
         case .failure(let invalid): row.invalid = invalid
         }
-        if !record.links.isEmpty, record.account(at: plan.names) != record[plan.names] { layout.hasLinks = true }
         if let added = plan.added {
             row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
+            row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
             takeEarlierAnswer(of: record, added, into: &row)
         }
         // Text that is no object has no key. It is shown where the account would be.
@@ -62,7 +68,7 @@ struct RowJudge {
         }
         switch options.purpose {
         case .users: row.cells.removeLast(max(row.cells.count - layout.headings.count, 0))
-        case .dataset: try keep(row)
+        case .dataset: try keep(&row)
         }
         return row
     }
@@ -85,7 +91,7 @@ struct RowJudge {
     private static let longestTotal: Int = 8
 
     /// Checks the limits of a row whose cells are stored, and gives its extra cells headings.
-    private mutating func keep(_ row: TableRow) throws(TableError) {
+    private mutating func keep(_ row: inout TableRow) throws(TableError) {
         count += 1
         guard count <= TableLimits.rows else {
             throw .tooLarge("it has too many rows: the limit is \(TableLimits.rows); split it")
@@ -97,6 +103,7 @@ struct RowJudge {
             bytes += cell.text.utf8.count
         }
         guard bytes <= TableLimits.rowBytes else { throw .rowTooLarge(line: row.line) }
+        if let look = row.look, bytes + look.size > TableLimits.rowBytes { row.look = nil }
         while layout.headings.count < row.cells.count {
             try addHeading("column\(layout.headings.count + 1)", at: layout.headings.count)
         }
@@ -119,7 +126,7 @@ struct RowJudge {
         if isLenient, extra == 0 || plan.origin != .text, let id = id(withoutName: text, in: record) {
             return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
         }
-        guard column < record.cells.count, Self.isValue(record.cells[column]) else {
+        guard column < record.cells.count, record.cells[column].isValue || record.links[column] != nil else {
             return plan.origin == .workbook ? invalid(.invalidScreenName, text) : malformed
         }
         // In a text, a separator too many may have moved the name.
@@ -131,19 +138,22 @@ struct RowJudge {
             return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
         }
         guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),
-            !isPlaceholder(text, name), !isHeader(record, name),
+            !isPlaceholder(text, name), !plan.fillers.contains(text, name), !isHeader(record, name),
             isOfColumn(text, name)
         else {
             return invalid(.invalidScreenName, text)
         }
-        guard !isMoved, let place = filled(plan.ids, or: otherIDs, in: record) else {
+        let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
+        guard !isMoved, let cell = place.map({ record.cells[$0] }) ?? record.nestedID else {
             return .success(UserReference(screenName: name))
         }
-        let cell = record.cells[place]
-        let isStrict = !isLenient && (plan.areIDsStrict || place != plan.ids)
-        guard Self.isValue(cell) else { return isStrict ? malformed : .success(UserReference(screenName: name)) }
+        let isStrict: Bool = !isLenient && (plan.ids.isStrict || place != plan.ids.index)
+        guard cell.isValue else { return isStrict ? malformed : .success(UserReference(screenName: name)) }
         var id = AccountCell.Identifier(cell.text, on: name.platform)
-        if case .known(let known) = id, mayBeRounded(cell), AccountCell.looksRounded(known) {
+        if case .known(let known) = id,
+            mayBeRounded(cell) && AccountCell.looksRounded(known)
+                || plan.ids.isRounded && AccountCell.mayBeRounded(known)
+        {
             id = .invalid(.roundedAccountID)
         }
         switch id {
@@ -161,34 +171,35 @@ struct RowJudge {
         guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
         let hasLostDigits: Bool =
             plan.origin == .workbook && cell.kind == .number
-            ? id.text.utf8.count > AccountCell.exactDigits : plan.areOnlyIDsRounded && AccountCell.looksRounded(id)
+            ? id.text.utf8.count > AccountCell.exactDigits : plan.areOnlyIDsRounded && AccountCell.mayBeRounded(id)
         return hasLostDigits ? nil : id
     }
 
     /// The id of a row whose name is empty, if it is believable.
     private func id(withoutName text: String, in record: Record) -> AccountID? {
-        guard let place = filled(plan.ids, or: otherIDs, in: record), Self.isValue(record.cells[place]),
+        guard let place = filled(plan.ids.index, or: otherIDs, in: record), record.cells[place].isValue,
             AccountCell.isPlaceholder(text.withoutBlanks)
         else { return nil }
         let cell: Cell = record.cells[place]
         if let certain = AccountCell.certainID(in: cell.text) { return certain }
         // A line that ends before the name may be a count below the table.
-        guard plan.believesNumbers, place == plan.ids, plan.origin != .text || plan.names < record.cells.count,
+        guard plan.ids.believesNumbers, place == plan.ids.index,
+            plan.origin != .text || plan.names < record.cells.count,
             case .known(let id) = AccountCell.Identifier(cell.text), plan.platform ?? id.platform == id.platform
         else { return nil }
         let hasLostDigits: Bool =
             plan.origin == .workbook && cell.kind == .number
             ? id.text.utf8.count > AccountCell.exactDigits
-            : (plan.areIDsRounded || cell.kind == .number) && AccountCell.looksRounded(id)
+            : plan.ids.isRounded && AccountCell.mayBeRounded(id) || cell.kind == .number && AccountCell.looksRounded(id)
         return hasLostDigits ? nil : id
     }
 
     /// The id beside a broken handle.
     private func id(besides text: String, in record: Record) -> AccountID? {
-        guard text.utf8.count <= 2 * BlueskyPlatform.brokenHandle.utf8.count, let place = plan.ids,
+        guard text.utf8.count <= 2 * BlueskyPlatform.brokenHandle.utf8.count,
             text.withoutBlanks.trimmingPrefix("@") == BlueskyPlatform.brokenHandle
         else { return nil }
-        return AccountCell.certainID(in: record[place])
+        return AccountCell.certainID(in: plan.ids.index.map { record[$0] } ?? record.nestedID?.text ?? "")
     }
 
     /// Whether zeros at the end of a long id are taken for lost digits. A list of users keeps such an id from a text,
@@ -197,11 +208,9 @@ struct RowJudge {
         switch plan.origin {
         case .workbook: cell.kind == .number
         case .objects: cell.kind == .number && options.purpose == .dataset
-        case .text: options.purpose == .dataset
+        case .text: options.purpose == .dataset && options.choices.idColumn == nil
         }
     }
-
-    private static func isValue(_ cell: Cell) -> Bool { cell.kind != .json && cell.kind != .flag }
 
     /// The first of these columns in which the record has something.
     private func filled(_ column: Int?, or others: [Int], in record: Record) -> Int? {
@@ -245,25 +254,38 @@ struct RowJudge {
 
     private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
         guard let user = row.user else { return }
-        let identifier: AccountCell.Identifier = AccountCell.Identifier(added.accountID(in: record))
-        guard plan.areAnswersOwn else {
-            guard case .known(let id) = identifier else { return }
-            row.earlier = added.answer(in: record)
+        let (id, answer): (AccountID?, EarlierAnswer) = (added.accountID(in: record), added.answer(in: record))
+        let text: String = record.account(at: plan.names)
+        let isOtherPlatform: Bool = id.map { $0.platform != user.screenName.platform } ?? false
+        // The word is all that is left of a link, or a part of a cell that a separator too many has moved here.
+        let isLeftOver: Bool =
+            plan.areAnswersOwn && isOtherPlatform && plan.platform == nil
+            || answer.flags == AnswerFlag.invalid.rawValue && text.utf8.first == .space
+        if isLeftOver, CellShape(text) == .word {
+            row.user = nil
+            row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)
+            return
+        }
+        guard !isOtherPlatform, !isEdited(user.screenName, since: answer, about: id) else {
+            // The owner's own column of ids still has the account that was named before.
+            if user.accountID == id, !user.screenName.isID { row.user?.accountID = nil }
+            return
+        }
+        // The answer may be about the account in another column, unless it has this one's name.
+        guard plan.areAnswersOwn || ScreenName(answer.currentName) == user.screenName else {
+            guard let id else { return }
+            row.earlier = answer
             row.earlier?.onlyForID = id.text
             return
         }
-        if case .known(let id) = identifier {
-            guard id.platform == user.screenName.platform else {
-                // The answer was about the account in another column, or about a link of which only the label is left.
-                let text: String = record.account(at: plan.names)
-                if plan.platform == nil, CellShape(text) == .word {
-                    row.user = nil
-                    row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)
-                }
-                return
-            }
-            row.user?.accountID = id
-        }
-        row.earlier = added.answer(in: record)
+        if let id, added.usesIDs { row.user?.accountID = id }
+        row.earlier = answer
+    }
+
+    /// Whether the cell names another account than the one that was answered.
+    private func isEdited(_ name: ScreenName, since answer: EarlierAnswer, about id: AccountID?) -> Bool {
+        if let own = name.id { return id != nil && own != id }
+        guard let found = ScreenName(typed: answer.currentName), found != name else { return false }
+        return !answer.flags.split(separator: " ").contains { $0 == AnswerFlag.renamed.rawValue }
     }
 }

@@ -57,6 +57,7 @@ struct CSVRecords {
         let separator = if let declared { declared } else { try detectSeparator() }
         let plan = try ColumnPlan(rows: try sample(opening[...], separator), origin: .text, collector.options)
         try collector.begin(plan)
+        collector.shape.kind = .text(separator: separator)
         var joiner = CSVJoiner(separator: separator, limit: limit, plan: plan, purpose: collector.options.purpose)
         for line in opening where line.number >= plan.firstLine { try joiner.read(line, receive) }
         self.joiner = joiner
@@ -160,9 +161,9 @@ private struct CSVJoiner {
         case .isWhole:
             var bytes = open.lines[0].bytes
             for line in open.lines.dropFirst() { bytes += line.previousEnd.bytes + line.bytes }
-            let number = open.lines[0].number
+            let (number, span): (Int, Range<Int>) = (open.lines[0].number, open.lines[0].start..<line.end)
             open = OpenRecord()
-            try receive(Record(line: number, cells: fields.cells(of: bytes).cells))
+            try receive(Record(line: number, cells: fields.cells(of: bytes).cells, span: span))
         case .isBroken:
             try finish(receive)
             try begin(line, receive)
@@ -191,7 +192,10 @@ private struct CSVJoiner {
             }
             open = OpenRecord(lines: [line], size: line.bytes.count, platform: name?.platform)
         } else {
-            try receive(Record(line: line.number, cells: cells, fault: isOpen ? fault(.unclosedQuote) : nil))
+            try receive(
+                Record(
+                    line: line.number, cells: cells, fault: isOpen ? fault(.unclosedQuote) : nil,
+                    span: line.start..<line.end))
         }
     }
 
@@ -226,7 +230,7 @@ private struct CSVJoiner {
         // An answer table was written by a program.
         guard let plan, plan.added == nil, open.rows * 2 > open.inside else { return false }
         // Any word is a name on X, so without ids the lines of an address look like rows.
-        if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids == nil,
+        if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids.index == nil,
             open.rows <= Self.addressLines
         {
             return false
@@ -240,7 +244,7 @@ private struct CSVJoiner {
     private func isRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
         let cells = fields.cells(of: line.bytes).cells
         guard cells.count == plan.count, !cells.contains(where: { $0.text.utf8.first == .space }) else { return false }
-        let id = plan.ids.map { cells[$0].text } ?? ""
+        let id = plan.ids.index.map { cells[$0].text } ?? ""
         guard let name = ScreenName(typed: cells[plan.names].text) else { return false }
         // Any word is a name on X. Below a Bluesky handle it is only a word.
         if open.platform?.definition.namesResemble == .domains, name.platform.definition.namesResemble == .words,
@@ -249,71 +253,5 @@ private struct CSVJoiner {
             return false
         }
         return AccountCell.Identifier(id) != .invalid(.invalidAccountID)
-    }
-}
-
-/// A lenient parser for the cells of one record.
-///
-/// A quotation mark is special only at the start of a cell (not in `6'2" and growing`).
-private struct CSVFields {
-    let separator: UInt8
-
-    /// - Returns: `isOpen` if a quotation mark is not closed. That mark is then read as part of its cell.
-    func cells(of record: ArraySlice<UInt8>) -> (cells: [Cell], isOpen: Bool) {
-        record.withUnsafeBufferPointer { bytes in
-            var cells: [Cell] = []
-            var separators = 0
-            for byte in bytes where byte == separator { separators += 1 }
-            cells.reserveCapacity(separators + 1)
-            var isOpen = false
-            var start = 0
-            while start <= bytes.count {
-                var first = start
-                while first < bytes.count, bytes[first] == .space, separator != .space { first += 1 }
-                var close: Int?
-                if !isOpen, first < bytes.count, bytes[first] == .quote {
-                    close = Self.closingQuote(in: bytes, from: first + 1)
-                    isOpen = close == nil
-                }
-                var end = close ?? first
-                while end < bytes.count, bytes[end] != separator { end += 1 }
-                let text =
-                    close.map { Self.quoted(bytes, start..<end, marks: (first, $0)) }
-                    ?? String(cell: UnsafeBufferPointer(rebasing: bytes[start..<end]))
-                cells.append(Cell(FormulaGuard.removed(from: text)))
-                start = end + 1
-            }
-            return (cells, isOpen)
-        }
-    }
-
-    /// Where a quoted text ends: at the first quotation mark that is not doubled.
-    static func closingQuote(in bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Int? {
-        var index = start
-        while index < bytes.count {
-            if bytes[index] == .quote {
-                guard index + 1 < bytes.count, bytes[index + 1] == .quote else { return index }
-                index += 1
-            }
-            index += 1
-        }
-        return nil
-    }
-
-    private static func quoted(_ bytes: UnsafeBufferPointer<UInt8>, _ cell: Range<Int>, marks: (open: Int, close: Int))
-        -> String
-    {
-        // With text after the closing mark, the marks are the writer's own: `"Red" Smith`.
-        guard bytes[(marks.close + 1)..<cell.upperBound].allSatisfy({ $0 <= .space }) else {
-            return String(cell: UnsafeBufferPointer(rebasing: bytes[cell]))
-        }
-        let text = UnsafeBufferPointer(rebasing: bytes[(marks.open + 1)..<marks.close])
-        guard text.contains(.quote) else { return String(cell: text) }
-        var isDoubled = false
-        let plain = text.filter { byte in
-            isDoubled = byte == .quote && !isDoubled
-            return !isDoubled
-        }
-        return String(cell: plain[...])
     }
 }

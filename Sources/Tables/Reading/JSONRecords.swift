@@ -52,8 +52,10 @@ struct JSONRecords {
     /// The keys under which APIs and exports have their list.
     private static let listKeys: [String] = [
         "data", "users", "profiles", "follows", "followers", "following", "actors", "accounts", "members", "items",
-        "results", "records", "rows",
+        "results", "records", "rows", "repostedBy", "likes", "feed", "posts", "statuses",
     ]
+    /// Lists of Bluesky's API whose entries have the account under a key: a like, and an item of a list.
+    private static let wrappers: [String: String] = ["likes": "actor", "items": "subject"]
     /// The keys of a page of the X API that has no users.
     private static let emptyPageKeys: Set<String> = ["meta", "errors", "includes"]
 
@@ -62,6 +64,8 @@ struct JSONRecords {
         self.shape = shape
         self.collector = collector
         collector.origin = .objects
+        collector.isPage = isWrapped
+        collector.shape.kind = .json(isLines: shape == .lines)
     }
 
     static func tooLong(line: Int) -> TableError {
@@ -127,6 +131,7 @@ struct JSONRecords {
         }
         if isObject, mayBePage, let rows = rows(ofPage: items, value) {
             page = (value, rows[...])
+            collector.shape.kind = .json(isLines: false)
             return
         }
         let limit = collector.options.purpose == .users ? TableLimits.lineBytes : 8 * TableLimits.rowBytes
@@ -198,24 +203,34 @@ struct JSONRecords {
         value.bytes.withUnsafeBufferPointer { bytes in
             func isNested(_ item: JSONScanner.Item) -> Bool { bytes[item.range.lowerBound] | 0x20 == .openBrace }
             guard members.contains(where: isNested) else { return nil }
-            let lists = members.filter { isNested($0) && Self.listKeys.contains($0.key) }
+            let hasCursor: Bool = members.contains { $0.key == "cursor" }
+            let lists: [JSONScanner.Item] =
+                members.filter { isNested($0) && Self.listKeys.contains($0.key) } + members.filter { _ in hasCursor }
+            let wanted: String = collector.options.choices.column ?? ""
             guard
                 let list = lists.first(where: { $0.key == "data" })
                     ?? lists.first(where: { bytes[$0.range.lowerBound] == .openBracket })
             else { return members.allSatisfy { Self.emptyPageKeys.contains($0.key) } ? [] : nil }
             let isRow = members.contains { member in
-                guard !isNested(member) else { return false }
+                guard !isNested(member) else { return wanted.hasPrefix(member.key + ".") }
                 let meaning: Heading.Meaning = Heading(member.key).meaning
                 return meaning >= .account || meaning == .phrase || member.key == "checkedAt"
                     || meaning > .name && CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
-                    || member.key == collector.options.column
+                    || member.key == wanted
                     || member.key == "name" && (value.isElement || shape == .lines)
             }
             guard !isRow else { return nil }
             if list.key == "data" { collector.isPage = true }
             // The look-up of one user has an object in place of the list.
             guard bytes[list.range.lowerBound] == .openBracket else { return [list.range] }
-            return JSONScanner.items(of: bytes, in: list.range)?.map(\.range)
+            let wrapper: String? = Self.wrappers[list.key].flatMap { wanted.hasPrefix($0 + ".") ? nil : $0 }
+            return JSONScanner.items(of: bytes, in: list.range)?.map { entry in
+                guard let wrapper, let parts = JSONScanner.items(of: bytes, in: entry.range),
+                    !parts.contains(where: { Heading($0.key).meaning >= .accountID })
+                else { return entry.range }
+                return parts.first { $0.key == wrapper && bytes[$0.range.lowerBound] == .openBrace }?.range
+                    ?? entry.range
+            }
         }
     }
 }

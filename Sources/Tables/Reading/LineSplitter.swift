@@ -8,6 +8,10 @@ struct LineSplitter {
         /// What ended the line before this one. A quoted cell keeps it.
         var previousEnd: End
         var isTooLong: Bool = false
+        /// The bytes of the text before it.
+        var start: Int
+
+        var end: Int { start + bytes.count }
     }
 
     enum End {
@@ -31,6 +35,8 @@ struct LineSplitter {
     /// The last byte was `CR`: an `LF` right after it belongs to that end.
     private var isAfterReturn: Bool = false
     private var count: Int = 0
+    /// The bytes that were taken, and those before the present line.
+    private var offset: Int = 0, lineStart: Int = 0
 
     init(limit: Int) { self.limit = limit }
 
@@ -40,6 +46,8 @@ struct LineSplitter {
             if isAfterReturn, first == .lineFeed {
                 (isAfterReturn, lastEnd) = (false, .both)
                 text = text.dropFirst()
+                offset += 1
+                lineStart = offset
                 continue
             }
             isAfterReturn = false
@@ -50,6 +58,7 @@ struct LineSplitter {
             }
             let part = text.prefix(length)
             text = text.dropFirst(length)
+            offset += length
             if !isSkipping, begun.count + length > limit {
                 isSkipping = true
                 return line(ending: part.prefix(limit - begun.count), isTooLong: true)
@@ -60,6 +69,8 @@ struct LineSplitter {
             }
             let whole = isSkipping ? nil : line(ending: part)
             isSkipping = false
+            offset += 1
+            lineStart = offset
             isAfterReturn = end == .carriageReturn
             lastEnd = isAfterReturn ? .carriageReturn : .lineFeed
             if let whole { return whole }
@@ -78,6 +89,6 @@ struct LineSplitter {
             bytes = begun[...]
             begun = []
         }
-        return Line(number: count, bytes: bytes, previousEnd: lastEnd, isTooLong: isTooLong)
+        return Line(number: count, bytes: bytes, previousEnd: lastEnd, isTooLong: isTooLong, start: lineStart)
     }
 }

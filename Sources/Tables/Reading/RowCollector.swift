@@ -1,11 +1,14 @@
+import Values
+
 /// Takes the records of any format and holds their rows until they are handed out.
 ///
 /// The first records wait until the columns are known, so a file whose columns are unclear gives no row.
 final class RowCollector {
     let options: ReadingOptions
     var origin: ColumnPlan.Origin = .text
-    var otherSheets: Int = 0
-    /// Whether JSON objects stood in a page of an API.
+    var shape = FileShape()
+    var notes = ReadingNotes()
+    /// Whether JSON objects stood in a page of an API, or in an X archive.
     var isPage: Bool = false
     /// The keys of JSON objects, in the order of their first appearance.
     private(set) var keys: [String] = []
@@ -29,14 +32,19 @@ final class RowCollector {
 
     var layout: TableLayout {
         var layout = judge?.layout ?? TableLayout(headings: ["account"], accountColumn: 0)
-        layout.otherSheets = otherSheets
+        (layout.shape, layout.notes) = (shape, notes)
         return layout
     }
 
     func takeBatch() -> [TableRow]? { full.isEmpty ? nil : full.removeFirst() }
 
     /// For a format that finds the columns itself.
-    func begin(_ plan: ColumnPlan) throws(TableError) { judge = try RowJudge(plan, options) }
+    func begin(_ plan: ColumnPlan) throws(TableError) {
+        judge = try RowJudge(plan, options)
+        (notes.idColumn, notes.remarks) = (plan.idHeading, plan.ids.remarks)
+        (shape.header, shape.hasExtras) = (plan.headerRow.map { ($0.line, $0.span) }, plan.hasTitles)
+        (shape.width, shape.added) = (plan.headerRow?.cells.count ?? 0, plan.added?.positions ?? [:])
+    }
 
     func addKey(_ key: String) throws(TableError) {
         try judge?.addHeading(key, at: keys.count)
@@ -48,12 +56,24 @@ final class RowCollector {
 
     func add(_ record: Record) throws(TableError) {
         guard !record.isBlank else { return addGap() }
-        if let row = try judge?.row(record) { return add(row) }
+        if let row = try judge?.row(record) {
+            shape.width = max(shape.width, record.cells.count)
+            shape.firstRow = min(shape.firstRow, record.span.lowerBound)
+            if record.fault != nil, shape.obstacle == nil {
+                shape.obstacle = "line \(record.line) is broken, as by a quotation mark that is not closed; correct it"
+            }
+            return add(row)
+        }
         sample.append(record)
         sample[sample.count - 1].followsGap = isAfterGap
         isAfterGap = false
         sampleBytes += record.size
         if sample.count >= TableLimits.sampleRows || sampleBytes >= TableLimits.sampleBytes { try decide() }
+    }
+
+    /// For a format that needs the columns after its last row, and before its end.
+    func findColumns() throws(TableError) {
+        if judge == nil, !sample.isEmpty { try decide() }
     }
 
     func finish() throws(TableError) {
@@ -107,6 +127,10 @@ final class RowCollector {
 
     private func append(_ row: TableRow) {
         rows.append(row)
+        if let invalid = row.invalid {
+            let cell: Cell? = row.cells.dropFirst(judge?.layout.accountColumn ?? 0).first
+            notes.count(invalid, isEmpty: AccountCell.isPlaceholder((cell?.text ?? "").withoutBlanks))
+        }
         for cell in row.cells { bytes += cell.text.utf8.count + MemoryLayout<Cell>.stride }
         guard rows.count >= TableLimits.batchRows || bytes >= TableLimits.batchBytes else { return }
         full.append(rows)

@@ -7,7 +7,7 @@ import Files
 package enum TableReader {
     /// Detects the format from the bytes, and calls `each` with the next rows in order, in bounded memory.
     ///
-    /// A file whose column is unclear, a damaged archive and one that grows too much are refused before the first call.
+    /// A file whose column is unclear, a damaged archive and one that unpacks to too much are refused before the first call.
     ///
     /// - Returns: the final layout.
     /// - Throws: ``TableError``, and what `chunks` or `each` throw.
@@ -15,7 +15,19 @@ package enum TableReader {
         _ chunks: Chunks, _ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void
     ) async throws -> TableLayout where Chunks.Element == [UInt8] {
         var iterator = chunks.makeAsyncIterator()
-        return try await read(options, mayBePacked: true, from: { try await iterator.next() }, each: each)
+        var (fileBytes, rowBytes): (Int, Int) = (0, 0)
+        func next() async throws -> [UInt8]? {
+            let chunk: [UInt8]? = try await iterator.next()
+            fileBytes += chunk?.count ?? 0
+            return chunk
+        }
+        return try await read(options, mayBePacked: true, from: next) { layout, rows in
+            if options.purpose == .dataset {
+                for row in rows { rowBytes += row.cells.reduce(row.look?.size ?? 0) { $0 + $1.text.utf8.count + 2 } }
+                try TableLimits.check(rowBytes: rowBytes, fileBytes: fileBytes)
+            }
+            try await each(layout, rows)
+        }
     }
 
     private static let gzipSignature: [UInt8] = [0x1F, 0x8B]
@@ -36,7 +48,9 @@ package enum TableReader {
             let file = try await spool(beginning, hasEnded: hasEnded, next, options)
             try await Gzip(file).verify()
             let gzip = try Gzip(file)
-            return try await read(options, mayBePacked: false, from: { try gzip.next() }, each: each)
+            var layout: TableLayout = try await read(options, mayBePacked: false, from: { try gzip.next() }, each: each)
+            layout.shape.obstacle = "it is compressed with gzip; unpack it first"
+            return layout
         }
         if beginning.starts(with: zipSignature) {
             let file: ScratchFile = try await spool(beginning, hasEnded: hasEnded, next, options)
@@ -75,7 +89,7 @@ package enum TableReader {
 
 /// Reads a table that is text, from chunks of any size. It does no I/O.
 package struct TextTable {
-    private var encoding: TextEncoding = TextEncoding()
+    private var encoding: TextEncoding
     /// The text so far, while the format is not known.
     private var beginning: [UInt8] = []
     private var csv: CSVRecords?
@@ -85,13 +99,19 @@ package struct TextTable {
     private var isFinished: Bool = false
 
     package init(_ options: ReadingOptions) throws(TableError) {
-        guard options.sheet == nil else {
+        guard options.choices.sheet == nil else {
             throw TableError("it is not a workbook and has no sheets; leave --sheet out", field: "sheet")
         }
         collector = RowCollector(options)
+        encoding = TextEncoding(options)
     }
 
-    package var layout: TableLayout { collector.layout }
+    package var layout: TableLayout {
+        var layout: TableLayout = collector.layout
+        layout.notes.encoding = encoding.name
+        if encoding.name != CodePage.utf8 || !encoding.mark.isEmpty { layout.shape.hasExtras = true }
+        return layout
+    }
 
     /// Adds bytes. Call ``nextRows()`` until it gives `nil` before adding more.
     package mutating func push(_ bytes: ArraySlice<UInt8>) throws(TableError) { try take(encoding.decode(bytes)) }

@@ -1,24 +1,62 @@
 /// Converts the bytes of a text to UTF-8.
 ///
-/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter.
-/// Other encodings pass unchanged, and each cell is decoded by itself.
-struct TextEncoding: Sendable {
+/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter, and
+/// a ``CodePage`` by the text from the first byte on that is not ASCII. UTF-8 and Windows-1252 pass unchanged, and each
+/// cell is decoded by itself, because joined files mix them.
+struct TextEncoding {
     private enum Encoding {
         /// Too few bytes have arrived to detect the encoding.
         case unknown(beginning: [UInt8])
-        case utf8
+        /// All was ASCII so far. The last bytes are kept, since they may begin a word.
+        case ascii(last: [UInt8])
+        case undecided(last: [UInt8], waiting: [UInt8])
+        case unchanged
         case utf16(UTF16Pieces)
+        case converted(Converter)
     }
 
+    private static let wordBytes: Int = 32
+
     private var encoding: Encoding = .unknown(beginning: [])
+    private let options: ReadingOptions
+    private(set) var name: String = CodePage.utf8
+    /// The byte-order mark that the file begins with.
+    private(set) var mark: [UInt8] = []
+
+    init(_ options: ReadingOptions) { self.options = options }
+
+    /// Whether the decoded bytes are the file's own.
+    var isUnchanged: Bool {
+        switch encoding {
+        case .unknown, .ascii, .undecided, .unchanged: true
+        case .utf16, .converted: false
+        }
+    }
 
     /// Converts the next chunk. A character split between chunks is completed by the next call.
     mutating func decode(_ bytes: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {
         switch encoding {
-        case .utf8: return bytes
+        case .unchanged: return bytes
+        case .converted(let converter): return try converter.convert(bytes)[...]
         case .utf16(var pieces):
             defer { encoding = .utf16(pieces) }
             return pieces.decode(bytes)
+        case .ascii(let last):
+            let plain: ArraySlice<UInt8> = bytes.prefix { $0 < 0x80 }
+            let end: [UInt8] = Array((last + plain.suffix(Self.wordBytes)).suffix(Self.wordBytes))
+            guard plain.count < bytes.count else {
+                encoding = .ascii(last: end)
+                return bytes
+            }
+            encoding = .undecided(last: end, waiting: [])
+            return try plain + decode(bytes[plain.endIndex...])
+        case .undecided(let last, var waiting):
+            // Without another reference, the array grows in place.
+            encoding = .unchanged
+            waiting += bytes
+            guard waiting.count < TableLimits.codePageBytes else { return try decide(waiting, after: last) }
+            encoding = .undecided(last: last, waiting: waiting)
+            return []
         case .unknown(var beginning):
             beginning += bytes
             guard beginning.count >= TableLimits.beginningBytes else {
@@ -31,42 +69,68 @@ struct TextEncoding: Sendable {
 
     /// Returns the buffered text at the end of the input.
     mutating func finish() throws(TableError) -> ArraySlice<UInt8> {
-        if case .unknown(let beginning) = encoding {
-            let text = try begin(with: beginning[...])
-            return try text + finish()
+        switch encoding {
+        case .ascii, .unchanged: return []
+        case .unknown(let beginning): return try begin(with: beginning[...]) + finish()
+        case .undecided(let last, let waiting): return try decide(waiting, after: last) + finish()
+        case .converted(let converter): return try converter.finish()[...]
+        case .utf16(var pieces):
+            defer { encoding = .utf16(pieces) }
+            return pieces.finish()
         }
-        guard case .utf16(var pieces) = encoding else { return [] }
-        defer { encoding = .utf16(pieces) }
-        return pieces.finish()
+    }
+
+    private mutating func decide(_ waiting: [UInt8], after last: [UInt8]) throws(TableError) -> ArraySlice<UInt8> {
+        encoding = .unchanged
+        // A list of users keeps only names and ids, which are ASCII in every code page.
+        guard options.purpose == .dataset else { return waiting[...] }
+        let sample: [UInt8] = last + waiting.prefix(TableLimits.codePageBytes)
+        guard let found = CodePage.detect(in: sample, isCut: waiting.count >= TableLimits.codePageBytes) else {
+            throw TableError("it is not UTF-8, and its encoding is unclear; \(CodePage.remedy)", field: "encoding")
+        }
+        name = found
+        if found != CodePage.utf8, found != CodePage.western { encoding = .converted(try Converter(from: found)) }
+        return try decode(waiting[...])
     }
 
     private mutating func begin(with start: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {
         if let kind = Self.foreignKinds.first(where: { start.starts(with: $0.signature) }) {
             throw TableError(kind.advice)
         }
+        let chosen: Converter? = try options.choices.encoding.map { name throws(TableError) in
+            try Converter(from: name)
+        }
         if start.starts(with: [0xEF, 0xBB, 0xBF]) {
-            encoding = .utf8
-            return start.dropFirst(3)
+            (encoding, mark) = (.unchanged, Array(start.prefix(3)))
+        } else if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) {
+            mark = Array(start.prefix(2))
+            useUTF16(isBigEndian: start.first == 0xFE)
+        } else if let chosen, let given = options.choices.encoding {
+            (encoding, name) = (.converted(chosen), given)
+        } else {
+            try detectWidth(start.prefix(TableLimits.beginningBytes))
         }
-        if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) {
-            encoding = .utf16(UTF16Pieces(isBigEndian: start.first == 0xFE))
-            return try decode(start.dropFirst(2))
-        }
-        let probe = start.prefix(TableLimits.beginningBytes)
-        let zeros = probe.indices.filter { probe[$0] == 0 }
+        return try decode(start.dropFirst(mark.count))
+    }
+
+    private mutating func detectWidth(_ probe: ArraySlice<UInt8>) throws(TableError) {
+        let zeros: [Int] = probe.indices.filter { probe[$0] == 0 }
         // A few zero bytes are padding from a fixed-width export, not UTF-16.
         guard zeros.count * 16 > probe.count else {
-            let controls = probe.count { $0 < .tab || (0x0E..<0x1A).contains($0) }
+            let controls: Int = probe.count { $0 < .tab || (0x0E..<0x1A).contains($0) }
             guard controls <= 4 || controls * 32 <= probe.count else { throw Self.notText }
-            encoding = .utf8
-            return start
+            encoding = .ascii(last: [])
+            return
         }
-        let first = zeros.count { ($0 - start.startIndex).isMultiple(of: 2) }
-        let second = zeros.count - first
+        let first: Int = zeros.count { ($0 - probe.startIndex).isMultiple(of: 2) }
+        let second: Int = zeros.count - first
         // In UTF-16 nearly all zero bytes are in the same half of a code unit. Some non-Latin characters differ.
         guard max(first, second) > 4 * min(first, second) else { throw Self.notText }
-        encoding = .utf16(UTF16Pieces(isBigEndian: first > second))
-        return try decode(start)
+        useUTF16(isBigEndian: first > second)
+    }
+
+    private mutating func useUTF16(isBigEndian: Bool) {
+        (encoding, name) = (.utf16(UTF16Pieces(isBigEndian: isBigEndian)), isBigEndian ? "UTF-16BE" : "UTF-16LE")
     }
 
     private static let notText: TableError = TableError("it is not text; save it as CSV or .xlsx")

@@ -1,4 +1,3 @@
-import CExpat
 import CZip
 import Files
 import Foundation
@@ -65,121 +64,69 @@ final class Archive {
         try stream.push([], isLast: true)
     }
 
+    /// The unpacked part in a temporary file.
+    func unpack(_ path: String, in folder: String) async throws -> ScratchFile {
+        let file: ScratchFile = try .nameless(in: folder)
+        try await read(path) { try file.write($0) }
+        return file
+    }
+
     /// Calls `each` with every start tag of a part.
     func tags(in path: String, each: @escaping (XMLTag) throws(TableError) -> Void) async throws {
         try await parse(path, with: TagHandler(each))
     }
 }
 
-/// A tag, valid during one call of its handler. Prefixes of namespaces are ignored.
-struct XMLTag {
-    private let name: UnsafePointer<CChar>
-    private let attributes: UnsafeMutablePointer<UnsafePointer<CChar>?>?
+extension Archive {
+    /// zlib's usual one. The library's own takes twice as long, for one part in a hundred.
+    private static let compression: UInt32 = 6
 
-    fileprivate init(_ name: UnsafePointer<CChar>, attributes: UnsafeMutablePointer<UnsafePointer<CChar>?>? = nil) {
-        self.name = Self.withoutPrefix(name)
-        self.attributes = attributes
-    }
-
-    func isCalled(_ expected: StaticString) -> Bool { Self.equal(name, expected) }
-
-    subscript(attribute: StaticString) -> String? {
-        guard var pair = attributes else { return nil }
-        while let key = pair[0], let value = pair[1] {
-            if Self.equal(Self.withoutPrefix(key), attribute) { return String(cString: value) }
-            pair += 2
+    /// Writes an archive with these parts, and with all others of `original` as they are.
+    static func pack(
+        _ parts: [(path: String, file: ScratchFile)], over original: ScratchFile? = nil, scratchFolder folder: String,
+        to write: ([UInt8]) async throws -> Void
+    ) async throws {
+        // The library replaces the file at a path.
+        let (copy, path): (ScratchFile, String) = try ScratchFile.temporary(in: folder)
+        defer { unlink(path) }
+        try await original?.pieces { try copy.write($0) }
+        // Packing takes seconds, so it has a thread of its own.
+        let failure: String? = await withCheckedContinuation { continuation in
+            Thread.detachNewThread { continuation.resume(returning: add(parts, to: path, isNew: original == nil)) }
         }
-        return nil
+        if let failure {
+            throw TableError.local(
+                "the workbook cannot be written in \(folder) (\(failure)); check the free space, or write .csv instead")
+        }
+        let packed: ScratchFile = try .reading(path)
+        unlink(path)
+        try await packed.pieces(each: write)
     }
 
-    private static func withoutPrefix(_ name: UnsafePointer<CChar>) -> UnsafePointer<CChar> {
-        strchr(name, Int32(UInt8(ascii: ":"))).map { UnsafePointer($0 + 1) } ?? name
-    }
-
-    private static func equal(_ name: UnsafePointer<CChar>, _ expected: StaticString) -> Bool {
-        strcmp(name, UnsafeRawPointer(expected.utf8Start).assumingMemoryBound(to: CChar.self)) == 0
-    }
-}
-
-protocol XMLHandler: AnyObject {
-    func start(_ tag: XMLTag) throws(TableError)
-    func end(_ tag: XMLTag) throws(TableError)
-    func text(_ bytes: UnsafeRawBufferPointer) throws(TableError)
-}
-
-private final class TagHandler: XMLHandler {
-    private let each: (XMLTag) throws(TableError) -> Void
-
-    init(_ each: @escaping (XMLTag) throws(TableError) -> Void) { self.each = each }
-
-    func start(_ tag: XMLTag) throws(TableError) { try each(tag) }
-    func end(_ tag: XMLTag) {}
-    func text(_ bytes: UnsafeRawBufferPointer) {}
-}
-
-/// Parses XML that arrives in pieces. Foundation's parser cannot pause, so rows could not wait for a slow receiver.
-private final class XMLStream {
-    private let parser: XML_Parser
-    private let handler: any XMLHandler
-    private var failure: TableError?
-    private var depth: Int = 0
-    /// Bytes since the last event. The parser holds them all, since they are one tag.
-    private var pending: Int = 0
-
-    private static let deepest: Int = 64
-    private static let longestTag: Int = 1 << 20
-
-    init(_ handler: any XMLHandler) throws(TableError) {
-        guard let parser = XML_ParserCreate(nil) else { throw .local("there is no memory to read it; try again") }
-        self.parser = parser
-        self.handler = handler
-        XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
-        XML_SetStartElementHandler(parser) { context, name, attributes in
-            XMLStream.handle(context, depth: 1) { handler throws(TableError) in
-                if let name { try handler.start(XMLTag(name, attributes: attributes)) }
+    /// Returns why it has failed.
+    private static func add(_ parts: [(path: String, file: ScratchFile)], to path: String, isNew: Bool) -> String? {
+        guard let archive = zip_open(path, isNew ? ZIP_CREATE | ZIP_TRUNCATE : 0, nil) else {
+            return "it does not open"
+        }
+        let areAdded: Bool = parts.allSatisfy { part in
+            // The library closes the stream that it is given.
+            guard let stream = fdopen(fcntl(part.file.number, F_DUPFD_CLOEXEC, 0), "rb") else { return false }
+            rewind(stream)
+            guard let source = zip_source_filep(archive, stream, 0, zip_int64_t(part.file.size)) else {
+                fclose(stream)
+                return false
             }
+            let old: zip_int64_t = zip_name_locate(archive, part.path, zip_flags_t(ZIP_FL_NOCASE))
+            let index: zip_int64_t =
+                old < 0
+                ? zip_file_add(archive, part.path, source, 0)
+                : zip_file_replace(archive, zip_uint64_t(old), source, 0) == 0 ? old : -1
+            if index < 0 { zip_source_free(source) }
+            return index >= 0
+                && zip_set_file_compression(archive, zip_uint64_t(index), ZIP_CM_DEFLATE, compression) == 0
         }
-        XML_SetEndElementHandler(parser) { context, name in
-            XMLStream.handle(context, depth: -1) { handler throws(TableError) in
-                if let name { try handler.end(XMLTag(name)) }
-            }
-        }
-        XML_SetCharacterDataHandler(parser) { context, text, count in
-            XMLStream.handle(context, depth: 0) { handler throws(TableError) in
-                try handler.text(UnsafeRawBufferPointer(start: text, count: Int(count)))
-            }
-        }
-        // No workbook has a document type, and its entities could grow without limit.
-        XML_SetStartDoctypeDeclHandler(parser) { context, _, _, _, _ in
-            XMLStream.handle(context, depth: 0) { _ throws(TableError) in throw Archive.damaged }
-        }
-    }
-
-    deinit { XML_ParserFree(parser) }
-
-    func push(_ bytes: [UInt8], isLast: Bool) throws(TableError) {
-        pending += bytes.count
-        let status = bytes.withUnsafeBytes {
-            XML_Parse(parser, $0.baseAddress?.assumingMemoryBound(to: CChar.self), Int32($0.count), isLast ? 1 : 0)
-        }
-        if let failure { throw failure }
-        guard status == XML_STATUS_OK, pending <= Self.longestTag else { throw Archive.damaged }
-    }
-
-    private static func handle(
-        _ context: UnsafeMutableRawPointer?, depth: Int, _ event: (any XMLHandler) throws(TableError) -> Void
-    ) {
-        guard let context else { return }
-        let stream = Unmanaged<XMLStream>.fromOpaque(context).takeUnretainedValue()
-        guard stream.failure == nil else { return }
-        stream.pending = 0
-        stream.depth += depth
-        do throws(TableError) {
-            guard stream.depth <= deepest else { throw Archive.damaged }
-            try event(stream.handler)
-        } catch {
-            stream.failure = error
-            XML_StopParser(stream.parser, 0)
-        }
+        if areAdded, zip_close(archive) == 0 { return nil }
+        defer { zip_discard(archive) }
+        return String(cString: zip_strerror(archive))
     }
 }

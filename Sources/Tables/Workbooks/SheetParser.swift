@@ -46,9 +46,14 @@ final class StringsParser: XMLHandler {
 final class SheetParser: XMLHandler {
     private let collector: RowCollector
     private var strings: SharedStrings
-    private let dateForms: [SheetDate.Form?]
+    private let styles: [NumberStyle]
     private let countsFrom1904: Bool
     private let links: [Int: [Int: String]]
+    private(set) var outline: SheetOutline
+    /// Whether each column is hidden, as far as rows have reached.
+    private var hidden: [Bool] = []
+    /// The links among the formulas that other cells share, by their numbers.
+    private var sharedLinks: [String: LinkFormula] = [:]
 
     private var record: Record = Record(line: 0, cells: [])
     private var rowBytes: Int = 0
@@ -57,17 +62,24 @@ final class SheetParser: XMLHandler {
     private var type: String?
     private var style: Int = 0
     private var run: RunText = RunText()
+    /// A string that stands in its cell. Some programs give the cell a value too.
+    private var inline = RunText()
+    private var isInline: Bool = false
     private var formula: [UInt8] = []
+    private var sharedNumber: String?
+    /// The links of the row, which are read at its end.
+    private var rowLinks: [(column: Int, formula: LinkFormula, hasValue: Bool)] = []
     private var isInFormula: Bool = false
     private var isInCell: Bool = false
 
     init(
-        _ collector: RowCollector, strings: SharedStrings, dateForms: [SheetDate.Form?], countsFrom1904: Bool,
-        links: [Int: [Int: String]]
+        _ collector: RowCollector, strings: SharedStrings, styles: [NumberStyle], countsFrom1904: Bool,
+        links: [Int: [Int: String]], outline: SheetOutline
     ) {
         self.collector = collector
         self.strings = strings
-        self.dateForms = dateForms
+        self.styles = styles
+        self.outline = outline
         self.countsFrom1904 = countsFrom1904
         self.links = links
     }
@@ -86,7 +98,8 @@ final class SheetParser: XMLHandler {
             style = tag["s"].flatMap { Int($0) } ?? 0
             isInCell = true
             run.clear()
-            formula = []
+            inline.clear()
+            (formula, sharedNumber, isInline) = ([], nil, false)
         } else if tag.isCalled("row") {
             rowCount += 1
             guard rowCount <= 2 * TableLimits.sheetRows else {
@@ -95,15 +108,23 @@ final class SheetParser: XMLHandler {
             let line = max(tag["r"].flatMap { Int32($0) }.map { Int($0) } ?? 0, record.line + 1)
             if line > record.line + 1 { collector.addGap() }
             record = Record(line: line, cells: [], links: links[line] ?? [:])
-            (column, rowBytes) = (-1, 0)
+            record.span = tag.span
+            if tag["hidden"].isOn { record.look = RowLook(isHidden: true) }
+            (column, rowBytes, rowLinks) = (-1, 0, [])
         } else if isInCell {
             isInFormula = tag.isCalled("f")
-            run.pass(tag, isStart: true)
+            if isInFormula { sharedNumber = tag["si"] }
+            if tag.isCalled("is") { isInline = true }
+            if isInline { inline.pass(tag, isStart: true) } else { run.pass(tag, isStart: true) }
+        } else {
+            if tag.isCalled("mergeCells") { try collector.findColumns() }
+            outline.start(tag, headerLine: collector.shape.header?.line ?? 0)
         }
     }
 
     func text(_ bytes: UnsafeRawBufferPointer) throws(TableError) {
-        if isInFormula, formula.count < TableLimits.cellBytes { formula += bytes } else { try run.add(bytes) }
+        if isInFormula, formula.count < TableLimits.cellBytes { return formula += bytes }
+        if isInline { try inline.add(bytes) } else { try run.add(bytes) }
     }
 
     func end(_ tag: XMLTag) throws(TableError) {
@@ -112,10 +133,36 @@ final class SheetParser: XMLHandler {
             isInCell = false
             try place(try cell())
         } else if tag.isCalled("row") {
-            try collector.add(record)
+            record.span = record.span.lowerBound..<tag.span.upperBound
+            try finishRow()
         } else if isInCell {
-            run.pass(tag, isStart: false)
+            if isInline { inline.pass(tag, isStart: false) } else { run.pass(tag, isStart: false) }
+            if tag.isCalled("is") { isInline = false }
+        } else {
+            outline.end(tag)
         }
+    }
+
+    private func finishRow() throws(TableError) {
+        for link in rowLinks {
+            if !link.hasValue, let shown = link.formula.shown(in: record) {
+                column = link.column
+                try place(Cell(shown))
+            }
+            if !record[link.column].isEmpty { record.links[link.column] = link.formula.link(in: record) }
+        }
+        if !outline.hidden.isEmpty {
+            while hidden.count < min(outline.width, TableLimits.columns) {
+                hidden.append(outline.hidden.contains { $0.contains(hidden.count) })
+            }
+            for column in hidden.indices where hidden[column] { look[column].isHidden = true }
+        }
+        try collector.add(record)
+    }
+
+    private var look: RowLook {
+        get { record.look ?? RowLook() }
+        set { record.look = newValue }
     }
 
     private func place(_ cell: Cell) throws(TableError) {
@@ -125,18 +172,26 @@ final class SheetParser: XMLHandler {
         guard rowBytes <= TableLimits.rowBytes else { throw .rowTooLarge(line: record.line) }
         while record.cells.count <= column { record.cells.append(Cell("")) }
         record.cells[column] = cell
+        outline.width = max(outline.width, column + 1)
+        guard cell.kind != .text, styles.indices.contains(style), !styles[style].format.isEmpty else { return }
+        look[column].format = styles[style].format
     }
 
     private func cell() throws(TableError) -> Cell {
-        if !formula.isEmpty {
+        if !inline.bytes.isEmpty, type == "inlineStr" || run.bytes.isEmpty {
+            return Cell(SheetText.unescaped(inline.bytes))
+        }
+        if !formula.isEmpty || sharedNumber != nil {
+            outline.width = max(outline.width, column + 1)
             let text = String(decoding: formula, as: UTF8.self)
-            // The texts of `HYPERLINK("address", "label")`.
-            let texts = text.split(separator: "\"", omittingEmptySubsequences: false).map(String.init)
-            let isLink =
-                texts[0].uppercased() == "HYPERLINK(" && (texts.count == 3 || texts.count == 5) && texts.last == ")"
-            if isLink, CellShape(texts[1]) == .address { record.links[column] = texts[1] }
-            // A program that writes formulas does not compute them.
-            if run.bytes.isEmpty, type != "str" || isLink { return Cell(isLink ? texts[texts.count - 2] : "=" + text) }
+            let link: LinkFormula? = LinkFormula(text, row: record.line) ?? sharedNumber.flatMap { sharedLinks[$0] }
+            if let sharedNumber, sharedLinks.count < TableLimits.columns { sharedLinks[sharedNumber] = link }
+            // A program that writes formulas does not compute them. It leaves the value out, or writes 0.
+            let hasValue: Bool =
+                type == "str" ? !run.bytes.isEmpty || !text.hasPrefix("HYPERLINK(") : !run.bytes.isEmpty
+            let isZero: Bool = type != "str" && run.bytes == [UInt8(ascii: "0")]
+            if let link, rowLinks.count < TableLimits.columns { rowLinks.append((column, link, hasValue && !isZero)) }
+            if !hasValue, !text.isEmpty { return Cell("=" + text) }
         }
         guard !run.bytes.isEmpty else { return Cell("") }
         let text = SheetText.unescaped(run.bytes)
@@ -155,7 +210,7 @@ final class SheetParser: XMLHandler {
 
     private func number(_ text: String) -> Cell {
         guard let value = Double(text), value.isFinite else { return Cell(text) }
-        if dateForms.indices.contains(style), let form = dateForms[style],
+        if styles.indices.contains(style), let form = styles[style].dateForm,
             let iso = SheetDate.iso(value, countsFrom1904: countsFrom1904, showsDay: form != .time)
         {
             return Cell(iso, kind: .date)

@@ -91,6 +91,28 @@ struct SheetDate {
     }
 }
 
+/// How a style of cells shows numbers.
+struct NumberStyle {
+    /// Excel allows no longer code.
+    private static let longest: Int = 255
+    /// The formats from this number on are a workbook's own.
+    static let firstOwn: Int = 164
+
+    /// As a ``RowLook`` has it.
+    let format: String
+    let dateForm: SheetDate.Form?
+
+    /// - Parameter code: `nil` for a format that is built in.
+    init(format id: Int, code: String?) {
+        dateForm = SheetDate.form(ofFormat: id, code: code)
+        if let code {
+            format = code.utf8.count > Self.longest || code.lowercased() == "general" ? "" : code
+        } else {
+            format = (1..<Self.firstOwn).contains(id) ? "\(RowLook.builtIn)\(id)" : ""
+        }
+    }
+}
+
 /// A workbook writes characters that XML forbids as `_x000D_`.
 enum SheetText {
     static func unescaped(_ bytes: [UInt8]) -> String {
@@ -112,9 +134,9 @@ enum SheetText {
         return String(decoding: plain, as: UTF8.self)
     }
 
-    /// Escapes what the library would lose or misread.
+    /// Escapes what XML forbids, and what would be read as an escape.
     static func escaped(_ text: String) -> String {
-        text.utf8.contains { $0 == UInt8(ascii: "_") || $0 == 0 || $0 == 0xEF } ? withUnitsEscaped(text) : text
+        text.utf8.contains { $0 == UInt8(ascii: "_") || $0 < .space || $0 == 0xEF } ? withUnitsEscaped(text) : text
     }
 
     private static func withUnitsEscaped(_ text: String) -> String {

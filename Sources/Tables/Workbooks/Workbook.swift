@@ -33,7 +33,7 @@ struct Workbook {
         }
         let (all, countsFrom1904) = try await sheets(in: main)
         let sheets = all.filter { relations[$0.relation]?.kind == "worksheet" }
-        let sheet = try Self.choose(options.sheet, from: sheets)
+        let sheet = try Self.choose(options.choices.sheet, from: sheets)
         let path = Self.path(relations[sheet.relation]?.target ?? "", from: main)
         // Damage is found before the first row is handed out.
         try await archive.read(path) { _ in }
@@ -41,10 +41,16 @@ struct Workbook {
         let strings = try StringsParser(scratchFolder: options.scratchFolder)
         if let path = part("sharedStrings") { try await archive.parse(path, with: strings) }
         let collector = RowCollector(options)
-        (collector.origin, collector.otherSheets) = (.workbook, all.count - 1)
+        (collector.origin, collector.notes.sheet) = (.workbook, sheet.name)
+        for other in sheets.filter({ $0.relation != sheet.relation }).prefix(TableLimits.shownColumns + 1)
+        where await hasValues(Self.path(relations[other.relation]?.target ?? "", from: main)) {
+            collector.notes.otherSheets.append(other.name)
+        }
         let parser = SheetParser(
-            collector, strings: strings.strings, dateForms: try await dateForms(in: part("styles")),
-            countsFrom1904: countsFrom1904, links: try await links(in: path))
+            collector, strings: strings.strings, styles: try await styles(in: part("styles")),
+            countsFrom1904: countsFrom1904, links: try await links(in: path),
+            outline: SheetOutline(path: path, allSheets: all.count))
+        collector.shape.kind = .workbook(parser.outline)
         var hasRows = false
         func handOut() async throws {
             while let rows = collector.takeBatch() {
@@ -58,6 +64,10 @@ struct Workbook {
         } catch var error as TableError where !hasRows && !error.isTooLarge && sheets.count > 1 {
             error.description += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
             throw error
+        }
+        collector.shape.kind = .workbook(parser.outline)
+        if archive.contains("_xmlsignatures/origin.sigs") {
+            collector.shape.obstacle = "it is signed, and the signature would not hold"
         }
         try await handOut()
         return collector.layout
@@ -90,14 +100,27 @@ struct Workbook {
         var countsFrom1904 = false
         var room = Self.listBytes
         try await archive.tags(in: path) { tag throws(TableError) in
-            if tag.isCalled("workbookPr"), let value = tag["date1904"] {
-                countsFrom1904 = value == "1" || value == "true"
-            }
+            if tag.isCalled("workbookPr"), tag["date1904"].isOn { countsFrom1904 = true }
             guard tag.isCalled("sheet"), let name = tag["name"], let relation = tag["id"] else { return }
             try Self.take(name, relation, from: &room)
             sheets.append(Sheet(name: name, relation: relation, isHidden: (tag["state"] ?? "visible") != "visible"))
         }
         return (sheets, countsFrom1904)
+    }
+
+    /// Whether a sheet has a cell with a value. One whose beginning does not tell may have.
+    private func hasValues(_ path: String) async -> Bool {
+        var room: Int = TableLimits.blockBytes
+        do {
+            try await archive.tags(in: path) { tag throws(TableError) in
+                room -= 1
+                // Only an error ends the parsing.
+                if tag.isCalled("v") || tag.isCalled("is") || room == 0 { throw .empty }
+            }
+            return false
+        } catch {
+            return true
+        }
     }
 
     /// The sheet with that name or number. By default it is the first one that people see.
@@ -124,7 +147,7 @@ struct Workbook {
         var room = Self.listBytes
         try await archive.tags(in: path) { tag throws(TableError) in
             guard let id = tag["Id"], let target = tag["Target"], let kind = tag["Type"]?.split(separator: "/").last,
-                kind != "hyperlink" || CellShape(target) == .address
+                kind != "hyperlink" || CellShape(target).isCertain
             else { return }
             try Self.take(id, target, String(kind), from: &room)
             relations[id] = Relation(kind: String(kind), target: target)
@@ -132,12 +155,12 @@ struct Workbook {
         return relations
     }
 
-    /// For each style of cells, how it shows dates.
-    private func dateForms(in path: String?) async throws -> [SheetDate.Form?] {
+    /// For each style of cells, how it shows numbers.
+    private func styles(in path: String?) async throws -> [NumberStyle] {
         guard let path else { return [] }
         var codes: [Int: String] = [:]
-        var forms: [Int: SheetDate.Form?] = [:]
-        var styles: [SheetDate.Form?] = []
+        var known: [Int: NumberStyle] = [:]
+        var styles: [NumberStyle] = []
         var isInCellStyles = false
         var room = Self.listBytes
         try await archive.tags(in: path) { tag throws(TableError) in
@@ -148,9 +171,9 @@ struct Workbook {
                 codes[id] = code
             } else if tag.isCalled("xf"), isInCellStyles {
                 try Self.take(from: &room)
-                let form = forms[id] ?? SheetDate.form(ofFormat: id, code: codes[id])
-                forms[id] = .some(form)
-                styles.append(form)
+                let style: NumberStyle = known[id] ?? NumberStyle(format: id, code: codes[id])
+                known[id] = style
+                styles.append(style)
             }
         }
         return styles

@@ -1,117 +1,165 @@
-import CXlsxWriter
 import Files
-import Foundation
 
-/// Writes a workbook of one sheet. The library keeps one row in memory, and the others in a temporary file.
+/// Writes a workbook of one sheet, with a bold and frozen header, a filter and fitting widths.
+///
+/// The rows wait in a temporary file, because the widths stand before them.
 final class WorkbookWriter {
-    /// `nil` once it is closed.
-    private var workbook: UnsafeMutablePointer<lxw_workbook>?
-    private let sheet: UnsafeMutablePointer<lxw_worksheet>
-    private var dateFormats: [SheetDate.Form: UnsafeMutablePointer<lxw_format>] = [:]
-    private let output: (file: ScratchFile, path: String)
-    private var row: lxw_row_t = 0
-
-    /// In characters. A date in a narrower column is shown as `###`.
-    private static let columnWidth: Double = 20
-
-    init(headings: [String], sheet name: String, scratchFolder: String) throws(TableError) {
-        let file = try ScratchFile.temporary(in: scratchFolder)
-        var options = lxw_workbook_options()
-        options.constant_memory = 1
-        var tmpdir = Array(scratchFolder.utf8CString)
-        let workbook = tmpdir.withUnsafeMutableBufferPointer { folder in
-            // Whether this pointer is mutable differs between versions of the library.
-            options.tmpdir = .init(folder.baseAddress)
-            return workbook_new_opt(file.path, &options)
-        }
-        guard let workbook, let sheet = workbook_add_worksheet(workbook, name) else {
-            let failure = TableError.writing(scratchFolder, errno)
-            lxw_workbook_free(workbook)
-            unlink(file.path)
-            throw failure
-        }
-        self.workbook = workbook
-        self.sheet = sheet
-        output = file
-        for form in SheetDate.Form.allCases {
-            dateFormats[form] = workbook_add_format(workbook)
-            format_set_num_format(dateFormats[form], form.rawValue)
-        }
-        worksheet_set_column(sheet, 0, lxw_col_t(clamping: max(headings.count - 1, 0)), Self.columnWidth, nil)
-        worksheet_freeze_panes(sheet, 1, 0)
-        try add(headings.map { Cell($0) })
+    private struct Column {
+        let letters: String
+        /// In characters.
+        var width: Int = 0
+        var isHidden: Bool = false
     }
 
-    deinit {
-        // Only closing releases the library's temporary file.
-        if let workbook { workbook_close(workbook) }
-        unlink(output.path)
+    private static let widths: ClosedRange<Int> = 8...50
+    /// Room for the button of the filter, and for what a format adds to a number.
+    private static let margin: Int = 4
+    /// Excel takes a few more.
+    private static let mostFormats: Int = 200
+    /// The styles before those of the number formats: the plain one, and the header's.
+    private static let fixedStyles: Int = 2
+
+    private let folder: String
+    private let body: ScratchFile
+    /// What is not in ``body`` yet.
+    private var bytes: [UInt8] = []
+    private var columns: [Column] = []
+    private var formats: [String] = []
+    private var rows: Int = 0
+
+    init(headings: [String], scratchFolder: String) throws(TableError) {
+        folder = scratchFolder
+        body = try .nameless(in: scratchFolder)
+        try add(headings.map { Cell($0) }, look: nil)
     }
 
-    func add(_ cells: [Cell]) throws(TableError) {
-        precondition(workbook != nil, "no row is added after the end")
-        guard row < TableLimits.sheetRows else {
+    func add(_ cells: [Cell], look: RowLook?) throws(TableError) {
+        guard rows < TableLimits.sheetRows else {
             throw .tooLarge("a sheet of .xlsx holds at most \(TableLimits.sheetRows - 1) rows; write .csv instead")
         }
-        for (column, cell) in cells.enumerated() where !cell.text.isEmpty {
-            let status = write(cell, column: lxw_col_t(clamping: column))
-            guard status != LXW_ERROR_MAX_STRING_LENGTH_EXCEEDED else {
+        rows += 1
+        let number = String(rows)
+        while columns.count < cells.count { columns.append(Column(letters: columns.count.columnLetters)) }
+        bytes += "<row r=\"\(number)\"\(look?.isHidden == true ? " hidden=\"1\"" : "")>".utf8
+        for (index, cell) in cells.enumerated() {
+            let place: RowLook.Place = look?[index] ?? RowLook.Place()
+            if place.isHidden { columns[index].isHidden = true }
+            guard !cell.text.isEmpty else { continue }
+            guard cell.text.utf16.count <= TableLimits.sheetCellCharacters else {
                 throw .tooLarge(
                     "a cell of .xlsx holds at most \(TableLimits.sheetCellCharacters) characters, and the one in row "
-                        + "\(row + 1), column \(column + 1) has more; write .csv instead")
+                        + "\(rows), column \(index + 1) has more; write .csv instead")
             }
-            try check(status)
+            let style: String? = rows == 1 ? "1" : style(of: cell, format: place.format)
+            bytes.append(sheetCell: cell, at: columns[index].letters + number, style: style)
+            let shown: Int = max(cell.text.unicodeScalars.count, cell.kind == .date ? place.format.utf8.count + 4 : 0)
+            columns[index].width = max(columns[index].width, shown + (rows == 1 || style != nil ? Self.margin : 2))
         }
-        row += 1
+        bytes += "</row>".utf8
+        guard bytes.count >= TableLimits.blockBytes else { return }
+        try body.write(bytes)
+        bytes.removeAll(keepingCapacity: true)
+    }
+
+    private func style(of cell: Cell, format: String) -> String? {
+        let usual: String? = cell.kind == .date ? SheetDate(iso: cell.text)?.form.rawValue : nil
+        let hasRoom: Bool = formats.count < Self.mostFormats
+        guard let wanted = !format.isEmpty && (hasRoom || formats.contains(format)) ? format : usual else { return nil }
+        if !formats.contains(wanted) { formats.append(wanted) }
+        return formats.firstIndex(of: wanted).map { String($0 + Self.fixedStyles) }
     }
 
     func finish(_ write: ([UInt8]) async throws -> Void) async throws {
-        // Nothing else uses the workbook while it is closed. Packing takes seconds, so it has a thread of its own.
-        nonisolated(unsafe) let workbook = workbook.take()
-        guard workbook != nil else { return }
-        let status = await withCheckedContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(returning: workbook_close(workbook).rawValue) }
-        }
-        unlink(output.path)
-        try check(lxw_error(status))
-        var offset = 0
-        while true {
-            let bytes: [UInt8] = try output.file.read(TableLimits.blockBytes, at: offset)
-            if bytes.isEmpty { return }
-            offset += bytes.count
-            try await write(bytes)
-        }
+        let last: String = columns.last?.letters ?? "A"
+        let sheet: ScratchFile = try part(sheetBeginning(lastColumn: last))
+        try await body.pieces { try sheet.write($0) }
+        try body.truncate(to: 0)
+        try sheet.write(bytes + "</sheetData><autoFilter ref=\"A1:\(last)\(rows)\"/></worksheet>".utf8)
+        let workbook: String = """
+            <workbook xmlns="\(Self.main)" xmlns:r="\(Self.office)"><bookViews><workbookView/></bookViews>\
+            <sheets><sheet name="Answers" sheetId="1" r:id="rId1"/></sheets><definedNames>\
+            <definedName name="_xlnm._FilterDatabase" localSheetId="0" hidden="1">Answers!$A$1:$\(last)$\(rows)\
+            </definedName></definedNames></workbook>
+            """
+        let parts: [(path: String, file: ScratchFile)] = try [
+            ("[Content_Types].xml", part(Self.contentTypes)),
+            ("_rels/.rels", part(Self.relations([("officeDocument", "xl/workbook.xml")]))),
+            ("xl/workbook.xml", part(workbook)),
+            (
+                "xl/_rels/workbook.xml.rels",
+                part(Self.relations([("worksheet", "worksheets/sheet1.xml"), ("styles", "styles.xml")]))
+            ), ("xl/styles.xml", part(styles)), ("xl/worksheets/sheet1.xml", sheet),
+        ]
+        try await Archive.pack(parts, scratchFolder: folder, to: write)
     }
 
-    private func check(_ status: lxw_error) throws(TableError) {
-        guard status != LXW_NO_ERROR else { return }
-        throw .local(
-            "the workbook cannot be written in \(output.file.path) (\(String(cString: lxw_strerror(status)))); "
-                + "check the free space, or write .csv instead")
+    // MARK: The parts (ECMA-376)
+
+    private static let schemas: String = "http://schemas.openxmlformats.org"
+    private static let main: String = "\(schemas)/spreadsheetml/2006/main"
+    private static let office: String = "\(schemas)/officeDocument/2006/relationships"
+
+    private func part(_ text: String) throws(TableError) -> ScratchFile {
+        let file: ScratchFile = try .nameless(in: folder)
+        try file.write(Array(("<?xml version=\"1.0\" encoding=\"UTF-8\" standalone=\"yes\"?>\n" + text).utf8))
+        return file
     }
 
-    private func write(_ cell: Cell, column: lxw_col_t) -> lxw_error {
-        switch cell.kind {
-        case .number:
-            guard let number = Self.exactNumber(cell.text) else { break }
-            return worksheet_write_number(sheet, row, column, number, nil)
-        case .date:
-            guard let date = SheetDate(iso: cell.text) else { break }
-            return worksheet_write_number(sheet, row, column, date.serial, dateFormats[date.form])
-        case .flag: return worksheet_write_boolean(sheet, row, column, cell.text.lowercased() == "true" ? 1 : 0, nil)
-        case .text, .json: break
+    private func sheetBeginning(lastColumn: String) -> String {
+        let tags: [String] = zip(1..., columns).map { number, column in
+            let width: Int = min(max(column.width, Self.widths.lowerBound), Self.widths.upperBound)
+            let hidden: String = column.isHidden ? " hidden=\"1\"" : ""
+            return "<col min=\"\(number)\" max=\"\(number)\" width=\"\(width)\"\(hidden) customWidth=\"1\"/>"
         }
-        guard
-            cell.text.utf8.count <= TableLimits.sheetCellCharacters
-                || cell.text.utf16.count <= TableLimits.sheetCellCharacters
-        else { return LXW_ERROR_MAX_STRING_LENGTH_EXCEEDED }
-        return worksheet_write_string(sheet, row, column, SheetText.escaped(cell.text), nil)
+        return """
+            <worksheet xmlns="\(Self.main)"><dimension ref="A1:\(lastColumn)\(rows)"/><sheetViews>\
+            <sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" activePane="bottomLeft" state="frozen"/>\
+            </sheetView></sheetViews>\(tags.isEmpty ? "" : "<cols>\(tags.joined())</cols>")<sheetData>
+            """
     }
 
-    /// `nil` for a whole number that a spreadsheet would round.
-    private static func exactNumber(_ text: String) -> Double? {
-        let isWhole = text.utf8.dropFirst().allSatisfy(\.isDigit)
-        guard !isWhole || text.utf8.count(where: \.isDigit) <= AccountCell.exactDigits else { return nil }
-        return Double(text).flatMap { $0.isFinite ? $0 : nil }
+    private var styles: String {
+        var codes: [[UInt8]] = []
+        let ids: [String] = formats.map { format in
+            guard format.first != RowLook.builtIn else { return format.filter(\.isNumber) }
+            let id = String(NumberStyle.firstOwn + codes.count)
+            codes.append(
+                KeptTag(name: "numFmt", attributes: [("numFmtId", id), ("formatCode", format)]).bytes(isEmpty: true))
+            return id
+        }
+        func style(_ format: String = "0", font: Int = 0, _ more: String = "") -> String {
+            "<xf numFmtId=\"\(format)\" fontId=\"\(font)\" fillId=\"0\" borderId=\"0\"\(more)/>"
+        }
+        let all: [String] =
+            [style(), style(font: 1, " applyFont=\"1\"")] + ids.map { style($0, " applyNumberFormat=\"1\"") }
+        let own = String(decoding: codes.joined(), as: UTF8.self)
+        let font: String = "<sz val=\"11\"/><name val=\"Calibri\"/>"
+        return """
+            <styleSheet xmlns="\(Self.main)">\(own.isEmpty ? "" : "<numFmts count=\"\(codes.count)\">\(own)</numFmts>")\
+            <fonts count="2"><font>\(font)</font><font><b/>\(font)</font></fonts><fills count="2">\
+            <fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills>\
+            <borders count="1"><border><left/><right/><top/><bottom/><diagonal/></border></borders>\
+            <cellStyleXfs count="1">\(style())</cellStyleXfs><cellXfs count="\(all.count)">\(all.joined())</cellXfs>\
+            <cellStyles count="1"><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>
+            """
+    }
+
+    private static var contentTypes: String {
+        let type: String = "application/vnd.openxmlformats-officedocument.spreadsheetml"
+        return """
+            <Types xmlns="\(schemas)/package/2006/content-types">\
+            <Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>\
+            <Default Extension="xml" ContentType="application/xml"/>\
+            <Override PartName="/xl/workbook.xml" ContentType="\(type).sheet.main+xml"/>\
+            <Override PartName="/xl/worksheets/sheet1.xml" ContentType="\(type).worksheet+xml"/>\
+            <Override PartName="/xl/styles.xml" ContentType="\(type).styles+xml"/></Types>
+            """
+    }
+
+    private static func relations(_ all: [(kind: String, target: String)]) -> String {
+        let tags: [String] = zip(1..., all).map {
+            "<Relationship Id=\"rId\($0)\" Type=\"\(office)/\($1.kind)\" Target=\"\($1.target)\"/>"
+        }
+        return "<Relationships xmlns=\"\(schemas)/package/2006/relationships\">\(tags.joined())</Relationships>"
     }
 }

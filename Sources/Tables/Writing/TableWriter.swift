@@ -23,29 +23,31 @@ package final class TableWriter {
     private let keys: [String]
     private let workbook: WorkbookWriter?
 
-    /// - Parameter sheet: the name of a workbook's sheet.
-    package init(_ format: TableFormat, headings: [String], sheet: String? = nil, scratchFolder: String) throws {
+    package init(_ format: TableFormat, headings: [String], scratchFolder: String) throws {
         self.format = format
         width = headings.count
         keys = format == .ndjson ? Self.keys(for: headings) : []
         workbook =
             format == .xlsx
-            ? try WorkbookWriter(headings: headings, sheet: sheet ?? "Answers", scratchFolder: scratchFolder) : nil
+            ? try WorkbookWriter(headings: headings, scratchFolder: scratchFolder) : nil
         if format == .csv || format == .tsv { header = try add([headings.map { Cell($0) }]) }
     }
 
     /// The next bytes of the file. A workbook has none before ``finish(_:)``. Short rows are filled up.
-    package func add(_ rows: [[Cell]]) throws -> [UInt8] {
+    ///
+    /// - Parameter looks: for each row, how the workbook that it came from has shown it.
+    package func add(_ rows: [[Cell]], looks: [RowLook?] = []) throws -> [UInt8] {
         var bytes = header
         header = []
-        for cells in rows {
+        for (index, cells) in rows.enumerated() {
+            let look: RowLook? = index < looks.count ? looks[index] : nil
             switch format {
-            case .csv: bytes.append(row: cells, width: width, separator: .comma)
-            case .tsv: bytes.append(row: cells, width: width, separator: .tab)
+            case .csv: bytes.append(row: look?.withZeros(cells) ?? cells, width: width, separator: .comma)
+            case .tsv: bytes.append(row: look?.withZeros(cells) ?? cells, width: width, separator: .tab)
             case .ndjson:
                 bytes.append(object: cells, keys: keys)
                 bytes.append(.lineFeed)
-            case .xlsx: try workbook?.add(cells)
+            case .xlsx: try workbook?.add(cells, look: look)
             }
         }
         return bytes
@@ -69,9 +71,23 @@ package final class TableWriter {
     }
 }
 
+extension RowLook {
+    /// The leading zeros of a postcode are only in its format, `00000`.
+    fileprivate func withZeros(_ cells: [Cell]) -> [Cell] {
+        cells.enumerated().map { column, cell in
+            let format: String = self[column].format
+            let missing: Int = format.utf8.count - cell.text.utf8.count
+            guard missing > 0, cell.kind == .number, cell.text.isDigits, format.allSatisfy({ $0 == "0" }) else {
+                return cell
+            }
+            return Cell(String(repeating: "0", count: missing) + cell.text)
+        }
+    }
+}
+
 extension String {
     /// The ending of a path in lower case. `jsonl` is another name for `ndjson`.
-    var formatEnding: String {
+    package var formatEnding: String {
         guard let dot = lastIndex(of: ".") else { return "" }
         let ending = self[dot...].dropFirst().lowercased()
         return ending == "jsonl" ? "ndjson" : ending

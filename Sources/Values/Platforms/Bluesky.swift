@@ -70,8 +70,13 @@ package enum BlueskyPlatform: PlatformDefinition {
 
     /// `alice.example` for `bsky.app/profile/alice.example/post/1`.
     package static func owner(ofPage path: ArraySlice<Substring>, at host: String) -> Substring? {
-        hosts.contains(host) && path.first == "profile" ? path.dropFirst().first?.withoutQuery ?? "" : nil
+        guard hosts.contains(host), path.first == "profile" else { return nil }
+        let rest: [Substring] = path.dropFirst(2).map(\.withoutQuery)
+        return rest.contains(where: groupPages.contains) ? nil : path.dropFirst().first?.withoutQuery ?? ""
     }
+
+    /// Pages below a profile that show other people.
+    private static let groupPages: Set<Substring> = ["lists", "feed", "liked-by", "reposted-by", "quotes"]
 
     package static let pagesByID: [String] = []
 

@@ -54,8 +54,13 @@ package enum XPlatform: PlatformDefinition {
             return query.first { $0.hasPrefix(key) }?.dropFirst(key.count)
         }
         let owner: Substring = parts.first?.withoutQuery ?? ""
-        return ownPages.contains(owner.lowercased()) ? nil : owner
+        let rest: [Substring] = parts.dropFirst().map(\.withoutQuery).filter { !$0.isEmpty }
+        let isGroup: Bool = rest.count > 1 && rest.contains(where: groupPages.contains)
+        return isGroup || ownPages.contains(owner.lowercased()) ? nil : owner
     }
+
+    /// Pages that show other people. Directly below a profile, they are its own tabs.
+    private static let groupPages: Set<Substring> = ["lists", "likes", "retweets", "reposts", "quotes"]
 
     package static let pagesByID: [String] = [".com/i/user/", ".com/intent/user?user_id="]
 

@@ -1,49 +1,45 @@
 import Checks
 import Cryptography
+import Files
 import Foundation
 import Tables
 
-/// The file of a check, read once to the end and found good. It can be read again, also if it came through a pipe.
+/// The file of a check, read once to the end and found good. It is read again from a copy, which nobody changes.
 struct CheckInput: Sendable {
     let layout: TableLayout
+    let options: ReadingOptions
     /// SHA-256 of its bytes.
     let digest: [UInt8]
-    private let file: FileHandle
+    let file: ScratchFile
 
-    /// - Parameter scratchFolder: where a pipe's contents are kept, in a file without a name.
-    init(_ source: DatasetSource, scratchFolder: String) async throws {
-        let name: String = source.file == "-" ? "standard input" : source.file
-        let given: FileHandle = try Self.open(source.file)
-        var status = stat()
-        let isFile: Bool =
-            source.file != "-" && fstat(given.fileDescriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
-        let copy: FileHandle? = isFile ? nil : try Self.namelessFile(in: scratchFolder)
+    /// - Parameter scratchFolder: where the copy is kept, in a file without a name.
+    init(_ source: DatasetSource, scratchFolder: String, each: ([TableRow]) -> Void) async throws {
+        options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
         var hash = SHA256()
         var hasAccount: Bool = false
-        let chunks = Chunks(file: given, name: name) { chunk in
-            hash.update(chunk)
-            if let copy, Terminal.writeAll(chunk, to: copy.fileDescriptor) != nil {
-                throw CommandFailure("cannot keep a copy of \(name) in \(scratchFolder); free some space there")
-            }
-        }
-        let options = ReadingOptions(
-            purpose: .dataset, column: source.column, sheet: source.sheet, scratchFolder: scratchFolder)
         do {
+            let copy: ScratchFile = try .nameless(in: scratchFolder)
+            let chunks = Chunks(file: try Self.open(source.file), name: source.name) { chunk in
+                hash.update(chunk)
+                try copy.write(chunk)
+            }
             layout = try await TableReader.read(chunks, options) { _, rows in
                 hasAccount = hasAccount || rows.contains { $0.user != nil }
+                each(rows)
             }
             guard hasAccount else { throw TableError.noAccount(in: layout) }
+            file = copy
         } catch let error as TableError {
-            throw CommandFailure("\(name): \(error)")
+            throw CommandFailure("\(source.name): \(error)")
         }
         digest = hash.finalize()
-        file = copy ?? given
     }
 
     /// The file's bytes from its beginning.
     func contents() throws -> Chunks {
-        try file.seek(toOffset: 0)
-        return Chunks(file: file, name: "the file") { _ in }
+        let handle = FileHandle(fileDescriptor: file.number, closeOnDealloc: false)
+        try handle.seek(toOffset: 0)
+        return Chunks(file: handle, name: "the file") { _ in }
     }
 
     /// SHA-256 of a file.
@@ -57,16 +53,6 @@ struct CheckInput: Sendable {
         guard path != "-" else { return .standardInput }
         let descriptor: Int32 = Glibc.open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw unreadable(path) }
-        return FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-    }
-
-    private static func namelessFile(in folder: String) throws(CommandFailure) -> FileHandle {
-        let path: String = "\(folder)/input-\(UUID().uuidString)"
-        let descriptor: Int32 = Glibc.open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else {
-            throw CommandFailure("cannot write in \(folder); set XDG_STATE_HOME to another folder")
-        }
-        unlink(path)
         return FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
     }
 

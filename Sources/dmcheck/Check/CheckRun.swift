@@ -9,6 +9,13 @@ import Tables
 /// One run of `dmcheck check`: a private node with one shard, the file as its dataset, and a volunteer for each
 /// platform.
 struct CheckRun: Sendable {
+    /// The file, and what becomes of it.
+    private struct Job: Sendable {
+        let input: CheckInput
+        let output: CheckOutput
+        let answers: KeptAnswers
+    }
+
     private let command: CheckCommand
     private let table: OutputFile
     private let graph: OutputFile?
@@ -24,24 +31,16 @@ struct CheckRun: Sendable {
     /// - Throws: `interrupted` after Ctrl-C; another failure if not every account has its answer.
     func run(or interrupted: CommandFailure) async throws {
         let parent: String = try KeptWork.parent()
-        let input = try await CheckInput(source, scratchFolder: parent)
-        guard !command.writesOverInput || input.layout.otherSheets == 0 else {
-            throw ValidationError("\(source.file) has other sheets, which would be lost; give -o another file.")
-        }
-        guard !command.writesOverInput || !input.layout.hasLinks else {
-            throw ValidationError(
-                "the accounts of \(source.file) are links, which would be lost; give -o another file.")
-        }
+        var answers = KeptAnswers(command, now: Timestamp(Date()))
+        let input = try await CheckInput(source, scratchFolder: parent) { answers.count($0) }
+        answers.finish()
+        let job = Job(input: input, output: try await CheckOutput(command, input), answers: answers)
         if !command.json { Terminal.printError(CheckSummary.choice(in: input.layout)) }
-        let terms: [String] =
-            source.questions.map(\.rawValue) + [
-                "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
-            ]
-        let kept = try KeptWork(in: parent, contents: input.digest, terms: terms, isFresh: command.fresh)
+        let kept = try KeptWork(in: parent, contents: input.digest, terms: terms(of: input), isFresh: command.fresh)
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
-            result = .success(try await work(on: input, in: node, or: interrupted))
+            result = .success(try await work(on: job, in: node, or: interrupted))
         } catch {
             result = .failure(error)
         }
@@ -51,10 +50,19 @@ struct CheckRun: Sendable {
         }
         if !hasAnswers || (try? result.get())?.isComplete == true {
             kept.remove()
-        } else if case .success = result, command.writesOverInput {
+        } else if case .success(let summary) = result, command.writesOverInput, summary.output == command.output {
             kept.pass(to: try await CheckInput.digest(ofFile: source.file))
         }
         try result.get().show(asJSON: command.json, onStandardOutput: table.path != nil)
+    }
+
+    /// What makes a check of the same contents another one.
+    private func terms(of input: CheckInput) -> [String] {
+        let path: String? = source.column.flatMap { $0.contains(".") ? $0 : nil }
+        let choices: [String?] = [path, source.idColumn, source.encoding, command.maxAge.map { "\($0.seconds)s" }]
+        return source.questions.map(\.rawValue) + [
+            "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
+        ] + choices.compactMap(\.self)
     }
 
     private func startNode(in kept: KeptWork) async throws -> RunningNode {
@@ -72,13 +80,13 @@ struct CheckRun: Sendable {
         }
     }
 
-    private func work(on input: CheckInput, in node: RunningNode, or interrupted: CommandFailure) async throws
+    private func work(on job: Job, in node: RunningNode, or interrupted: CommandFailure) async throws
         -> CheckSummary
     {
-        let record: DatasetRecord = try await dataset(of: input, in: node.datasets)
+        let record: DatasetRecord = try await dataset(of: job, in: node.datasets)
         let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
         let crew = try CheckCrew(command, socket: node.socket, progress: progress)
-        var summary = CheckSummary(command, column: record.headings[record.accountColumn], progress: progress)
+        var summary = CheckSummary(command, layout: job.input.layout, progress: progress)
         if !command.json, progress.accounts(where: \.isDone) > 0 {
             Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
         }
@@ -95,22 +103,24 @@ struct CheckRun: Sendable {
             for dataset in try await node.datasets.summaries(of: [record]) { summary.take(dataset) }
             summary.remarks = ending.remarks
             summary.unreadLists = ending.unreadLists
-            try await write(record, from: node.datasets, failed: ending.failed, counting: &summary)
+            summary.advice = job.output.advice
+            try await write(job, record, from: node.datasets, failed: ending.failed, counting: &summary)
             return summary
         }
         return summary
     }
 
     /// The dataset of an earlier run, or a new one.
-    private func dataset(of input: CheckInput, in access: DatasetAccess) async throws -> DatasetRecord {
+    private func dataset(of job: Job, in access: DatasetAccess) async throws -> DatasetRecord {
         if let record = try await access.onlyDataset() { return record }
         guard let name = DatasetName("check") else { preconditionFailure("check is a valid name") }
         var upload = DatasetUpload(name: name, questions: source.questions)
-        (upload.column, upload.sheet) = (source.column, source.sheet)
+        upload.choices = source.choices
+        upload.isAnswered = { job.answers.keeps($0, $1) }
         upload.settings.maxConnections = command.maxConnections
         Terminal.progress("reading \(source.file)")
         defer { Terminal.endProgress() }
-        try await upload.store(input.contents(), with: access)
+        try await upload.store(job.input.contents(), with: access)
         return try await access.record(named: name)
     }
 
@@ -128,28 +138,56 @@ struct CheckRun: Sendable {
     }
 
     private func write(
-        _ record: DatasetRecord, from access: DatasetAccess, failed: Set<String>, counting summary: inout CheckSummary
+        _ job: Job, _ record: DatasetRecord, from access: DatasetAccess, failed: Set<String>,
+        counting summary: inout CheckSummary
     ) async throws {
         Terminal.endProgress()
-        let format: TableFormat = try command.tableFormat()
         // The graph comes first, because the table may replace the input, and with it the way to this work.
         if let graph {
             var follows = FollowGraph(of: record, withAllLists: command.depth > 0, with: access)
             follows.isWithin = command.within
             summary.follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
         }
-        try await table.write { write in
-            try await DatasetRows(of: record, with: access).writeTable(
-                format, sheet: command.writesOverInput ? source.sheet : nil, keeping: command.verdicts.filter,
-                inspect: { row in
-                    if let name = row.answer?.user.screenName, row.flags.contains(.notChecked),
-                        failed.contains(name.withoutVariant.folded.lowercased())
-                    {
-                        row.answer?.flags.remove(.notChecked)
-                        row.answer?.flags.insert(.failed)
-                    }
-                    summary.count(row)
-                }, to: write)
+        var stored = DatasetRows(of: record, with: access)
+        var page: ArraySlice<(number: Int, row: AnswerRow)> = []
+        let column: Int = job.input.layout.accountColumn
+        func answer(to row: TableRow) async throws -> AnswerRow {
+            while page.isEmpty, let next = try await stored.next() { page = next[...] }
+            guard var answered = page.popFirst()?.row,
+                answered.ownCells[column].text == row.cells.dropFirst(column).first?.text ?? ""
+            else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
+            let isFailed: Bool =
+                answered.answer.map { failed.contains($0.user.screenName.withoutVariant.folded.lowercased()) } ?? false
+            let isUnreached: Bool = answered.flags.contains(.notChecked) && command.limit != nil && !isFailed
+            if answered.answer == nil || isUnreached, let earlier = job.answers.answer(of: row) {
+                if graph != nil { summary.unreadLists += 1 }
+                summary.countKept(earlier, isNew: answered.answer == nil)
+                answered = AnswerRow(ownCells: answered.ownCells, answer: earlier)
+            } else if isFailed, answered.answer?.flags.remove(.notChecked) != nil {
+                answered.answer?.flags.insert(.failed)
+            }
+            summary.count(answered, isByID: row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false)
+            return answered
         }
+        let file: OutputFile = try await place(for: job.input)
+        try await file.write { try await job.output.write(answer: answer, to: $0) }
+        if file.path != table.path {
+            summary.output = file.path
+            summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
+        }
+    }
+
+    /// Where the table goes. What somebody has typed into the input meanwhile is not written over.
+    private func place(for input: CheckInput) async throws -> OutputFile {
+        guard command.writesOverInput, let now = try? await CheckInput.digest(ofFile: source.file), now != input.digest
+        else { return table }
+        let url = URL(filePath: source.file)
+        let stem: String = "\(url.deletingPathExtension().relativePath)-answers"
+        var (path, number): (String, Int) = ("\(stem).\(url.pathExtension)", 1)
+        while FileManager.default.fileExists(atPath: path) {
+            number += 1
+            path = "\(stem)-\(number).\(url.pathExtension)"
+        }
+        return try OutputFile(path, isPrivate: true)
     }
 }

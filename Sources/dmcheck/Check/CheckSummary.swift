@@ -6,6 +6,7 @@ import Tables
 /// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
 struct CheckSummary: Encodable, Sendable {
     let column: String
+    let reading: FileReading
     private(set) var accounts: Int
     private(set) var byQuestion: Dataset.ByQuestion?
     private(set) var coverage: Dataset.Coverage?
@@ -17,17 +18,31 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var failed: Int = 0
     private(set) var listSkipped: Int = 0
     private(set) var byVerdict: [String: Int] = [:]
+    private(set) var byFlag: [String: Int] = [:]
+    /// Rows with the answer that the file had already.
+    private(set) var kept: Int = 0
+    private var keptAccounts: Set<ScreenName> = []
+    /// The answered rows that have a name and an id, and those of them whose id is nobody's or has another name.
+    private var byID: Int = 0, doubtfulByID: Int = 0
     /// The edges of the graph.
     var follows: Int?
     /// The lists that `--depth` asks for and that were not read.
     var unreadLists: Int = 0
-    let output: String?
+    var output: String?
     let graph: String?
     /// Why answers are missing, and what to do.
     var remarks: [String] = []
+    /// About the file that is written.
+    var advice: String?
+    private(set) var warning: String?
 
-    init(_ command: CheckCommand, column: String, progress: DatasetProgress) {
-        self.column = column
+    private enum CodingKeys: CodingKey {
+        case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
+        case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
+    }
+
+    init(_ command: CheckCommand, layout: TableLayout, progress: DatasetProgress) {
+        (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
         accounts = progress.accounts()
         (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
     }
@@ -36,14 +51,33 @@ struct CheckSummary: Encodable, Sendable {
         "accounts are in column \(layout.accountColumn + 1), \"\(layout.headings[layout.accountColumn].shown())\""
     }
 
+    private static let wrongIDs: String =
+        "by their ids, most rows are renamed or nonexistent; if those are not the platform's ids, the answers are about "
+        + "strangers, and --id-column none goes by the names"
+
     var isComplete: Bool { notChecked + failed + unreadLists == 0 }
 
     mutating func take(_ dataset: Dataset) {
         (accounts, byQuestion, coverage) = (dataset.accounts, dataset.byQuestion, dataset.coverage)
     }
 
-    mutating func count(_ row: AnswerRow) {
+    /// - Parameter isNew: the dataset does not count its account.
+    mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
+        kept += 1
+        if isNew, keptAccounts.insert(answer.currentName ?? answer.user.screenName).inserted { accounts += 1 }
+    }
+
+    /// - Parameter isByID: the file has given the row a name and an id.
+    mutating func count(_ row: AnswerRow, isByID: Bool) {
         rows += 1
+        for flag in row.flags { byFlag[flag.rawValue, default: 0] += 1 }
+        if isByID, row.answer?.checkedAt != nil {
+            byID += 1
+            if row.answer?.verdict == .nonexistent || !row.flags.isDisjoint(with: [.renamed, .nonexistent]) {
+                doubtfulByID += 1
+            }
+            warning = doubtfulByID * 2 > byID ? Self.wrongIDs : nil
+        }
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
         if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, row.answer?.checkedAt == nil {
@@ -67,18 +101,24 @@ struct CheckSummary: Encodable, Sendable {
     }
 
     private var text: String {
-        var facts: [(name: String, value: String)] = [("rows", "\(rows), with \(accounts) different accounts")]
+        var facts: [(name: String, value: String)] = [("column of accounts", TableError.quoted(column))]
+        facts += reading.sourceFacts + [("rows", "\(rows), with \(accounts) different accounts")]
         facts += RowFilter.verdicts.compactMap { verdict in
             byVerdict[verdict.name].map { ("  \(verdict.name)", "\($0)") }
         }
-        let flagged: [(flag: AnswerFlag, rows: Int, note: String)] = [
-            (.invalid, invalid, " (the cell is no account)"), (.notChecked, notChecked, ""), (.failed, failed, ""),
-            (.listSkipped, listSkipped, " (to read them, give a higher --max-connections)"),
-        ]
-        facts += flagged.filter { $0.rows > 0 }.map { ("  \($0.flag.rawValue)", "\($0.rows)\($0.note)") }
-        facts += byQuestion?.lines(ofAccounts: accounts).map { ("question \($0.question)", $0.text) } ?? []
+        for flag in AnswerFlag.allCases {
+            guard let count = byFlag[flag.rawValue] else { continue }
+            let note: String = flag == .listSkipped ? " (to read them, give a higher --max-connections)" : ""
+            facts += [("  \(flag.rawValue)", "\(count)\(note)")] + (flag == .invalid ? reading.invalidFacts : [])
+        }
+        if kept > 0 { facts.append(("kept", "\(kept) rows have the answers and dates that the file had")) }
+        facts +=
+            byQuestion?.lines(ofAccounts: accounts - keptAccounts.count).map { ("question \($0.question)", $0.text) }
+            ?? []
         if let output { facts.append(("answers", output)) }
         if let graph, let follows { facts.append(("graph", "\(graph), with \(follows) follows")) }
+        if let advice { facts.append(("note", advice)) }
+        if let warning { facts.append(("warning", warning)) }
         return TextTable.facts(facts)
     }
 }

@@ -29,6 +29,12 @@ struct CheckCommand: AsyncParsableCommand {
         completion: .file())
     var output: String?
 
+    @Flag(help: "Give the same CSV file or workbook back, with the answers added. -o onto the input implies it.")
+    var likeInput: Bool = false
+
+    @Option(help: ArgumentHelp("Keep an answer table's answers that are younger: 12h, 30d.", valueName: "age"))
+    var maxAge: LengthOfTime?
+
     @OptionGroup var verdicts: VerdictChoice
 
     @Option(
@@ -69,8 +75,12 @@ struct CheckCommand: AsyncParsableCommand {
     /// Whether the answer table takes the place of the input.
     var writesOverInput: Bool { source.file != "-" && output.map { OutputFile.isSameFile($0, source.file) } == true }
 
+    var isLikeInput: Bool { likeInput || writesOverInput }
+
     func validate() throws {
-        _ = try (tableFormat(), graphFormat())
+        // Such a file keeps its ending, whichever that is.
+        if !likeInput { _ = try tableFormat() }
+        _ = try graphFormat()
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
         let faults: [(applies: Bool, message: String)] = [
             (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
@@ -88,6 +98,9 @@ struct CheckCommand: AsyncParsableCommand {
                 "--only goes by verdicts, so it needs dm in --ask."
             ),
             (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
+            (verdicts.only != nil && likeInput, "--only leaves rows out, and --like-input keeps them all; give one."),
+            (maxAge != nil && graph != nil, "--graph needs every list, and a table has none; leave --max-age out."),
+            (maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
             (
                 graph.map { graph in [source.file, output].contains { OutputFile.isSameFile(graph, $0 ?? "-") } }
                     == true,

@@ -54,6 +54,7 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             var upload = AddDataset(name: chosenName?.text ?? "")
             (upload.ask, upload.column, upload.sheet) = (source.ask, source.column, source.sheet)
+            (upload.idColumn, upload.encoding) = (source.idColumn, source.encoding)
             (upload.title, upload.about, upload.replace) = (title, about, replace)
             upload.priority = urgent ? .urgent : nil
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)

@@ -117,8 +117,7 @@ struct UserUpload: Sendable {
 /// A file of users, or standard input.
 struct UserFile: Sendable {
     var path: String
-    var column: String?
-    var sheet: String?
+    var choices = ReadingChoices()
     var isNDJSON: Bool = false
 
     var name: String { path == "-" ? "standard input" : path }
@@ -132,7 +131,7 @@ struct UserFile: Sendable {
     func read(each: (TableLayout, [TableRow]) async throws -> Void) async throws -> TableLayout {
         // The temporary files are private and have no names, so a shared folder will do.
         var options = ReadingOptions(
-            purpose: .users, column: column, sheet: sheet, scratchFolder: FileManager.default.temporaryDirectory.path)
+            purpose: .users, choices: choices, scratchFolder: FileManager.default.temporaryDirectory.path)
         options.isNDJSON = isNDJSON
         do {
             return try await TableReader.read(try FilePieces(path: path, progress: { _ in }), options, each: each)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import Node
 import Tables
 
 struct UsersAddCommand: AsyncParsableCommand {
@@ -28,6 +29,9 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The column of accounts: its heading, or its number from 1.", valueName: "heading"))
     var column: String?
 
+    @Option(help: ArgumentHelp("The column of the accounts' ids.", valueName: "heading|number|none"))
+    var idColumn: String?
+
     @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
     var sheet: String?
 
@@ -49,6 +53,7 @@ struct UsersAddCommand: AsyncParsableCommand {
             throw ValidationError("Give either a FILE or --user NAME.")
         }
         if file == nil, column != nil || sheet != nil { throw ValidationError("--column and --sheet need a FILE.") }
+        if file == nil, idColumn != nil { throw ValidationError("--id-column needs a FILE.") }
         if known != nil, mark || replaceIds || lane.priority != nil || questions.ask != nil {
             throw ValidationError("--known cannot be combined with --mark, --ask, --priority or --replace-ids.")
         }
@@ -57,7 +62,8 @@ struct UsersAddCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let source = file.map { UserFile(path: $0, column: column, sheet: sheet, isNDJSON: format == .ndjson) }
+        let choices = ReadingChoices(column: column, idColumn: idColumn, sheet: sheet)
+        let source = file.map { UserFile(path: $0, choices: choices, isNDJSON: format == .ndjson) }
         if let known {
             let list = if let source { try await KnownImport(source, known) } else { KnownImport(names: user, known) }
             return try await list.send(service: lane.service, cluster)
@@ -80,7 +86,9 @@ struct UsersAddCommand: AsyncParsableCommand {
             (name: "added", value: "\(outcome.added)"), (name: "existing", value: "\(outcome.existing)"),
             (name: "marked", value: "\(outcome.marked)"), (name: "invalid", value: "\(outcome.invalidCount)"),
         ]
-        if let layout = upload.layout { facts.append(("column", layout.chosenColumn)) }
+        if let layout = upload.layout {
+            facts += [("column", layout.chosenColumn)] + FileReading(layout.notes).sourceFacts
+        }
         if !isMarking, outcome.added > 0 {
             facts.append(("", "only marked users are checked; to mark these, \(repeating(with: "--mark"))"))
         }

@@ -9,8 +9,18 @@ struct DatasetSource: ParsableArguments {
         help: "CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input.", completion: .file())
     var file: String
 
-    @Option(help: ArgumentHelp("The column of accounts, if the file leaves a doubt.", valueName: "heading|number"))
+    @Option(
+        help: ArgumentHelp(
+            "The column of accounts, if the file leaves a doubt. user.handle reaches into JSON.",
+            valueName: "heading|number"))
     var column: String?
+
+    @Option(
+        help: ArgumentHelp("The column of the accounts' ids, which win over names.", valueName: "heading|number|none"))
+    var idColumn: String?
+
+    @Option(help: ArgumentHelp("The code page of a text, such as Windows-1251 (detected).", valueName: "name"))
+    var encoding: String?
 
     @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
     var sheet: String?
@@ -18,6 +28,8 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
     var ask: String = Question.dm.rawValue
 
+    var name: String { file == "-" ? "standard input" : file }
+    var choices: ReadingChoices { ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding) }
     var questions: [Question] { Question.list(ask) ?? [] }
 
     func validate() throws { try Self.requireQuestions(in: ask) }

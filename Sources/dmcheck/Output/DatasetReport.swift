@@ -1,5 +1,6 @@
 import CheckClient
 import Foundation
+import Tables
 import Values
 
 extension Dataset {
@@ -10,8 +11,10 @@ extension Dataset {
         if !about.isEmpty { facts.append(("about", about)) }
         facts += [
             ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
-            ("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)"),
         ]
+        facts += reading?.sourceFacts ?? []
+        facts += [("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)")]
+        facts += reading?.invalidFacts ?? []
         if blocked > 0 { facts.append(("left out", "\(blocked) rows of blocked accounts")) }
         facts += [
             ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
@@ -23,6 +26,11 @@ extension Dataset {
             advice.append(
                 "The rows of failed accounts have the flag failed. \"dmcheck users show NAME\" tells why an account failed."
             )
+        }
+        if byVerdict[Verdict.nonexistent.name] ?? 0 > accounts / 2 {
+            advice.append(
+                "Most accounts do not exist. If the file has ids that are not the platform's, add it again with "
+                    + "--replace --id-column none.")
         }
         if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
         return ([TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
@@ -44,5 +52,25 @@ extension Dataset {
             facts.append(("next recheck", "\(Wording.time(nextRecheckAt)), then every \(span(everySeconds))"))
         }
         return facts
+    }
+}
+
+extension FileReading {
+    /// Where the accounts come from, and what is left out.
+    var sourceFacts: [(name: String, value: String)] {
+        let others: String = otherSheets.map(TableError.quoted).joined(separator: ", ")
+        let facts: [(name: String, value: String?)] = [
+            ("column of ids", idColumn.map(TableError.quoted)), ("sheet", sheet.map(TableError.quoted)),
+            ("not read", others.isEmpty ? nil : "the rows of other sheets: \(others); --sheet chooses one"),
+            ("encoding", encoding),
+        ]
+        return facts.compactMap { fact in fact.value.map { (fact.name, $0) } } + remarks.map { ("ids", $0) }
+    }
+
+    /// The rows without an account. They stand below their count.
+    var invalidFacts: [(name: String, value: String)] {
+        let counts: [(name: String, count: Int)] = [("    empty cells", emptyCells), ("    no account", invalidCells)]
+        return counts.filter { $0.count > 0 }.map { ($0.name, "\($0.count)") }
+            + firstInvalid.map { ("      row \($0.line)", TableError.quoted($0.value)) }
     }
 }

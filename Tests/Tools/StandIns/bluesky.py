@@ -4,7 +4,7 @@ ACCOUNTS is a JSON list of {handle, did, setting, follows}, read again for every
 allowIncoming, or "unset", or "takenDown". A request that names a "broken" account fails, and one that names a "silent"
 account gets no answer. Any other account does not exist. Every request is logged when it arrives.
 
-It also answers X's look-up by names, for the same accounts. There, a "friend" follows the checker and lets it write.
+It also answers X's look-ups by names and ids, for the same accounts. There, a "friend" follows the checker and lets it write.
 """
 
 import json
@@ -58,9 +58,9 @@ def answer_as_x(query, accounts):
             "connection_status": ["followed_by"] if account["setting"] == "friend" else [],
         }
 
-    names = query["usernames"][0].split(",")
-    ordered = sorted(accounts, key=lambda one: one["handle"])
-    return 200, {"data": [user(number, one) for number, one in enumerate(ordered) if one["handle"] in names]}
+    wanted = query.get("usernames", query.get("ids"))[0].split(",")
+    users = [user(number, one) for number, one in enumerate(sorted(accounts, key=lambda one: one["handle"]))]
+    return 200, {"data": [one for one in users if one["username"] in wanted or one["id"] in wanted]}
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -81,7 +81,7 @@ class Handler(BaseHTTPRequestHandler):
             status, body = 500, {"error": "InternalServerError"}
         elif url.path == "/2/users/me":
             status, body = 200, {"data": {"id": "1", "username": "me", "verified": False}}
-        elif url.path == "/2/users/by":
+        elif url.path in ("/2/users", "/2/users/by"):
             status, body = answer_as_x(query, accounts)
         else:
             status, body = answer(url.path.removeprefix("/xrpc/app.bsky."), query, accounts)

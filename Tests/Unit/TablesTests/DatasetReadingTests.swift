@@ -1,4 +1,5 @@
 import Checks
+import Packing
 import Tables
 import Testing
 
@@ -8,7 +9,7 @@ struct DatasetReadingTests {
     func rows() async throws {
         let table = try await Table(
             "My list\n\nName,handle\nAnn,old_gate,x\nBob\n,\nName,handle\nSmith, Jo,wet_stone\n2,Sum")
-        #expect(table.layout == TableLayout(headings: ["Name", "handle", "column3"], accountColumn: 1))
+        #expect(table.layout.headings == ["Name", "handle", "column3"] && table.layout.accountColumn == 1)
         #expect(table.accounts == "old_gate - - - -")
         #expect(table.rows.map(\.line) == [4, 5, 7, 8, 9])
         #expect(table.texts.first == ["Ann", "old_gate", "x"])
@@ -82,10 +83,10 @@ struct DatasetReadingTests {
         #expect(table.layout.headings == ["name", "followers", "verdict", "note"])
         #expect(table.texts == [["a.example", "12", "mine", "later"]])
         #expect(table.accounts == "a.example:did:plc:a")
-        #expect(
-            table.rows.first?.earlier
-                == EarlierAnswer(
-                    verdict: "dm", checkedAt: "2026-01-02", changedAt: "2026-01-01", previousVerdict: "non_dm"))
+        var earlier = EarlierAnswer(
+            verdict: "dm", checkedAt: "2026-01-02", changedAt: "2026-01-01", previousVerdict: "non_dm")
+        (earlier.currentName, earlier.flags) = ("b.bsky.social", "renamed")
+        #expect(table.rows.first?.earlier == earlier)
     }
 
     @Test("an answer table's ids are not given to accounts that it may not be about")

@@ -20,7 +20,7 @@ struct WritingTests {
         let own = notes.enumerated().map { [Cell("name_\($0)"), Cell($1)] }
         let headings = ["handle", "=note", "accountID", "currentName", "verdict", "checkedAt", "flags"]
         let table = try await Table(
-            try await Self.file(format, headings, own.map { $0 + [Cell("7"), Cell("b"), Cell("dm")] }))
+            try await Self.file(format, headings, own.map { $0 + ["7", "b", "dm", "", "renamed"].map { Cell($0) } }))
         #expect(table.layout.headings == ["handle", "=note"])
         #expect(table.rows.map(\.cells) == own)
         #expect(table.rows.allSatisfy { $0.earlier?.verdict == "dm" })

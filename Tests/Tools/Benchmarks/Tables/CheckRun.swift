@@ -20,6 +20,8 @@ struct CheckRun {
             let waiting = requests * Double(Limits.roundTrip.nanoseconds) / 1e9
             let (rows, columns) = (quick ? Limits.quickRows : Limits.checkedRows, Limits.checkedColumns)
             let large = try await check(rows: rows, columns: columns, at: address)
+            let largeRequests = Double(bluesky.requests) - requests
+            let same = try await check(rows: rows, columns: columns, at: address, options: ["--like-input"])
             return [
                 Figure("checkRequests", requests, "", goal: .atMost(45), "requests for \(handles) live handles"),
                 Figure("checkTime", small.seconds, "s", "time of the whole command"),
@@ -29,14 +31,18 @@ struct CheckRun {
                 Figure(
                     "checkPeakMemory", large.peakMegabytes, "MB", goal: .atMost(200),
                     "peak memory with \(rows) rows of \(columns) columns"),
-                Figure("checkLargeRequests", Double(bluesky.requests) - requests, "", "requests for these rows"),
+                Figure(
+                    "checkLikeInputMemory", same.peakMegabytes, "MB", goal: .atMost(200), "the same with --like-input"),
+                Figure("checkLargeRequests", largeRequests, "", "requests for these rows"),
                 Figure("checkLargeTime", large.seconds, "s", "time for these rows"),
                 Figure("checkLargeProcessor", large.processorSeconds, "s", "processor time for these rows"),
             ]
         }
     }
 
-    private func check(rows: Int, columns: Int, at address: String) async throws -> FinishedCommand {
+    private func check(rows: Int, columns: Int, at address: String, options: [String] = []) async throws
+        -> FinishedCommand
+    {
         run.note("checking \(rows) rows of \(columns) columns")
         let sheet = SampleSheet(rows: rows, columns: columns) { BlueskyStandIn.Account($0).handle }
         let (input, table) = ("\(run.folder)/people\(rows).csv", "\(run.folder)/answers\(rows).csv")
@@ -45,7 +51,8 @@ struct CheckRun {
             "DMCHECK_BLUESKY_URL=\(address)", "DMCHECK_X_URL=\(address)", "XDG_STATE_HOME=\(run.folder)/state",
             "DMCHECK_BLUESKY_RATE=1000000", "no_proxy=127.0.0.1",
         ]
-        let command = try await FinishedCommand(["check", input, "-o", table], environment: environment, in: run)
+        let command = try await FinishedCommand(
+            ["check", input, "-o", table] + options, environment: environment, in: run)
         try sheet.compare(withTable: table) { BlueskyStandIn.Account($0).truth }
         return command
     }

@@ -1,9 +1,55 @@
+import Files
+import Foundation
+import Packing
 import Tables
 
 /// Files of users and datasets.
 extension FuzzedDecoder {
     static let csv = stream("csv", isNDJSON: false)
     static let ndjson = stream("ndjson", isNDJSON: true)
+
+    /// A file of any format.
+    static let table = FuzzedDecoder("table", asynchronously: readAndCopy)
+
+    /// The parts of a workbook, with a zero byte between them. Changes to a packed one would only break its checksums.
+    static let workbook = FuzzedDecoder("workbook") { bytes async throws(ViolatedGuarantee) in
+        let names = ["xl/a.xml", "xl/s.xml", "xl/f.xml", "xl/_rels/a.xml.rels"]
+        let relations = zip(["worksheet", "sharedStrings", "styles"], ["a", "s", "f"]).map {
+            #"<Relationship Id="\#($1)" Type="/\#($0)" Target="\#($1).xml"/>"#
+        }
+        let fixed = [
+            ("xl/workbook.xml", Array(#"<workbook><sheet name="A" r:id="a"/></workbook>"#.utf8)),
+            ("xl/_rels/workbook.xml.rels", Array("<Relationships>\(relations.joined())</Relationships>".utf8)),
+        ]
+        try await readAndCopy(Packing.zip(bytes: fixed + zip(names, bytes.split(separator: 0)).map { ($0, Array($1)) }))
+    }
+
+    /// A file that can be read is refused before its first answer, or given back whole.
+    private static func readAndCopy(_ bytes: [UInt8]) async throws(ViolatedGuarantee) {
+        let options = ReadingOptions(purpose: .dataset, scratchFolder: FileManager.default.temporaryDirectory.path)
+        func read(_ bytes: [UInt8], each: ([TableRow]) -> Void) async throws -> TableLayout {
+            let chunks = AsyncStream<[UInt8]> {
+                $0.yield(bytes)
+                $0.finish()
+            }
+            return try await TableReader.read(chunks, options) { each($1) }
+        }
+        var rows: [TableRow] = []
+        guard let layout = try? await read(bytes, each: { rows += $0 }),
+            let file = try? ScratchFile.nameless(in: options.scratchFolder), (try? file.write(bytes)) != nil,
+            let copy = try? await AnsweredCopy(of: file, layout: layout, options, headings: [("flags", "flags")])
+        else { return }
+        var result: [UInt8] = []
+        do {
+            for row in rows { try await copy.add([Cell("x")], to: row) { result += $0 } }
+            try await copy.finish { result += $0 }
+        } catch {
+            throw ViolatedGuarantee(description: "a copy that has begun is finished: \(error)")
+        }
+        do { _ = try await read(result) { _ in } } catch {
+            try expect(!"\(error)".contains("damaged"), "a copy is not damaged")
+        }
+    }
 
     /// A text in chunks whose size is given by the first byte. It must give the same rows as in one piece.
     private static func stream(_ name: String, isNDJSON: Bool) -> FuzzedDecoder {

@@ -27,7 +27,7 @@ package struct FuzzedDecoder: Sendable {
     package static let all: [FuzzedDecoder] =
         [.sealedDatagram, .datagram, .pushPull, .raft, .frames, .fileMessage, .peerMessage, .snapshotHeader]
         + [.command, .query, .outcome, .queryResult]
-        + [.json, .calls, .csv, .ndjson, .tokens, .timestamp]
+        + [.json, .calls, .csv, .ndjson, .table, .workbook, .tokens, .timestamp]
         + [.forwardedCall, .forwardedAnswer, .joinRequest, .joinAnswer]
         + [.backup, .registry]
 }

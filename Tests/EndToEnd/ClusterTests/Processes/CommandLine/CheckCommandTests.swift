@@ -90,7 +90,7 @@ extension RealNodes {
             let settings = ["a.example": "all", "b.example": "broken", "c.example": "none"]
             try await Desk.with(settings) { desk in
                 try desk.write(
-                    "Name;Bluesky\nAnn;@A.example\nBob;b.example\nCy;c.example\nDi;gone.example\nTotal;Total\n",
+                    "Name,Bluesky\nAnn,@A.example\nBob,b.example\nCy,c.example\nDi,gone.example\nTotal,Total\n",
                     to: "in.csv")
                 let first = try await desk.check("in.csv -o in.csv", status: 1)
                 #expect(
@@ -150,6 +150,58 @@ extension RealNodes {
             }
         }
 
+        @Test("a list is worked off in parts, whatever is typed between them, and nobody is paid for twice")
+        func parts() async throws {
+            let names = (1...9).map { "user\($0)" }
+            try await Desk.with(Dictionary(uniqueKeysWithValues: names.map { ($0, "all") })) { desk in
+                try desk.write("Twitter,Note\n" + names.map { "\($0),\n" }.joined(), to: "in.csv")
+                try desk.write("token", to: "x.token")
+                let line = "in.csv -o in.csv --checker-token-file x.token --limit "
+                try await desk.check(line + "6", status: 1)
+                let dates = try desk.table("in.csv", "checkedAt")
+                let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
+                try desk.write(text.replacing("user1,,", with: "user1,wrote on Monday,"), to: "in.csv")
+                #expect(try await desk.check(line + "3").errorOutput.contains("6 rows have the answers"))
+                #expect(desk.asked.sorted() == names && desk.keptWork.isEmpty)
+                #expect(try zip(dates, desk.table("in.csv", "checkedAt")).allSatisfy { $0.isEmpty || $0 == $1 })
+                #expect(try desk.table("in.csv", "verdict") == names.map { _ in "dm" })
+
+                try await desk.check(line + "6")
+                #expect(try Set(dates).isDisjoint(with: desk.table("in.csv", "checkedAt")))
+            }
+        }
+
+        @Test("--max-age keeps the young answers, but not that of a corrected name")
+        func young() async throws {
+            try await Desk.with(["a.example": "all", "b.example": "all", "c.example": "none"]) { desk in
+                try desk.write(
+                    "Our list\r\n\r\nName;Bluesky\r\nAnn;a.example\r\nBob;b.example\r\nCy;c example", to: "in.csv")
+                let said = try await desk.check("in.csv -o out.csv").errorOutput
+                #expect(said.contains("--like-input") && said.contains(/row 6 +"c example"/))
+                try await desk.check("in.csv -o in.csv")
+                let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
+                #expect(text.hasPrefix("Our list\r\n\r\nName;Bluesky;accountID;"))
+                let before = desk.asked.count
+                try await desk.check("in.csv -o in.csv --max-age 1d")
+                #expect(try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8) == text)
+
+                try desk.write(text.replacing("Bob;b.", with: "Bob;c."), to: "in.csv")
+                try await desk.check("in.csv -o out.csv --max-age 1d")
+                #expect(desk.asked.dropFirst(before) == ["c.example"])
+                #expect(try desk.table("out.csv", "verdict", "previousVerdict") == ["dm", "non_dm", ""])
+            }
+        }
+
+        @Test("the summary warns if most ids belong to others")
+        func wrongIDs() async throws {
+            try await Desk.with(["a.example": "all", "b.example": "none"]) { desk in
+                try desk.write("handle,did\na.example,did:plc:b.example\n", to: "in.csv")
+                #expect(try await desk.check("in.csv -o out.csv").errorOutput.contains("--id-column none"))
+                #expect(try await !desk.check("in.csv -o out.csv --id-column none").errorOutput.contains("warning"))
+                #expect(try desk.table("out.csv", "verdict") == ["dm"])
+            }
+        }
+
         @Test("the graph goes as far as --depth, and a list over the limit is skipped")
         func graph() async throws {
             let names = ["a", "b", "c", "d", "big"].map { "\($0).example" }
@@ -177,6 +229,7 @@ extension RealNodes {
                 for options in [
                     "--ask likes", "--only open", "-o out.xls", "--graph g.graphml", "-o in.csv --only dm",
                     "--ask followings --graph in.csv", "--ask followings --graph g.png", "--limit 0", "--depth 1",
+                    "--like-input -o out.xlsx", "--like-input --only dm", "--ask followings --graph g.csv --max-age 1d",
                 ] {
                     try await desk.check("in.csv \(options)", status: 2)
                 }

@@ -1,0 +1,36 @@
+/// How a file was read. It shows its owner whether the right accounts are checked.
+public struct FileReading: Model {
+    /// A cell that is not empty, and names no account.
+    public struct InvalidCell: Model {
+        /// The line of a text, the row of a sheet, or the position in a JSON array, from 1.
+        public var line: Int = 0
+        /// The cell, possibly shortened.
+        public var value: String = ""
+
+        package init() {}
+    }
+
+    /// The sheet that was read, if the file is a workbook.
+    public var sheet: String?
+    /// The other sheets that have rows.
+    public var otherSheets: [String] = []
+    /// The encoding, if the file is a text.
+    public var encoding: String?
+    /// The heading of the ids that are used.
+    public var idColumn: String?
+    /// Sentences about ids that are not used.
+    public var remarks: [String] = []
+    /// Rows whose account cell is empty.
+    public var emptyCells: Int = 0
+    /// The other rows that name no account.
+    public var invalidCells: Int = 0
+    /// The first of those.
+    public var firstInvalid: [InvalidCell] = []
+
+    package static let schemaNote: String =
+        "otherSheets: those with rows; emptyCells and invalidCells: the invalid rows; remarks: ids that are not used"
+    static let columnNote: String = "the heading of the accounts, its number from 1, or a path into JSON: user.handle"
+    static let idColumnNote: String = "the heading of the accounts' ids, its number from 1, or none; found if not given"
+    static let encodingNote: String = "such as Windows-1251; detected if not given"
+    package init() {}
+}

@@ -1,0 +1,28 @@
+import AsyncHTTPClient
+import NIOCore
+
+/// The pieces of a streamed answer without the mark at its end. It throws if the mark is not there.
+struct WholeBody: AsyncSequence, Sendable {
+    let body: HTTPClientResponse.Body
+    let mark: [UInt8]
+
+    func makeAsyncIterator() -> Iterator { Iterator(pieces: body.makeAsyncIterator(), mark: mark) }
+
+    struct Iterator: AsyncIteratorProtocol {
+        var pieces: HTTPClientResponse.Body.AsyncIterator
+        let mark: [UInt8]
+        /// The last bytes, which may be the mark.
+        var held: [UInt8] = []
+
+        mutating func next() async throws -> [UInt8]? {
+            while let piece = try await pieces.next() {
+                var bytes: [UInt8] = held + piece.readableBytesView
+                held = bytes.suffix(mark.count)
+                bytes.removeLast(held.count)
+                if !bytes.isEmpty { return bytes }
+            }
+            guard held == mark else { throw ClientError.unreachable("the answer broke off before its end") }
+            return nil
+        }
+    }
+}

@@ -1,0 +1,207 @@
+import Checks
+
+/// The column with the ids of a file's accounts. An id wins over its name, so a wrong one means a stranger's verdict.
+struct IDColumn {
+    var index: Int?
+    /// Whether a value that is no id makes its row invalid in a list of users.
+    var isStrict: Bool = false
+    /// Whether a number is enough for a row without a name.
+    var believesNumbers: Bool = false
+    /// Whether its long numbers have passed through a floating-point number.
+    var isRounded: Bool = false
+    /// The columns whose numbers are not believed.
+    var doubted: [Int] = []
+    /// What the owner should know about columns and cells that are not used.
+    var remarks: [String] = []
+}
+
+/// What the first cells of a column are as ids.
+struct IDShape {
+    /// The platform's own ids begin far above the numbers that a list gives its rows. Only its founders have smaller ones.
+    private static let smallest: UInt64 = 100_000
+    /// Numbers up to this size count rows if they follow each other closely.
+    private static let counted: (upTo: UInt64, step: UInt64) = (10_000_000, 10)
+    /// The digits of X's ids before 2016, and after.
+    private static let digits: (old: ClosedRange<Int>, new: ClosedRange<Int>) = (6...10, 18...19)
+    /// So many real ids are hardly ever all floating-point numbers by chance.
+    private static let convincing: Int = 12
+
+    private var numbers: [AccountID] = []
+    /// Numbers such as `1.13403E+18`.
+    private var cut: Int = 0
+    private var certain: Int = 0
+    private var filled: Int = 0
+
+    init(_ rows: ArraySlice<Record>, column: Int) {
+        for row in rows {
+            let identifier = AccountCell.Identifier(row[column])
+            if identifier != .none { filled += 1 }
+            if identifier == .invalid(.roundedAccountID) { cut += 1 }
+            guard case .known(let id) = identifier else { continue }
+            if id.platform.definition.idsAreNumbers { numbers.append(id) } else { certain += 1 }
+        }
+    }
+
+    var isMostlyNumbers: Bool { (numbers.count + cut) * 2 > filled }
+    var isMostlyCertain: Bool { certain * 2 > filled }
+    var longCount: Int { long.count + cut }
+
+    func fits(_ platforms: Set<Platform>) -> Bool {
+        platforms.contains { ($0.definition.idsAreNumbers ? numbers.count + cut : certain) > 0 }
+    }
+
+    var isSmall: Bool { values.count { $0 < Self.smallest } * 2 > values.count + cut + certain }
+
+    /// Whether the numbers follow each other as those of rows do.
+    var isCounting: Bool {
+        let values: [UInt64] = values
+        let steps: Int = zip(values, values.dropFirst()).count {
+            $1 - $0 <= Self.counted.step && $1 < Self.counted.upTo
+        }
+        return values.count > 2 && steps * 2 >= values.count + certain
+    }
+
+    /// Whether nearly all long numbers are what a floating-point number leaves. Many real ids are, too, but not all.
+    var isRounded: Bool { longCount > 0 && (long.count(where: AccountCell.mayBeRounded) + cut) * 10 >= longCount * 9 }
+    /// The same for ids that no name can replace. It takes many, or the zeros that a spreadsheet leaves.
+    var hasSurelyLostDigits: Bool {
+        long.count(where: AccountCell.looksRounded) * 2 > long.count || isRounded && longCount >= Self.convincing
+    }
+    var isMostlyLong: Bool { longCount * 2 > filled }
+
+    /// Whether it has ids of both of X's ages. Neither posts nor a database's rows have that.
+    var hasBothAges: Bool {
+        [Self.digits.old, Self.digits.new].allSatisfy { age in numbers.contains { age.contains($0.text.utf8.count) } }
+    }
+
+    private var long: [AccountID] { numbers.filter { $0.text.utf8.count > AccountCell.exactDigits } }
+    private var values: [UInt64] { Set(numbers.compactMap { UInt64($0.text) }).sorted() }
+}
+
+extension ColumnChoice {
+    /// Finds the ids of the accounts in column `names`.
+    ///
+    /// - Parameter isPage: the rows are objects from a page of an API.
+    func ids(beside names: Int, _ choices: ReadingChoices, isPage: Bool) throws(TableError) -> IDColumn {
+        guard let own = columns.first(where: { $0.index == names }), choices.idColumn != ReadingChoices.noColumn else {
+            return IDColumn()
+        }
+        if let wanted = choices.idColumn { return try wantedIDs(wanted, beside: own) }
+        var found = IDColumn()
+        for (column, isStrict) in try candidates(beside: own, isWanted: choices.column != nil, isPage: isPage) {
+            let shape = IDShape(rows, column: column.index)
+            if let doubt = doubt(about: column, shape, beside: own, isPage: isPage) {
+                found.remarks.append(
+                    "column \(label(column)) is not used as ids, because \(doubt); --id-column \(column.index + 1) uses it"
+                )
+                found.doubted.append(column.index)
+                continue
+            }
+            let platforms: Set<Platform> = platforms(in: own)
+            (found.index, found.isStrict) = (column.index, isStrict)
+            found.isRounded = purpose == .dataset && shape.isRounded && !isExact(column)
+            found.believesNumbers = platforms.isEmpty || platforms.contains { $0.definition.idsAreNumbers }
+            if found.isRounded {
+                found.remarks.append("the long ids of column \(label(column)) are not used, because they look rounded")
+            }
+            return found
+        }
+        if found.remarks.isEmpty, let bare = columns.first(where: { $0.meaning == .bareID }) {
+            let shape = IDShape(rows, column: bare.index)
+            if shape.fits(platforms(in: own)), !shape.isSmall, !shape.isCounting {
+                found.remarks = ["if column \(label(bare)) has the accounts' ids, give --id-column \(bare.index + 1)"]
+            }
+        }
+        return found
+    }
+
+    private func wantedIDs(_ wanted: String, beside own: Column) throws(TableError) -> IDColumn {
+        let column: Column = try column(wanted, option: .ids)
+        let shape = IDShape(rows, column: column.index)
+        guard column.index != own.index, shape.isMostlyCertain || shape.isMostlyNumbers || column.shape.filled == 0,
+            column.shape.filled == 0 || own.shape.names == 0 || shape.fits(platforms(in: own))
+        else {
+            throw unclear("column \(label(column)) has no ids of the accounts in column \(label(own))", option: .ids)
+        }
+        return IDColumn(index: column.index, isStrict: true, believesNumbers: true)
+    }
+
+    /// Why a column's numbers are not believed.
+    private func doubt(about column: Column, _ shape: IDShape, beside own: Column, isPage: Bool) -> String? {
+        let numbered: String = "its numbers look like those of rows"
+        guard purpose == .dataset else {
+            // Programs send lists of users under these headings. A rounded id is reported row by row.
+            return shape.isCounting && (own.text, column.text) != ("screenName", "accountID") ? numbered : nil
+        }
+        if shape.isRounded, shape.isMostlyLong, !isExact(column) { return "its numbers look rounded" }
+        let isFromAPI: Bool = isPage || origin == .objects && column.meaning == .bareID
+        return !isFromAPI && (shape.isSmall || shape.isCounting) ? numbered : nil
+    }
+
+    /// Whether the ids are strings of JSON, as the platforms send them. Those have never been numbers.
+    private func isExact(_ column: Column) -> Bool {
+        origin == .objects && column.meaning == .bareID
+            && rows.allSatisfy { $0[column.index].isEmpty || $0.cells[column.index].kind == .text }
+    }
+
+    /// The columns that may hold the ids, best first.
+    ///
+    /// - Parameter isWanted: the user chose the column of names, so the ids may belong to another one.
+    private func candidates(beside own: Column, isWanted: Bool, isPage: Bool) throws(TableError)
+        -> [(column: Column, isStrict: Bool)]
+    {
+        let platforms: Set<Platform> = platforms(in: own)
+        // Ids of the other platform belong to no name here.
+        var others: [Column] = columns.filter { column in
+            column.index != own.index
+                && column.heading.platform.map { platforms.isEmpty || platforms.contains($0) } ?? true
+        }
+        func fits(_ column: Column) -> Bool { IDShape(rows, column: column.index).fits(platforms) }
+        // `author_id` goes with `author_handle`.
+        let paired: [Column] = others.filter { $0.heading.isID(of: own.heading) && fits($0) }
+        if isWanted, (try? byEvidence())?.index != own.index {
+            let hasRival: Bool = others.contains {
+                isHeadedAsAccounts($0) && !self.platforms(in: $0).isDisjoint(with: platforms) && !agree($0, own)
+            }
+            if hasRival { return paired.map { ($0, false) } }
+            others.removeAll { !fits($0) }
+        }
+        var known: [Column] = []
+        for heading in Heading.accountIDs {
+            if let column = try first(of: others, by: [heading]) { known.append(column) }
+        }
+        let loose: [Column] = others.filter { column in
+            guard !Heading.accountIDs.contains(column.heading.folded), fits(column) else { return false }
+            return column.meaning == .accountID
+                || IDShape(rows, column: column.index).isMostlyCertain && (!hasHeader || column.meaning == .bareID)
+        }
+        let named: [Column] = (known + loose).filter { $0.heading.platform != nil && fits($0) }
+        let ordered: [Column] =
+            named + paired + known.filter(fits) + (loose.count == 1 ? loose : []) + known
+            + objectIDs(beside: own, isPage: isPage).filter(fits)
+        var seen: Set<Int> = []
+        return ordered.filter { seen.insert($0.index).inserted }
+            .map { ($0, Heading.accountIDs.contains($0.heading.folded)) }
+    }
+
+    /// A bare `id`, if the rows are users of the X API. Elsewhere it numbers rows or posts.
+    private func objectIDs(beside own: Column, isPage: Bool) -> [Column] {
+        let bare: [Column] = columns.filter { $0.meaning == .bareID }.sorted { $0.text.count > $1.text.count }
+        let keys: Set<String> = Set(columns.map(\.heading.folded))
+        guard origin == .objects, ["username", "screen_name"].contains(own.text) else {
+            let isAboutUsers: Bool =
+                keys.contains { $0.hasSuffix("followerscount") } && !keys.contains { $0.hasSuffix("text") }
+                && ["username", "screenname"].contains(own.heading.folded)
+            return bare.filter { column in
+                let shape = IDShape(rows, column: column.index)
+                return purpose == .dataset && (shape.hasBothAges || isAboutUsers && shape.isMostlyLong)
+            }
+        }
+        // Version 1 has `id_str`. In version 2, `id` is a text and no row number.
+        return bare.filter { column in
+            guard column.text != "id_str" else { return true }
+            guard !isExact(column) else { return isPage || !numbersRows(column) }
+            return !IDShape(rows, column: column.index).isSmall && (keys.contains("name") || own.text == "screen_name")
+        }
+    }
+}

@@ -1,0 +1,174 @@
+import Files
+
+/// Gives a file back with the answers added, and with every other byte as it was.
+///
+/// Each row knows its bytes in the file's decoded text, or in the XML of its sheet. What lies between the rows is copied.
+package final class AnsweredCopy {
+    private let source: ScratchFile
+    private let editor: any RowEditor
+    /// The changes outside the rows, in their order.
+    private var edits: ArraySlice<Edit>
+    private var position: Int = 0
+    private let packing: Packing
+    private let folder: String
+
+    private enum Packing {
+        /// - Parameter converter: `nil` if the decoded text is in the file's own encoding.
+        case text(mark: [UInt8], converter: Converter?)
+        case workbook(original: ScratchFile, path: String, sheet: ScratchFile)
+    }
+
+    /// - Parameters:
+    ///   - layout: what ``TableReader`` has returned for the file.
+    ///   - headings: those of the answers, each with its plain form.
+    ///   - prefersTabs: for a list of one column, which has no separator yet.
+    /// - Throws: ``TableError`` if something of the file would be lost.
+    package init(
+        of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
+        headings: [(plain: String, heading: String)], prefersTabs: Bool = false
+    ) async throws {
+        let shape: FileShape = layout.shape
+        if let obstacle = shape.obstacle { throw TableError(obstacle) }
+        folder = options.scratchFolder
+        switch shape.kind {
+        case .json: throw TableError("it is JSON, and only CSV and workbooks can be given back")
+        case .text(let separator):
+            let (text, encoding): (ScratchFile, TextEncoding) = try await Self.decode(file, options)
+            source = text
+            packing = .text(
+                mark: encoding.mark, converter: encoding.isUnchanged ? nil : try Converter(to: encoding.name))
+            editor = CSVEditor(
+                separator: shape.width == 1 && prefersTabs ? .tab : separator,
+                placement: try Placement(headings, after: shape.width, replacing: shape.added), layout: layout)
+        case .workbook(let outline):
+            source = try await Archive(file).unpack(outline.path, in: folder)
+            packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder))
+            editor = try SheetEditor(headings, outline: outline, shape: shape)
+        }
+        edits = try editor.edits(in: source).sorted { $0.span.lowerBound < $1.span.lowerBound }[...]
+    }
+
+    /// Adds the answers to the next row of the file.
+    package func add(_ answers: [Cell], to row: TableRow, _ write: ([UInt8]) async throws -> Void) async throws {
+        try await copy(upTo: row.span.lowerBound, write)
+        let own: [UInt8] = try source.read(row.span.count, at: row.span.lowerBound)
+        try await put(editor.row(own, line: row.line, with: answers), write)
+        position = row.span.upperBound
+    }
+
+    package func finish(_ write: ([UInt8]) async throws -> Void) async throws {
+        try await copy(upTo: source.size, write)
+        try await flush(write)
+        switch packing {
+        case .text(_, let converter): try await write(converter?.finish() ?? [])
+        case .workbook(let original, let path, let sheet):
+            try await Archive.pack([(path, sheet)], over: original, scratchFolder: folder, to: write)
+        }
+    }
+
+    private func copy(upTo end: Int, _ write: ([UInt8]) async throws -> Void) async throws {
+        while position < end || edits.first?.span.lowerBound == position {
+            if let edit = edits.first, edit.span.lowerBound <= position {
+                edits.removeFirst()
+                try await put(edit.bytes, write)
+                position = max(position, edit.span.upperBound)
+                continue
+            }
+            let count: Int = min(min(end, edits.first?.span.lowerBound ?? end) - position, TableLimits.blockBytes)
+            try await put(source.read(count, at: position), write)
+            position += count
+        }
+    }
+
+    // MARK: Bytes
+
+    private var waiting: [UInt8] = []
+    private var hasBegun: Bool = false
+
+    private func put(_ bytes: [UInt8], _ write: ([UInt8]) async throws -> Void) async throws {
+        waiting += bytes
+        if waiting.count >= TableLimits.blockBytes { try await flush(write) }
+    }
+
+    private func flush(_ write: ([UInt8]) async throws -> Void) async throws {
+        switch packing {
+        case .text(let mark, let converter):
+            try await write((hasBegun ? [] : mark) + (converter?.convert(waiting[...]) ?? waiting))
+        case .workbook(_, _, let sheet): try sheet.write(waiting)
+        }
+        (waiting, hasBegun) = ([], true)
+    }
+
+    /// The text as the reader has seen it.
+    ///
+    /// - Throws: unless encoding it again gives the file's bytes. Some code pages have two forms of a letter.
+    private static func decode(_ file: ScratchFile, _ options: ReadingOptions) async throws
+        -> (ScratchFile, TextEncoding)
+    {
+        let text: ScratchFile = try .nameless(in: options.scratchFolder)
+        var encoding = TextEncoding(options)
+        try await file.pieces { try text.write(Array(encoding.decode($0[...]))) }
+        try text.write(Array(encoding.finish()))
+        guard !encoding.isUnchanged else { return (text, encoding) }
+        let changed = TableError("some of its letters would change in \(encoding.name); save it as UTF-8")
+        let back = try Converter(to: encoding.name)
+        var offset: Int = encoding.mark.count
+        func compare(_ bytes: [UInt8]?) throws(TableError) {
+            guard let bytes, try file.read(bytes.count, at: offset) == bytes else { throw changed }
+            offset += bytes.count
+        }
+        try await text.pieces { try compare(try? back.convert($0[...])) }
+        try compare(try? back.finish())
+        guard offset == file.size else { throw changed }
+        return (text, encoding)
+    }
+}
+
+/// Bytes that take the place of others.
+struct Edit {
+    let span: Range<Int>
+    let bytes: [UInt8]
+}
+
+/// Puts answers into the rows of one format.
+protocol RowEditor {
+    /// What changes besides the rows of the table, such as its header.
+    func edits(in source: ScratchFile) throws(TableError) -> [Edit]
+    func row(_ own: [UInt8], line: Int, with answers: [Cell]) throws(TableError) -> [UInt8]
+}
+
+/// The columns of a file in which the answers stand. No column of the owner's moves.
+struct Placement {
+    /// For each answer, its column and its heading. The heading is `nil` if the file has it already.
+    private(set) var columns: [(index: Int, heading: String?)] = []
+    /// The columns of earlier answers to questions that are not asked now.
+    private(set) var emptied: [Int] = []
+
+    /// - Parameters:
+    ///   - width: the first column that is free.
+    ///   - old: the columns of earlier answers.
+    init(_ headings: [(plain: String, heading: String)], after width: Int, replacing old: [String: Int])
+        throws(TableError)
+    {
+        let first: Int = old.values.min() ?? width
+        // The next reading knows the column of a question by its neighbours, or else by its prefix.
+        if Set(old.keys) != Set(headings.map(\.plain)), first + old.count == width {
+            columns = zip(first..., headings).map { ($0, $1.heading) }
+        } else {
+            var free: Int = width - 1
+            for (plain, heading) in headings {
+                if old[plain] == nil { free += 1 }
+                columns.append(old[plain].map { ($0, nil) } ?? (free, heading == plain ? "dmcheck_" + plain : heading))
+            }
+        }
+        emptied = Set(old.values).subtracting(columns.map(\.index)).sorted()
+        guard end <= TableLimits.columns else {
+            throw TableError("it has no room for the answers: the limit is \(TableLimits.columns) columns")
+        }
+    }
+
+    /// The number of columns up to the last answer.
+    var end: Int { (columns.map(\.index).max() ?? 0) + 1 }
+    /// For each answer, the heading that must be written.
+    var newHeadings: [Cell?] { columns.map { $0.heading.map { Cell($0) } } }
+}

@@ -1,0 +1,165 @@
+import CUchardet
+import Foundation
+
+/// Finds the encoding of a text that does not name it. Excel saves CSV in the code page of its region.
+///
+/// uchardet always has a guess, and on a few words it is often wrong. So a text that reads well as Windows-1252 is that,
+/// and for any other the guess needs enough text.
+enum CodePage {
+    static let utf8: String = "UTF-8"
+    static let western: String = "Windows-1252"
+    static let remedy: String =
+        "name it with --encoding (over HTTP: encoding=), such as Windows-1250, Windows-1251, Windows-1252 or "
+        + "Shift_JIS, or save the file as UTF-8"
+
+    /// A guess counts with this many different words, or with this many bytes that are not ASCII.
+    private static let enough: (words: Int, bytes: Int) = (3, 10)
+
+    /// The code page of Windows for each guess that is taken.
+    private static let pages: [String: String] = [
+        "ISO-8859-1": western, "ISO-8859-15": western, "WINDOWS-1252": western, "ISO-8859-2": "Windows-1250",
+        "WINDOWS-1250": "Windows-1250", "WINDOWS-1251": "Windows-1251", "ISO-8859-7": "Windows-1253",
+        "WINDOWS-1253": "Windows-1253", "ISO-8859-9": "Windows-1254", "WINDOWS-1255": "Windows-1255",
+        "WINDOWS-1256": "Windows-1256", "WINDOWS-1257": "Windows-1257", "SHIFT_JIS": "CP932", "EUC-JP": "EUC-JP",
+        "GB18030": "GB18030", "BIG5": "Big5", "UHC": "CP949", "EUC-KR": "CP949", "KOI8-R": "KOI8-R",
+    ]
+
+    /// `nil` if it is unsure.
+    ///
+    /// - Parameter isCut: the text goes on, so the sample may end within a character.
+    static func detect(in sample: [UInt8], isCut: Bool) -> String? {
+        // No code page has these bytes within a character.
+        let pieces: [ArraySlice<UInt8>] = sample.split { $0 < .space || $0 == .comma || $0 == 0x3B || $0 == .quote }
+        var seen: Set<ArraySlice<UInt8>> = []
+        let cells: [ArraySlice<UInt8>] = pieces.dropLast(isCut ? 1 : 0).filter { cell in
+            cell.contains { $0 >= 0x80 } && seen.insert(cell).inserted
+        }
+        let odd: [ArraySlice<UInt8>] = cells.filter { String(validating: $0, as: UTF8.self) == nil }
+        guard odd.count * 2 >= max(cells.count, 1) else { return utf8 }
+        let words: Set<[Unicode.Scalar]> = Set(odd.flatMap { WesternText.words(in: String(cell: $0)) })
+        let strange: Int = words.count { !WesternText.isPlausible($0) }
+        guard strange > 0 else { return western }
+        let text: [UInt8] = Array(odd.joined(separator: [.lineFeed])) + [.lineFeed]
+        let guess: String = guess(of: text)
+        guard words.count >= enough.words || text.count(where: { $0 >= 0x80 }) >= enough.bytes, let page = pages[guess]
+        else { return nil }
+        guard page != western else { return strange * 4 <= words.count ? western : nil }
+        guard strange * 10 > words.count, let decoded = try? Converter(from: page).convert(text[...]) else {
+            return nil
+        }
+        // The pages of ISO have no letters from 0x80 to 0x9F, and some in other places than those of Windows.
+        let mayBeISO: Bool = guess.hasPrefix("ISO") && !text.contains { (0x80..<0xA0).contains($0) }
+        return mayBeISO && (try? Converter(from: guess).convert(text[...])) != decoded ? nil : page
+    }
+
+    private static func guess(of text: [UInt8]) -> String {
+        let detector: uchardet_t? = uchardet_new()
+        defer { uchardet_delete(detector) }
+        _ = uchardet_handle_data(detector, text.map { CChar(truncatingIfNeeded: $0) }, text.count)
+        uchardet_data_end(detector)
+        return uchardet_get_charset(detector).map { String(cString: $0) } ?? ""
+    }
+}
+
+/// Tells the words of western Europe from those that another code page gives when it is read as Windows-1252.
+private enum WesternText {
+    private static let signs: Set<Unicode.Scalar> = Set("\u{A0}‘’“”„–—…•€°§©®™«»´·ºª½×".unicodeScalars)
+    /// The letters of German and Swedish, French, Spanish, Portuguese, Italian and Danish.
+    private static let alphabets: [Set<Unicode.Scalar>] = [
+        "äöüßåé", "àâçéèêëîïôœûü", "áéíóúüñ", "áâãàçéêíóôõú", "àèéìòù", "æøåé",
+    ].map { Set(($0 + $0.uppercased()).unicodeScalars) }
+
+    /// The words that are not all ASCII.
+    static func words(in text: String) -> [[Unicode.Scalar]] {
+        text.unicodeScalars.split { $0.isASCII ? !UInt8($0.value).isLetter : signs.contains($0) }
+            .filter { !$0.allSatisfy(\.isASCII) }.map(Array.init)
+    }
+
+    static func isPlausible(_ written: [Unicode.Scalar]) -> Bool {
+        guard written != ["£"], written != ["²"] else { return true }
+        let word: [Unicode.Scalar] = Array(written.drop { $0 == "¡" || $0 == "¿" })
+        let accents: [Int] = word.indices.filter { !word[$0].isASCII }
+        guard word.count <= 1 || accents.count < word.count,
+            alphabets.contains(where: { letters in accents.allSatisfy { letters.contains(word[$0]) } })
+        else { return false }
+        return accents.allSatisfy { place in
+            let (before, after): (Unicode.Scalar, Unicode.Scalar) =
+                (place > 0 ? word[place - 1] : " ", place + 1 < word.count ? word[place + 1] : " ")
+            guard !before.properties.isLowercase || !word[place].properties.isUppercase else { return false }
+            // In Windows-1250 these are ń, ő, ć, ě, ň and ů.
+            return switch word[place] {
+            case "ñ": !after.isASCII || "aeiou".unicodeScalars.contains(after)
+            case "õ": after == "e"
+            case "æ": before != "i"
+            case "ì", "ò", "ù": after == " "
+            default: true
+            }
+        }
+    }
+}
+
+/// Converts a text that arrives in pieces to or from UTF-8, with the system's iconv.
+final class Converter {
+    private let state: iconv_t
+    private let name: String
+    /// The beginning of a character whose end has not arrived.
+    private var rest: [UInt8] = []
+
+    convenience init(from name: String) throws(TableError) { try self.init(name, from: name, to: CodePage.utf8) }
+    convenience init(to name: String) throws(TableError) { try self.init(name, from: CodePage.utf8, to: name) }
+
+    private init(_ name: String, from source: String, to target: String) throws(TableError) {
+        // iconv takes an empty name for the locale's, and options behind a slash.
+        guard name.utf8.contains(where: \.isLetter), !name.contains("/"),
+            let state = iconv_open(Self.systemName(target), Self.systemName(source)), Int(bitPattern: state) != -1
+        else {
+            throw TableError("there is no encoding \(TableError.quoted(name)); \(CodePage.remedy)", field: "encoding")
+        }
+        self.state = state
+        self.name = name
+    }
+
+    deinit { iconv_close(state) }
+
+    /// People mean the page of Windows by `Shift-JIS`. The standard one has `¥` for the backslash, and fewer letters.
+    private static func systemName(_ name: String) -> String {
+        ["shiftjis", "sjis"].contains(name.lowercased().filter(\.isLetter)) ? "CP932" : name
+    }
+
+    func convert(_ bytes: ArraySlice<UInt8>) throws(TableError) -> [UInt8] {
+        var input: [UInt8] = rest + bytes
+        guard !input.isEmpty else { return [] }
+        var (left, failure): (Int, Int32) = (input.count, 0)
+        // A byte of Tamil stands for up to twelve of UTF-8.
+        let output = [UInt8](unsafeUninitializedCapacity: 12 * input.count + 16) { output, count in
+            var room: Int = output.count
+            input.withUnsafeMutableBytes { input in
+                var from: UnsafeMutablePointer<CChar>? = input.baseAddress?.assumingMemoryBound(to: CChar.self)
+                var to: UnsafeMutablePointer<CChar>? = UnsafeMutableRawPointer(output.baseAddress)?
+                    .assumingMemoryBound(to: CChar.self)
+                if iconv(state, &from, &left, &to, &room) == -1 { failure = errno }
+            }
+            count = output.count - room
+        }
+        guard failure == 0 || failure == EINVAL else { throw misfit }
+        rest = input.suffix(left)
+        return output
+    }
+
+    /// The last letter, which iconv holds back in code pages that have accents of their own.
+    func finish() throws(TableError) -> [UInt8] {
+        guard rest.isEmpty else { throw misfit }
+        return [UInt8](unsafeUninitializedCapacity: 32) { output, count in
+            var room: Int = output.count
+            var to: UnsafeMutablePointer<CChar>? = UnsafeMutableRawPointer(output.baseAddress)?
+                .assumingMemoryBound(to: CChar.self)
+            _ = iconv(state, nil, nil, &to, &room)
+            count = output.count - room
+        }
+    }
+
+    private var misfit: TableError {
+        TableError(
+            "its text does not fit the encoding \(TableError.quoted(name)); \(CodePage.remedy)", field: "encoding")
+    }
+}

@@ -1,0 +1,83 @@
+/// The columns of a table, and what else its reading has found.
+package struct TableLayout: Sendable {
+    /// The owner's headings as written; they may be empty or repeated. The added columns of an earlier answer table are
+    /// not among them. The list grows when a row has more cells or a new key.
+    package var headings: [String]
+    /// An index into ``headings``.
+    package var accountColumn: Int
+    package var notes = ReadingNotes()
+    package var shape = FileShape()
+
+    init(headings: [String], accountColumn: Int) {
+        self.headings = headings
+        self.accountColumn = accountColumn
+    }
+}
+
+/// What the owner of a file needs to know to see whether it was read rightly.
+package struct ReadingNotes: Sendable {
+    private static let shownInvalid: Int = 10
+
+    package var sheet: String?
+    /// The other sheets that have rows.
+    package var otherSheets: [String] = []
+    /// `nil` for a workbook.
+    package var encoding: String?
+    /// The heading of the ids that are used.
+    package var idColumn: String?
+    /// Sentences about ids that are not used.
+    package var remarks: [String] = []
+    /// The rows without an account: those whose cell is empty, and the others.
+    package private(set) var emptyCells: Int = 0, invalidCells: Int = 0
+    package private(set) var firstInvalid: [InvalidRow] = []
+
+    mutating func count(_ row: InvalidRow, isEmpty: Bool) {
+        guard !isEmpty else { return emptyCells += 1 }
+        invalidCells += 1
+        if firstInvalid.count < Self.shownInvalid { firstInvalid.append(row) }
+    }
+}
+
+/// Where the table stands in its file. An ``AnsweredCopy`` is made by it.
+package struct FileShape: Sendable {
+    enum Kind: Sendable {
+        case text(separator: UInt8)
+        case workbook(SheetOutline)
+        /// - Parameter isLines: each row is an object on a line of its own.
+        case json(isLines: Bool)
+    }
+
+    var kind: Kind = .json(isLines: false)
+    /// The line of the header, and its bytes in the decoded text or in the XML of the sheet.
+    var header: (line: Int, span: Range<Int>)?
+    /// Where the first row begins.
+    var firstRow: Int = .max
+    /// The most cells that a row has.
+    var width: Int = 0
+    /// The columns of an earlier answer table, by their plain headings.
+    var added: [String: Int] = [:]
+    /// Whether a text has a title, a byte order mark or another encoding than UTF-8.
+    var hasExtras: Bool = false
+    /// Why the answers cannot be added to the file.
+    var obstacle: String?
+
+    package var isText: Bool { if case .text = kind { true } else { false } }
+    package var isWorkbook: Bool { if case .workbook = kind { true } else { false } }
+    /// Whether a new NDJSON file has all that this file has.
+    package var isJSONLines: Bool { if case .json(let isLines) = kind { isLines && obstacle == nil } else { false } }
+
+    /// Whether a new file would lack something that this one has.
+    package var isMoreThanItsCells: Bool {
+        switch kind {
+        case .text(let separator): hasExtras || separator != .comma && separator != .tab
+        case .workbook: true
+        case .json: false
+        }
+    }
+
+    /// The sheets of a workbook besides the one that was read, also empty ones.
+    package var otherSheets: Int { if case .workbook(let outline) = kind { outline.allSheets - 1 } else { 0 } }
+
+    /// Whether the sheet has what Excel calls a table. Added columns stand outside it.
+    package var hasExcelTable: Bool { if case .workbook(let outline) = kind { outline.hasTables } else { false } }
+}

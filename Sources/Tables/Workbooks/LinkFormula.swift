@@ -1,0 +1,76 @@
+/// A formula `HYPERLINK(address, label)`. The address may be joined from texts and cells of the formula's own row.
+struct LinkFormula {
+    private enum Part {
+        case text(String)
+        case cell(column: Int)
+    }
+
+    /// `nil` if it is computed in another way.
+    private let address: [Part]?
+    private let label: [Part]?
+
+    /// `nil` for another formula. The link may stand within a condition, as in `IF(B2="","",HYPERLINK(...))`.
+    init?(_ formula: String, row: Int) {
+        let bytes: [UInt8] = Array(formula.utf8)
+        guard let start = bytes.map({ $0.isLowercase ? $0 - 0x20 : $0 }).firstRange(of: "HYPERLINK(".utf8)?.upperBound
+        else { return nil }
+        let arguments: [ArraySlice<UInt8>] = Self.split(bytes[start...], at: .comma)
+        address = arguments.first.flatMap { Self.parts(of: $0, row: row) }
+        label = arguments.count > 1 ? Self.parts(of: arguments[1], row: row) : address
+    }
+
+    /// What the cell shows, for a workbook that was saved without the values of its formulas.
+    func shown(in record: Record) -> String? { label.map { Self.text(of: $0, in: record) } }
+
+    /// The text that names the cell's account, if that is not what the cell shows. A fixed label names nobody.
+    func link(in record: Record) -> String? {
+        if let text = address.map({ Self.text(of: $0, in: record) }), CellShape(text).isCertain { return text }
+        return label?.allSatisfy { if case .text = $0 { true } else { false } } == true ? "" : nil
+    }
+
+    private static func text(of parts: [Part], in record: Record) -> String {
+        parts.prefix(mostParts).map { part in
+            switch part {
+            case .text(let text): text
+            case .cell(let column): String(record[column].prefix(TableLimits.pieceBytes))
+            }
+        }.joined()
+    }
+
+    private static let mostParts: Int = 8
+
+    private static func parts(of expression: ArraySlice<UInt8>, row: Int) -> [Part]? {
+        let joining: String? = ["CONCATENATE(", "CONCAT(", "_xlfn.CONCAT("].first { expression.starts(with: $0.utf8) }
+        let terms: [ArraySlice<UInt8>] =
+            joining.map { split(expression.dropFirst($0.utf8.count), at: .comma) }
+            ?? split(expression, at: UInt8(ascii: "&"))
+        let parts: [Part] = terms.compactMap { term in
+            if term.count > 1, term.first == .quote, term.last == .quote {
+                return .text(String(decoding: term.dropFirst().dropLast(), as: UTF8.self).replacing("\"\"", with: "\""))
+            }
+            let place = String(decoding: term.filter { $0 != UInt8(ascii: "$") }, as: UTF8.self)
+            return Int(place.drop(while: \.isLetter)) == row ? SheetParser.column(of: place).map(Part.cell) : nil
+        }
+        return parts.count == terms.count && parts.count <= mostParts ? parts : nil
+    }
+
+    /// Splits outside of texts and brackets, up to the bracket that closes the expression.
+    private static func split(_ expression: ArraySlice<UInt8>, at divider: UInt8) -> [ArraySlice<UInt8>] {
+        var terms: [ArraySlice<UInt8>] = []
+        var (start, end, depth, isInText): (Int, Int, Int, Bool) = (
+            expression.startIndex, expression.endIndex, 0, false
+        )
+        for (index, byte) in zip(expression.indices, expression) where depth >= 0 {
+            if byte == .quote { isInText.toggle() }
+            guard !isInText else { continue }
+            depth += byte == UInt8(ascii: "(") ? 1 : byte == UInt8(ascii: ")") ? -1 : 0
+            if depth < 0 { end = index }
+            guard depth == 0, byte == divider else { continue }
+            terms.append(expression[start..<index])
+            start = index + 1
+        }
+        return (terms + [expression[start..<end]]).map { term in
+            term.drop { $0 == .space }.dropLast(term.reversed().prefix { $0 == .space }.count)
+        }
+    }
+}

@@ -1,0 +1,88 @@
+import Checks
+import Tables
+
+/// Which answers of an earlier answer table a check keeps, with their dates.
+///
+/// It keeps those that are younger than `--max-age`. With `--limit`, the rows without an answer are asked first, then
+/// those with the oldest, and the rest is kept.
+struct KeptAnswers: Sendable {
+    private let questions: [Question]
+    private let youngAfter: Timestamp?
+    /// `nil` also with a graph, since a table does not have the lists.
+    private let limit: Int?
+    private var rows: Int = 0
+    /// The rows that cost money: how many have no answer, and the answered ones that are not young.
+    private var unanswered: Int = 0
+    private var answered: [Age] = []
+    /// The youngest answer that the limit lets the run ask for again.
+    private var lastAsked: Age?
+
+    private struct Age: Comparable {
+        let time: Timestamp
+        let row: Int
+
+        static func < (lhs: Age, rhs: Age) -> Bool { (lhs.time, lhs.row) < (rhs.time, rhs.row) }
+    }
+
+    init(_ command: CheckCommand, now: Timestamp) {
+        questions = command.source.questions
+        youngAfter = command.maxAge.map { now.adding(seconds: -$0.seconds) }
+        limit = command.graph == nil ? command.limit : nil
+    }
+
+    /// Takes the next rows of the file.
+    mutating func count(_ next: [TableRow]) {
+        defer { rows += next.count }
+        for (number, row) in zip(rows..., next) where isLimited(row) {
+            guard let time = answer(of: row)?.checkedAt else {
+                unanswered += 1
+                continue
+            }
+            if !isYoung(time) { answered.append(Age(time: time, row: number)) }
+        }
+    }
+
+    /// Divides the limit, once all rows are counted.
+    mutating func finish() {
+        // Nobody knows beforehand what a list costs.
+        let left: Int = questions == [.dm] || unanswered == 0 ? max(0, (limit ?? 0) - unanswered) : 0
+        lastAsked = answered.sorted().prefix(left).last
+        answered = []
+    }
+
+    func keeps(_ number: Int, _ row: TableRow) -> Bool {
+        guard youngAfter != nil || isLimited(row), let time = answer(of: row)?.checkedAt else { return false }
+        return isYoung(time) || isLimited(row) && lastAsked.map { $0 < Age(time: time, row: number) } ?? true
+    }
+
+    private func isYoung(_ time: Timestamp) -> Bool { youngAfter.map { time > $0 } ?? false }
+
+    private func isLimited(_ row: TableRow) -> Bool {
+        limit != nil && row.user?.screenName.platform.definition.terms.centsPerUser ?? 0 > 0
+    }
+
+    /// What the row says about its account; `nil` unless that answers every question.
+    func answer(of row: TableRow) -> AccountAnswer? {
+        guard let user = row.user, let earlier = row.earlier, earlier.onlyForID.isEmpty,
+            let checkedAt = Timestamp(earlier.checkedAt)
+        else { return nil }
+        let flags: [AnswerFlag] = earlier.flags.split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) }
+        var answer = AccountAnswer(user: user, flags: Set(flags))
+        (answer.currentName, answer.checkedAt) = (ScreenName(earlier.currentName), checkedAt)
+        (answer.verdict, answer.previousVerdict) = (
+            Verdict(name: earlier.verdict), Verdict(name: earlier.previousVerdict)
+        )
+        answer.since = Timestamp(earlier.changedAt)
+        (answer.followings, answer.followers) = (
+            earlier.followings.flatMap { Int($0) }, earlier.followers.flatMap { Int($0) }
+        )
+        let isWhole: Bool = questions.allSatisfy { question in
+            switch question {
+            case .dm: answer.verdict != nil
+            case .followings: earlier.followings != nil
+            case .followers: earlier.followers != nil
+            }
+        }
+        return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo]) ? answer : nil
+    }
+}

@@ -1,0 +1,122 @@
+import Files
+import SeededRandom
+import Tables
+import Testing
+
+@Suite("A file comes back as it was, with the answers added")
+struct CopyTests {
+    private static let usual = ["accountID", "currentName", "verdict", "checkedAt", "flags"]
+
+    /// Each answer is its heading and the line of its row, behind a mark. The names stay empty.
+    private static func copy(_ bytes: [UInt8], _ headings: [String] = usual, mark: String = "~") async throws -> [UInt8]
+    {
+        let (table, file) = (try await Table(bytes), try ScratchFile.nameless(in: Table.scratch))
+        try file.write(bytes)
+        let copy = try await AnsweredCopy(
+            of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
+            headings: headings.map { ($0, $0) })
+        var result: [UInt8] = []
+        for row in table.rows {
+            let answers = headings.map { Cell($0 == "currentName" ? "" : "\(mark)\($0)\(row.line)") }
+            try await copy.add(answers, to: row) { result += $0 }
+        }
+        try await copy.finish { result += $0 }
+        return result
+    }
+
+    private static func copy(_ text: String, _ headings: [String] = usual) async throws -> String {
+        String(decoding: try await copy(Array(text.utf8), headings), as: UTF8.self)
+    }
+
+    @Test("without the added columns a CSV has the input's bytes, also after a second check", arguments: 0..<200)
+    func bytes(seed: UInt64) async throws {
+        var random = SplitMix64(seed: seed)
+        func some<Item>(_ items: [Item]) -> Item { items[Int.random(in: items.indices, using: &random)] }
+        let (separator, end, page) = (some([",", ";", "\t", "|"]), some(["\n", "\r\n", "\r"]), some(Array(0..<8)))
+        let (foreign, isWide) = (page < 4 ? EncodingTests.samples[page + 1] : nil, page > 5)
+        func encoded(_ text: String) -> [UInt8] {
+            if isWide {
+                return text.utf16.flatMap { page == 6 ? [$0 & 0xFF, $0 >> 8] : [$0 >> 8, $0 & 0xFF] }.map(UInt8.init)
+            }
+            guard let foreign else { return Array(text.utf8) }
+            return Array(
+                text.split(separator: "¶", omittingEmptySubsequences: false).map { Array($0.utf8) }
+                    .joined(separator: EncodingTests.bytes(foreign.2)))
+        }
+        let cells = [
+            "", "¶", " two words ", "\"a\(separator)b\"", "\"say \"\"hi\"\"\"", "\"first line\nand a second\"", "=1+1",
+            "007",
+            "6'2\" tall", "\"\"", "'=1",
+        ]
+        var input = (page > 4 ? "\u{FEFF}" : "") + some(["", "sep=\(separator)\n", "Our list of people\(end)\(end)"])
+        input += ["Name", "\"Bluesky\"", "Note"].joined(separator: separator)
+        var expected = input + separator + Self.usual.joined(separator: separator)
+        for number in 0..<Int.random(in: 1..<40, using: &random) {
+            let account = number == 0 ? "a.example" : some(["@b.example", "", "not one", "\"c.example\""])
+            let gap = end + some(["", "", "", end, separator + separator + end])
+            let row = gap + ["Person \(number)", account, some(cells)].joined(separator: separator)
+            let line = (input + gap).replacing("\r\n", with: "\n").unicodeScalars.count { $0 == "\n" || $0 == "\r" } + 1
+            input += row
+            expected += row + Self.usual.map { separator + ($0 == "currentName" ? "" : "~\($0)\(line)") }.joined()
+        }
+        let last = some(["", end, end + end])
+        let first = try await Self.copy(encoded(input + last), mark: "earlier ")
+        #expect(first == encoded((expected + last).replacing("~", with: "earlier ")))
+        #expect(try await Self.copy(first) == encoded(expected + last))
+    }
+
+    @Test("short rows are filled, long ones keep their cells, and a list without a header gets one")
+    func uneven() async throws {
+        #expect(
+            try await Self.copy("handle,n\na.example\nb.example,1,2\n", ["flags"])
+                == "handle,n,,flags\na.example,,,~flags2\nb.example,1,2,~flags3\n")
+        #expect(
+            try await Self.copy("# mine\r\na.example\r\nb.example", ["flags"])
+                == "# mine\r\naccount,flags\r\na.example,~flags2\r\nb.example,~flags3")
+    }
+
+    @Test("other questions replace the earlier answers, and no column of the owner's is lost")
+    func questions() async throws {
+        let lists = ["accountID", "currentName", "followings", "checkedAt", "flags"]
+        let header = "handle,\(Self.usual.joined(separator: ","))"
+        #expect(
+            try await Self.copy("\(header)\na.example,,,dm,,", lists).hasPrefix(
+                "handle,\(lists.joined(separator: ","))\n"))
+        let moved = try await Self.copy("\(header),Note\na.example,,,dm,,,mine", lists)
+        #expect(moved.hasPrefix("handle,accountID,currentName,checkedAt,flags,Note,dmcheck_followings\n"))
+        #expect(try await Table(moved).texts == [["a.example", "mine"]])
+    }
+
+    @Test("a sheet keeps its XML, and has the answers once, beyond merged and hidden cells")
+    func sheet() async throws {
+        let formula = #"<c r="C3" s="4"><f>1/4</f><v>0.25</v></c>"#
+        let rows = WorkbookTests.rows(
+            ["Our list"], ["Name", "handle", "Share"], ["Ann", "a.example", formula, #"<c r="G3" s="3"/>"#])
+        let file = WorkbookTests.workbook(
+            #"<dimension ref="A1:C3"/><cols><col min="5" max="5" hidden="1"/><col min="6" max="16384" hidden="1"/></cols>"#
+                + #"<sheetData>\#(rows)</sheetData><mergeCells><mergeCell ref="A1:Z1"/><mergeCell ref="C3:D3"/></mergeCells>"#
+        )
+        let table = try await Table(Self.copy(Self.copy(file, mark: "earlier ")))
+        #expect(
+            table.layout.headings == ["Name", "handle", "Share", "", ""] && table.layout.notes.otherSheets == ["Lookup"]
+        )
+        #expect(
+            table.texts == [["Ann", "a.example", "0.25", "", ""]] && table.rows.first?.earlier?.verdict == "~verdict3")
+        #expect(table.rows.first?.look?.places.map(\.isHidden) == [false, false, false, false, true])
+        #expect(table.rows.first?.look?.places[2].format == "\u{1}9")
+    }
+
+    @Test("what cannot be kept is refused")
+    func refused() async {
+        let files: [(words: String, bytes: [UInt8])] = [
+            ("quotation mark", Array("handle,n\na.example,\"open\nb.example,2".utf8)),
+            ("JSON", Array(#"[{"handle":"a.example"}]"#.utf8)),
+            ("headings", WorkbookTests.workbook(WorkbookTests.rows(["a.example"], ["b.example"]))),
+            ("would change", [0xFF, 0xFE] + "handle,n\na.example,".utf8.flatMap { [$0, 0] } + [0x00, 0xD8]),
+        ]
+        for (words, bytes) in files {
+            let error = await #expect(throws: TableError.self) { try await Self.copy(bytes) }
+            #expect(error?.description.contains(words) == true, "\(words): \(String(describing: error))")
+        }
+    }
+}

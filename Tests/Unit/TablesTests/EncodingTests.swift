@@ -1,0 +1,57 @@
+import Tables
+import Testing
+
+@Suite("A text is read in its code page, or refused")
+struct EncodingTests {
+    /// The code page, a text, and its bytes there.
+    static let samples: [(String, String, String)] = [
+        (
+            "Windows-1252", "Bäckerei Süß",
+            "42e4636b657265692053fcdf"
+        ),
+        (
+            "Windows-1252", "Besançon",
+            "426573616ee76f6e"
+        ),
+        (
+            "Windows-1251", "Старые ворота",
+            "d1f2e0f0fbe520e2eef0eef2e0"
+        ),
+        (
+            "CP932", "古い門の新聞ソ表",
+            "8cc382a296e582cc905695b7835c955c"
+        ),
+        (
+            "Windows-1250", "Łódź Wschód Paweł Wiśniewski Gdańsk Dąbrowski Michał",
+            "a3f3649f2057736368f3642050617765b32057699c6e696577736b6920476461f1736b2044b962726f77736b69204d69636861b3"
+        ),
+        (
+            "Windows-1254", "Ayşe Yılmaz Erdoğan Çağlar",
+            "4179fe652059fd6c6d617a204572646ff0616e20c761f06c6172"
+        ),
+    ]
+
+    static func bytes(_ hex: String) -> [UInt8] {
+        stride(from: 0, to: hex.count, by: 2).compactMap { UInt8(hex.dropFirst($0).prefix(2), radix: 16) }
+    }
+
+    @Test("the code page is detected, also after many rows of ASCII", arguments: samples, [0, 5000])
+    func detected(sample: (page: String, text: String, hex: String), rows: Int) async throws {
+        let start = "Name;Bluesky\r\n" + String(repeating: "Ann;a.example\r\n", count: rows)
+        let table = try await Table(Array(start.utf8) + Self.bytes(sample.hex) + Array(";b.example\r\n".utf8))
+        #expect(table.texts.last == [sample.text, "b.example"] && table.layout.notes.encoding == sample.page)
+    }
+
+    @Test("too little text is refused with the option, which then decides")
+    func unsure() async throws {
+        let file = Array("Name;Bluesky\n".utf8) + Self.bytes("a3f3649f") + Array(";a.example".utf8)
+        for name in [nil, "klingon", "UTF-8", "ascii//IGNORE"] {
+            let error = await #expect(throws: TableError.self) {
+                try await Table(file, .dataset, ReadingChoices(encoding: name))
+            }
+            #expect(error?.description.contains("--encoding") == true)
+        }
+        #expect(try await Table(file, .dataset, ReadingChoices(encoding: "cp1250")).texts == [["Łódź", "a.example"]])
+        #expect(try await Table(file, .users).accounts == "a.example")
+    }
+}
