@@ -67,6 +67,10 @@ final class PastReader {
         if let (name, at) = try lists.sightings.lastName(of: user, asOf: asOf) {
             (mention.name, mention.at) = (name, at)
         }
+        // At that time nobody had the name. The account that has taken it since was not gone.
+        if asOf != nil, user.marks.contains(.foundID), mention.name == nil, last?.row.verdict == .nonexistent {
+            mention.account = nil
+        }
         let isAbsent: Bool = last?.row.showsAbsence ?? false
         let isNameless: Bool = last.map { $0.at > mention.at && ($0.isByID || isAbsent) } ?? true
         let isRenamedSince: Bool = try identities.twins(of: user).contains {

@@ -175,13 +175,15 @@ struct TermsTests {
     @Test("that nobody had a name is in the history of its row, and not in that of the account which takes it")
     func nameWithoutOwner() async throws {
         try await run { office, sky in
-            for (name, row) in [("person", "h1.example"), ("name", "ghost.example")] {
+            for (name, row) in [("person?ask=dm,followers", "h1.example"), ("name", "ghost.example")] {
                 try await office.add(name, [row])
                 try await office.work(in: &sky)
             }
+            let (before, edges) = (office.now, try await office.graph("person").edges)
             sky.rename(0, to: "ghost.example")
             try await office.call(.POST, "datasets/name/rechecks", [:])
             try await office.work(in: &sky)
+            #expect(try await office.graph("person", "?asOf=\(before)").edges == edges && !edges.isEmpty)
             #expect(try await office.table("name")[0]["previousVerdict"] == "nonexistent")
             #expect(try await office.table("person")[0]["previousVerdict"] == "")
         }
