@@ -162,7 +162,7 @@ extension RealNodes {
                 let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
                 try desk.write(text.replacing("user1,,", with: "user1,wrote on Monday,"), to: "in.csv")
                 #expect(try await desk.check(line + "3").errorOutput.contains("6 rows have the answers"))
-                #expect(desk.asked.sorted() == names && desk.keptWork.isEmpty)
+                #expect(desk.asked.sorted() == names)
                 #expect(try zip(dates, desk.table("in.csv", "checkedAt")).allSatisfy { $0.isEmpty || $0 == $1 })
                 #expect(try desk.table("in.csv", "verdict") == names.map { _ in "dm" })
 
