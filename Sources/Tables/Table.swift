@@ -144,6 +144,8 @@ package struct TableRow: Hashable, Sendable {
     package var invalid: InvalidRow?
     /// `nil` if a workbook shows it plainly, and for other files.
     package var look: RowLook?
+    /// Whether the added columns of an earlier answer table have an answer in this row.
+    var wasAnswered: Bool = false
     /// Its bytes in the decoded text, or in the XML of its sheet.
     var span: Range<Int> = 0..<0
 

@@ -85,6 +85,7 @@ struct ColumnChoice {
             try refuseOtherPlatform(than: best)
             if let rival = equalRival(of: best) { throw twoColumns(best, rival) }
             try refuseOtherNetwork(in: best)
+            try refuseDisplayNames(in: best)
             return best
         }
         if let only = try one(of: columns.filter(\.isCertain)) {

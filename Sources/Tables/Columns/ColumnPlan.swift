@@ -30,6 +30,8 @@ struct ColumnPlan {
     let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
     let firstLine: Int
+    /// Whether the names of an answer table are the labels of links that it has lost. Nobody edits most rows.
+    let hasLabels: Bool
     private(set) var headerRow: Record?
     private(set) var hasTitles: Bool = false
 
@@ -86,6 +88,7 @@ struct ColumnPlan {
         platform = choice.platform(of: names)
         fillers = Fillers(rows, column: names, purpose: options.purpose)
         areAnswersOwn = added != nil && !choice.hasRival(of: names)
+        hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)
         areOnlyIDsRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
@@ -142,6 +145,15 @@ struct AddedColumns {
         let ids: Int = positions["accountID"] ?? 0
         usesIDs = [nil, header[ids], String(ids + 1)].contains(idColumn)
         areIDsRounded = IDShape(rows, column: ids).hasSurelyLostDigits
+    }
+
+    func areLabels(in column: Int, of rows: ArraySlice<Record>) -> Bool {
+        let named: [Record] = rows.filter { !text("currentName", $0).isEmpty && !text("flags", $0).contains("renamed") }
+        let labels: Int = named.count { row in
+            let cell: String = row.account(at: column)
+            return CellShape(cell).certainty < 2 && cell.lowercased() != text("currentName", row)
+        }
+        return labels > 1 && labels * 2 > named.count
     }
 
     /// `nil` if it is missing or has lost digits.

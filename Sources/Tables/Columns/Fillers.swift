@@ -13,8 +13,8 @@ struct Fillers {
     private static let longestShort: Int = 3
     private static let usual: Set<String> = [
         "deactivated", "deleted", "empty", "false", "inactive", "kein", "keine", "keiner", "keins", "link", "missing",
-        "na", "nan", "nein", "nil", "no", "none", "nope", "null", "pending", "private", "profile", "protected",
-        "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "yes",
+        "na", "nan", "nein", "nil", "no", "non", "none", "nope", "null", "pending", "private", "profile", "protected",
+        "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "xxx", "yes",
     ]
 
     init(_ rows: ArraySlice<Record>, column: Int, purpose: ReadingOptions.Purpose) {

@@ -8,17 +8,19 @@ extension ColumnChoice {
             let sureness: Int = column.heading.sureness
             let isSamePlatform: Bool = !platforms(in: rival).isDisjoint(with: platforms(in: column))
             if sureness == 2 { return column.shape.isFreeText && isSamePlatform }
-            return column.shape.isFreeText || sureness == 0 && column.shape.isProse && rival.meaning >= .address
+            return column.shape.isFreeText || sureness < rival.heading.sureness && column.shape.isProse
                 || rival.heading.sureness == 2 && isSamePlatform
         }
     }
 
     /// A column with other accounts that is as likely as this one.
     func equalRival(of column: Column) -> Column? {
-        guard column.heading.sureness == 0 else { return nil }
-        // Earlier releases read `username` whatever stood beside it, and a list of users keeps that for another platform.
-        return rivals(of: column).first {
-            purpose == .dataset || !platforms(in: $0).isDisjoint(with: platforms(in: column))
+        // Earlier releases read such a heading whatever stood beside it, and a list of users keeps that where it can.
+        guard column.heading.sureness == 0 || purpose == .dataset else { return nil }
+        return rivals(of: column).first { rival in
+            let isSamePlatform: Bool = !platforms(in: rival).isDisjoint(with: platforms(in: column))
+            guard column.heading.sureness > 0 else { return purpose == .dataset || isSamePlatform }
+            return rival.isCertain && rival.meaning >= .account && isSamePlatform && !agree(rival, column, whereFilled: true)
         }
     }
 
@@ -27,10 +29,11 @@ extension ColumnChoice {
     private func rivals(of column: Column) -> [Column] {
         guard !column.isCertain else { return [] }
         let others: [Column] = columns.filter { other in
-            other.index != column.index
-                && (other.isCertain
-                    || isHeadedAsAccounts(other) && other.heading.sureness > 0 && other.heading.isExact
-                        && !other.shape.isProse)
+            guard other.index != column.index else { return false }
+            // Many rows may say that there is no account, or have one of another network.
+            let sure: Int = other.shape[.marked, .address]
+            let isHeaded: Bool = isHeadedAsAccounts(other) && other.heading.sureness > 0 && other.heading.isExact
+            return other.isCertain || other.shape[.address] * 5 > other.shape.filled || isHeaded && (sure > 0 || !other.shape.isProse)
         }
         let isConfirmed: Bool = others.contains { $0.isCertain && agree($0, column) }
         return isConfirmed ? [] : others.filter { !agree($0, column) && overlap($0, column) }
@@ -38,11 +41,11 @@ extension ColumnChoice {
 
     /// Whether a column names the account of `own` in nine rows of ten. An empty cell under a platform's name says that
     /// the row has none.
-    func agree(_ other: Column, _ own: Column) -> Bool {
+    func agree(_ other: Column, _ own: Column, whereFilled: Bool = false) -> Bool {
         var (compared, equal): (Int, Int) = (0, 0)
         for row in rows where !row[own.index].isEmpty {
             let name: ScreenName? = ScreenName(typed: row.account(at: other.index))
-            guard name != nil || other.heading.platform != nil else { continue }
+            guard name != nil || other.heading.platform != nil && !whereFilled else { continue }
             compared += 1
             if name != nil, name == ScreenName(typed: row.account(at: own.index)) { equal += 1 }
         }
@@ -52,6 +55,13 @@ extension ColumnChoice {
     /// Objects of JSON may have the account under one key or another, but never under both.
     private func overlap(_ first: Column, _ second: Column) -> Bool {
         rows.contains { !$0[second.index].isEmpty && ScreenName(typed: $0.account(at: first.index)) != nil }
+    }
+
+    /// Refuses people's names under a heading such as `user_name`. A few of them are valid on X.
+    func refuseDisplayNames(in column: Column) throws(TableError) {
+        guard purpose == .dataset, column.heading.sureness == 0, column.shape.isFreeText, column.shape[.word] > column.shape[.plain]
+        else { return }
+        throw unclear("column \(label(column)) seems to hold the names of people")
     }
 
     /// Refuses bare words that stand beside the addresses of Mastodon and its kind: `ann@example.org`, `example.org/@ann`.
@@ -65,7 +75,7 @@ extension ColumnChoice {
                 let (name, text): (String, String) = (row[column.index].lowercased(), row[other.index].lowercased())
                 guard hasHeader else { return text.dropFirst().contains("@") && !text.contains(" ") }
                 return !name.isEmpty
-                    && (text.hasSuffix("/@" + name) || other.text == "acct" && text.hasPrefix(name + "@"))
+                    && (text.hasSuffix("/@" + name) || other.text == "acct" && text == name || other.text == "acct" && text.hasPrefix(name + "@"))
             }
             return matches * 2 > column.shape.filled
         }

@@ -60,6 +60,7 @@ struct RowJudge {
         if let added = plan.added {
             row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
             row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
+            row.wasAnswered = !added.answer(in: record).checkedAt.isEmpty
             takeEarlierAnswer(of: record, added, into: &row)
         }
         // Text that is no object has no key. It is shown where the account would be.
@@ -266,7 +267,8 @@ struct RowJudge {
             row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)
             return
         }
-        guard !isOtherPlatform, !isEdited(user.screenName, since: answer, about: id) else {
+        let isLabel: Bool = plan.hasLabels && plan.areAnswersOwn && text.utf8.allSatisfy(\.isLetter)
+        guard !isOtherPlatform, isLabel || !isEdited(user.screenName, since: answer, about: id) else {
             // The owner's own column of ids still has the account that was named before.
             if user.accountID == id, !user.screenName.isID { row.user?.accountID = nil }
             return

@@ -52,7 +52,10 @@ package final class AnsweredCopy {
     package func add(_ answers: [Cell], to row: TableRow, _ write: ([UInt8]) async throws -> Void) async throws {
         try await copy(upTo: row.span.lowerBound, write)
         let own: [UInt8] = try source.read(row.span.count, at: row.span.lowerBound)
-        try await put(editor.row(own, line: row.line, with: answers), write)
+        // What stands below the answers in a row without an account is the owner's, such as a count.
+        let isOwners: Bool = row.user == nil && !row.wasAnswered
+        let cells: [Cell?] = answers.map { isOwners && $0.text.isEmpty ? nil : $0 }
+        try await put(editor.row(own, line: row.line, with: cells), write)
         position = row.span.upperBound
     }
 
@@ -134,7 +137,8 @@ struct Edit {
 protocol RowEditor {
     /// What changes besides the rows of the table, such as its header.
     func edits(in source: ScratchFile) throws(TableError) -> [Edit]
-    func row(_ own: [UInt8], line: Int, with answers: [Cell]) throws(TableError) -> [UInt8]
+    /// - Parameter answers: `nil` keeps what is there.
+    func row(_ own: [UInt8], line: Int, with answers: [Cell?]) throws(TableError) -> [UInt8]
 }
 
 /// The columns of a file in which the answers stand. No column of the owner's moves.

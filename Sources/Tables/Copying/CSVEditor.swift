@@ -24,7 +24,7 @@ struct CSVEditor: RowEditor {
         ]
     }
 
-    func row(_ own: [UInt8], line: Int, with answers: [Cell]) -> [UInt8] { self.line(own, with: answers) }
+    func row(_ own: [UInt8], line: Int, with answers: [Cell?]) -> [UInt8] { self.line(own, with: answers) }
 
     /// - Parameter cells: `nil` keeps what is there.
     private func line(_ own: [UInt8], with cells: [Cell?]) -> [UInt8] {

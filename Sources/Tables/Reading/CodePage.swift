@@ -41,12 +41,14 @@ enum CodePage {
         guard strange > 0 else { return western }
         let text: [UInt8] = Array(odd.joined(separator: [.lineFeed])) + [.lineFeed]
         let guess: String = guess(of: text)
-        guard words.count >= enough.words || text.count(where: { $0 >= 0x80 }) >= enough.bytes, let page = pages[guess]
-        else { return nil }
-        guard page != western else { return strange * 4 <= words.count ? western : nil }
-        guard strange * 10 > words.count, let decoded = try? Converter(from: page).convert(text[...]) else {
-            return nil
+        guard let page = pages[guess] else { return nil }
+        guard page != western else {
+            return strange * 4 <= words.count || words.allSatisfy(WesternText.isWord) ? western : nil
         }
+        guard words.count >= enough.words || text.count(where: { $0 >= 0x80 }) >= enough.bytes, strange * 10 > words.count,
+            let decoded = try? Converter(from: page).convert(text[...]),
+            !WesternText.hasInnerCapital(Array(String(decoding: decoded, as: UTF8.self).unicodeScalars))
+        else { return nil }
         // The pages of ISO have no letters from 0x80 to 0x9F, and some in other places than those of Windows.
         let mayBeISO: Bool = guess.hasPrefix("ISO") && !text.contains { (0x80..<0xA0).contains($0) }
         return mayBeISO && (try? Converter(from: guess).convert(text[...])) != decoded ? nil : page
@@ -63,11 +65,11 @@ enum CodePage {
 
 /// Tells the words of western Europe from those that another code page gives when it is read as Windows-1252.
 private enum WesternText {
-    private static let signs: Set<Unicode.Scalar> = Set("\u{A0}‘’“”„–—…•€°§©®™«»´·ºª½×".unicodeScalars)
+    private static let signs: Set<Unicode.Scalar> = Set("\u{A0}‘’“”„–—…•€°§©®™«»´·½×²".unicodeScalars)
     /// The letters of German and Swedish, French, Spanish, Portuguese, Italian and Danish.
     private static let alphabets: [Set<Unicode.Scalar>] = [
         "äöüßåé", "àâçéèêëîïôœûü", "áéíóúüñ", "áâãàçéêíóôõú", "àèéìòù", "æøåé",
-    ].map { Set(($0 + $0.uppercased()).unicodeScalars) }
+    ].map { Set(($0 + $0.uppercased() + "šžŠŽ").unicodeScalars) }
 
     /// The words that are not all ASCII.
     static func words(in text: String) -> [[Unicode.Scalar]] {
@@ -75,19 +77,30 @@ private enum WesternText {
             .filter { !$0.allSatisfy(\.isASCII) }.map(Array.init)
     }
 
+    /// Whether it could be a word of any language in Latin letters.
+    static func isWord(_ word: [Unicode.Scalar]) -> Bool {
+        word.allSatisfy { $0.properties.isCased && $0 != "ª" && $0 != "º" } && word.contains(where: \.isASCII) && !hasInnerCapital(word)
+    }
+
+    static func hasInnerCapital(_ text: [Unicode.Scalar]) -> Bool {
+        zip(text, text.dropFirst()).contains { $0.properties.isLowercase && !$1.isASCII && $1.properties.isUppercase }
+    }
+
     static func isPlausible(_ written: [Unicode.Scalar]) -> Bool {
-        guard written != ["£"], written != ["²"] else { return true }
+        if written.count == 1, "£¼¾³".unicodeScalars.contains(written[0]) { return true }
+        if written.count <= 3, written.last == "º" || written.last == "ª" { return true }
         let word: [Unicode.Scalar] = Array(written.drop { $0 == "¡" || $0 == "¿" })
         let accents: [Int] = word.indices.filter { !word[$0].isASCII }
-        guard word.count <= 1 || accents.count < word.count,
+        guard word.count <= 1 || accents.count < word.count, !hasInnerCapital(word),
             alphabets.contains(where: { letters in accents.allSatisfy { letters.contains(word[$0]) } })
         else { return false }
         return accents.allSatisfy { place in
             let (before, after): (Unicode.Scalar, Unicode.Scalar) =
                 (place > 0 ? word[place - 1] : " ", place + 1 < word.count ? word[place + 1] : " ")
-            guard !before.properties.isLowercase || !word[place].properties.isUppercase else { return false }
-            // In Windows-1250 these are ń, ő, ć, ě, ň and ů.
+            // In Windows-1250 these are č, ă, ń, ő, ć, ě, ň and ů.
             return switch word[place] {
+            case "è": before != "a" && !"aeiou".unicodeScalars.contains(after)
+            case "ã": "oeis ".unicodeScalars.contains(after)
             case "ñ": !after.isASCII || "aeiou".unicodeScalars.contains(after)
             case "õ": after == "e"
             case "æ": before != "i"

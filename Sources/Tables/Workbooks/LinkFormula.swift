@@ -1,3 +1,5 @@
+import Values
+
 /// A formula `HYPERLINK(address, label)`. The address may be joined from texts and cells of the formula's own row.
 struct LinkFormula {
     private enum Part {
@@ -22,17 +24,16 @@ struct LinkFormula {
     /// What the cell shows, for a workbook that was saved without the values of its formulas.
     func shown(in record: Record) -> String? { label.map { Self.text(of: $0, in: record) } }
 
-    /// The text that names the cell's account, if that is not what the cell shows. A fixed label names nobody.
-    func link(in record: Record) -> String? {
-        if let text = address.map({ Self.text(of: $0, in: record) }), CellShape(text).isCertain { return text }
-        return label?.allSatisfy { if case .text = $0 { true } else { false } } == true ? "" : nil
+    /// The profile that it leads to; empty if that is none, or not known. Its label names nobody then.
+    func link(in record: Record) -> String {
+        address.map { Self.text(of: $0, in: record) }.flatMap { CellShape($0).isCertain ? $0 : nil } ?? ""
     }
 
     private static func text(of parts: [Part], in record: Record) -> String {
         parts.prefix(mostParts).map { part in
             switch part {
             case .text(let text): text
-            case .cell(let column): String(record[column].prefix(TableLimits.pieceBytes))
+            case .cell(let column): String(record[column].withoutBlanks.prefix(TableLimits.pieceBytes))
             }
         }.joined()
     }
@@ -48,7 +49,8 @@ struct LinkFormula {
             if term.count > 1, term.first == .quote, term.last == .quote {
                 return .text(String(decoding: term.dropFirst().dropLast(), as: UTF8.self).replacing("\"\"", with: "\""))
             }
-            let place = String(decoding: term.filter { $0 != UInt8(ascii: "$") }, as: UTF8.self)
+            // Neither function changes which account a cell names.
+            let place: String = ["TRIM(", "LOWER(", ")", "$"].reduce(String(decoding: term, as: UTF8.self)) { $0.replacing($1, with: "") }
             return Int(place.drop(while: \.isLetter)) == row ? SheetParser.column(of: place).map(Part.cell) : nil
         }
         return parts.count == terms.count && parts.count <= mostParts ? parts : nil

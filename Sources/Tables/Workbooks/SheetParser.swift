@@ -71,6 +71,7 @@ final class SheetParser: XMLHandler {
     private var rowLinks: [(column: Int, formula: LinkFormula, hasValue: Bool)] = []
     private var isInFormula: Bool = false
     private var isInCell: Bool = false
+    private var isInRow: Bool = false
 
     init(
         _ collector: RowCollector, strings: SharedStrings, styles: [NumberStyle], countsFrom1904: Bool,
@@ -101,6 +102,8 @@ final class SheetParser: XMLHandler {
             inline.clear()
             (formula, sharedNumber, isInline) = ([], nil, false)
         } else if tag.isCalled("row") {
+            guard !isInRow else { throw Archive.damaged }
+            isInRow = true
             rowCount += 1
             guard rowCount <= 2 * TableLimits.sheetRows else {
                 throw .tooLarge("the sheet has too many rows: the limit is \(TableLimits.sheetRows); save it as CSV")
@@ -133,6 +136,7 @@ final class SheetParser: XMLHandler {
             isInCell = false
             try place(try cell())
         } else if tag.isCalled("row") {
+            isInRow = false
             record.span = record.span.lowerBound..<tag.span.upperBound
             try finishRow()
         } else if isInCell {

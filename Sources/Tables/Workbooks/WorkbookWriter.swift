@@ -52,7 +52,9 @@ final class WorkbookWriter {
             }
             let style: String? = rows == 1 ? "1" : style(of: cell, format: place.format)
             bytes.append(sheetCell: cell, at: columns[index].letters + number, style: style)
-            let shown: Int = max(cell.text.unicodeScalars.count, cell.kind == .date ? place.format.utf8.count + 4 : 0)
+            // A format shows few of a number's decimals, and may spell a month out.
+            let digits: Int = cell.kind == .number && style != nil ? cell.text.prefix { $0 != "." }.count + 3 : .max
+            let shown: Int = max(min(cell.text.unicodeScalars.count, digits), place.format.utf8.count + 2)
             columns[index].width = max(columns[index].width, shown + (rows == 1 || style != nil ? Self.margin : 2))
         }
         bytes += "</row>".utf8

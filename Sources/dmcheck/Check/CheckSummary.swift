@@ -21,6 +21,7 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var byFlag: [String: Int] = [:]
     /// Rows with the answer that the file had already.
     private(set) var kept: Int = 0
+    private var keptWithoutID: Int = 0
     private var keptAccounts: Set<ScreenName> = []
     /// The answered rows that have a name and an id, and those of them whose id is nobody's or has another name.
     private var byID: Int = 0, doubtfulByID: Int = 0
@@ -64,6 +65,7 @@ struct CheckSummary: Encodable, Sendable {
     /// - Parameter isNew: the dataset does not count its account.
     mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
         kept += 1
+        if answer.user.accountID == nil { keptWithoutID += 1 }
         if isNew, keptAccounts.insert(answer.currentName ?? answer.user.screenName).inserted { accounts += 1 }
     }
 
@@ -112,6 +114,9 @@ struct CheckSummary: Encodable, Sendable {
             facts += [("  \(flag.rawValue)", "\(count)\(note)")] + (flag == .invalid ? reading.invalidFacts : [])
         }
         if kept > 0 { facts.append(("kept", "\(kept) rows have the answers and dates that the file had")) }
+        if keptWithoutID > 0 {
+            facts.append(("", "nobody was found for \(keptWithoutID) of them; if you have corrected such a name, empty its checkedAt"))
+        }
         facts +=
             byQuestion?.lines(ofAccounts: accounts - keptAccounts.count).map { ("question \($0.question)", $0.text) }
             ?? []

@@ -21,6 +21,12 @@ struct KeptAnswers: Sendable {
         let time: Timestamp
         let row: Int
 
+        /// A row under whose name nobody was found comes first: nothing shows whether the name was corrected since.
+        init(of answer: AccountAnswer, row: Int) {
+            time = (answer.user.accountID == nil ? nil : answer.checkedAt) ?? Timestamp(milliseconds: 0)
+            self.row = row
+        }
+
         static func < (lhs: Age, rhs: Age) -> Bool { (lhs.time, lhs.row) < (rhs.time, rhs.row) }
     }
 
@@ -34,11 +40,11 @@ struct KeptAnswers: Sendable {
     mutating func count(_ next: [TableRow]) {
         defer { rows += next.count }
         for (number, row) in zip(rows..., next) where isLimited(row) {
-            guard let time = answer(of: row)?.checkedAt else {
+            guard let answer = answer(of: row) else {
                 unanswered += 1
                 continue
             }
-            if !isYoung(time) { answered.append(Age(time: time, row: number)) }
+            if !isYoung(answer) { answered.append(Age(of: answer, row: number)) }
         }
     }
 
@@ -51,11 +57,11 @@ struct KeptAnswers: Sendable {
     }
 
     func keeps(_ number: Int, _ row: TableRow) -> Bool {
-        guard youngAfter != nil || isLimited(row), let time = answer(of: row)?.checkedAt else { return false }
-        return isYoung(time) || isLimited(row) && lastAsked.map { $0 < Age(time: time, row: number) } ?? true
+        guard youngAfter != nil || isLimited(row), let answer = answer(of: row) else { return false }
+        return isYoung(answer) || isLimited(row) && lastAsked.map { $0 < Age(of: answer, row: number) } ?? true
     }
 
-    private func isYoung(_ time: Timestamp) -> Bool { youngAfter.map { time > $0 } ?? false }
+    private func isYoung(_ answer: AccountAnswer) -> Bool { youngAfter.map { answer.checkedAt ?? $0 > $0 } ?? false }
 
     private func isLimited(_ row: TableRow) -> Bool {
         limit != nil && row.user?.screenName.platform.definition.terms.centsPerUser ?? 0 > 0

@@ -106,6 +106,12 @@ struct CopyTests {
         #expect(table.rows.first?.look?.places[2].format == "\u{1}9")
     }
 
+    @Test("a count below the answers stays, and an answer goes with its account")
+    func below() async throws {
+        let text = "handle,\(Self.usual.joined(separator: ","))\na.example,,,dm,then,\nno,,a.example,dm,then,\n,,mine,,,"
+        #expect(try await Self.copy(text).hasSuffix("\nno,~accountID3,,~verdict3,~checkedAt3,~flags3\n,~accountID4,mine,~verdict4,~checkedAt4,~flags4"))
+    }
+
     @Test("what cannot be kept is refused")
     func refused() async {
         let files: [(words: String, bytes: [UInt8])] = [

@@ -13,6 +13,8 @@ struct StrangerTests {
         ("UserName,Handle\nGatehouse,@old_gate\nStony,@wet_stone", "old_gate wet_stone"),
         ("Username,Twitter\ngate77,https://x.com/old_gate\nstony,", "old_gate -"),
         ("Username,Twitter\nold_gate,https://x.com/old_gate\nstony,", "old_gate -"),
+        ("Username,Twitter\na_1,x.com/old_gate\nb_2,no account\nc_3,no account\nd_4,no account", "old_gate - - -"),
+        ("Twitter,\(added)\nOxfam,783214,oxfam_gb,dm,,,,\nOpen,6253282,wet_stone,dm,,,,", "oxfam:783214 open:6253282"),
         ("username,twitter_username\ngate77,old_gate", "old_gate"),
         ("username,Bluesky\njo.smith,jo.bsky.social", "jo.bsky.social"),
         ("Twitter,Page\nGatehouse,x.com/old_gate\nThe Wet Stone,x.com/wet_stone", "old_gate wet_stone"),
@@ -42,6 +44,9 @@ struct StrangerTests {
         "a file that leaves a doubt is refused",
         arguments: [
             "Username,Link\ngate77,https://x.com/old_gate", "username,handle\ngate77,old_gate",
+            "handle,Profile\nlogin_1,@ann_lee", "screen_name,Twitter\nlogin_1,x.com/ann_lee",
+            "username,link\nReuters,x.com/other_1/status/1", "user_name,city\nAnn Lee,Oslo\nBob,Rome\nCara M,Bern",
+            "Username,Social\na_1,x.com/ann_lee\nb_2,example.org/b\nc_3,example.org/c\nd_4,example.org/d",
             "Account address,Show boosts,Notify on new posts,Languages\nann@social.example,true,false,en",
             "friends,ann@social.example\nnews,bob@social.example",
             #"{"username":"ann","acct":"ann@social.example","url":"https://social.example/@ann"}"#,

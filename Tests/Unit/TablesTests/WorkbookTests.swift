@@ -70,7 +70,8 @@ struct WorkbookTests {
         arguments: [
             (#"HYPERLINK("https://x.com/"&amp;A2,"Profile")"#, "old_gate wet_stone"),
             (#"IF(A2="","",HYPERLINK(CONCATENATE("https://x.com/", $A2), "Open"))"#, "old_gate wet_stone"),
-            (#"HYPERLINK("https://x.com/"&amp;LOWER(A2),"Open")"#, "- -"),
+            (#"HYPERLINK("https://x.com/"&amp;TRIM(A2),"Open")"#, "old_gate wet_stone"),
+            (#"HYPERLINK("https://x.com/"&amp;MID(A2,2,9),C2)"#, "- -"),
             (#"HYPERLINK("https://x.com/"&amp;A1,"Open")"#, "- -"),
         ])
     func links(formula: String, accounts: String) async throws {

@@ -30,6 +30,8 @@ struct ManualCommandTests {
             try reader.expect("answers.csv", has: reader.world.rows())
             try await reader.next("--only dm")
             try reader.expect("open.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            try await reader.next("--like-input")
+            try reader.expect("same.csv", has: reader.world.rows())
             try await reader.next("--graph")
             #expect(try reader.edges("follows.graphml") == reader.world.follows())
 
