@@ -133,7 +133,7 @@ let package = Package(
             resources: [
                 "actions.js", "answers.js", "api.js", "bluesky.js", "client.js", "common.js", "console.css",
                 "console.js", "curve.js", "icon.svg", "identity.js", "lists.js", "live.js", "style.css", "thanks.html",
-                "thanks.js", "upload.js", "volunteer.html", "volunteer.js",
+                "thanks.js", "timer.js", "upload.js", "volunteer.html", "volunteer.js",
             ].map { Resource.embedInCode("Assets/\($0)") },
             swiftSettings: strict
         ),

@@ -258,6 +258,8 @@ public struct Dataset: Model {
     public var byQuestion: ByQuestion?
     /// How much of all its lists is stored; `nil` if it asks for none.
     public var coverage: Coverage?
+    /// How long the rest takes at the pace so far; `nil` unless accounts wait and work on them has begun.
+    @Field(.whole) public var timeLeftSeconds: Double? = nil
     /// How its file was read. Only the answer to the upload has it.
     public var reading: FileReading?
 

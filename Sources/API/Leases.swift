@@ -64,6 +64,14 @@ public struct LeaseRequest: Model {
     /// How long the node may wait for work, 0-30.
     @Field(.range(0...CommonLimits.longestWaitSeconds), note: "how long to wait for the first bucket, 0 if not given")
     public var waitSeconds: Int? = nil
+    /// How long a lease lasts between renewals, from 30. Its grace is then at most half of that. An older node refuses
+    /// the field.
+    @Field(
+        .range(30...Int(Int32.max)),
+        note: "the service's if not given, and limited by it; the grace is at most half of it")
+    public var leaseSeconds: Int? = nil
+    /// The most users in one lease. An older node refuses the field.
+    @Field(.range(1...Int(Int32.max)), note: "in one lease; limited by bucketSize") public var maxUsers: Int? = nil
 
     package init() { self.init(count: 1) }
 

@@ -106,6 +106,8 @@ package enum Limits {
     static let longestUnstatedRateLimitSeconds: Double = 300
     /// Requests that a paced platform gets without a pause between them: a second's worth.
     static let requestsAtOnce: Int = 10
+    /// Look-ups of the accounts that one answer has left out, which are under way at a time.
+    static let lookUpsAtOnce: Int = 5
     /// The longest pause at a rate limit: a little more than the longest window, in case a header is wrong.
     static let longestRateLimitSeconds = 1000.0
     /// Failed requests in a row that end the volunteer, if they may have been charged or the platform has never
@@ -115,6 +117,23 @@ package enum Limits {
     static let platformFailuresBeforeRelease = 8
     /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.
     static let unreportedResults = 200
+    /// The same for a platform that is free: verdicts that are being looked up or reported, and users in lists.
+    static let verdictsUnderWay: Int = 750, unreportedEntries: Int = 3000
+    /// A volunteer takes the next lease when it holds less work than this: enough for the cluster's answer to arrive.
+    static let secondsAhead: Double = 3
+    /// It asks for a lease of about this much work. More would keep the end of a job from the others.
+    static let secondsPerLease: Double = 30
+    /// Where the pace allows more requests a second, a volunteer plans with these.
+    static let plannedRate: Double = 50
+    /// Requests that may start at once after a late wake-up.
+    static let caughtUpRequests: Double = 2
+    /// The lease that built-in volunteers ask for. With its grace, the work of one that dies is free within 90 seconds.
+    package static let shortLeaseSeconds: Int = 60
+    /// For how long a volunteer does not look a user up again that it had to give back, and does not send a field that
+    /// an older node has refused.
+    static let memorySeconds: Double = 3600
+    /// Users that it remembers so.
+    static let rememberedUsers: Int = 10_000
     /// Paid results that are kept until the cluster confirms them: those of several lost leases.
     package static let paidResults = 1000
     /// How long such a result may replace a look-up: the longest life of a lease by default.

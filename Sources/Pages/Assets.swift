@@ -25,6 +25,7 @@ package enum Assets {
             "lists.js": .text(200, script, PackageResources.lists_js),
             "live.js": .text(200, script, PackageResources.live_js),
             "thanks.js": .text(200, script, PackageResources.thanks_js),
+            "timer.js": .text(200, script, PackageResources.timer_js),
             "upload.js": .text(200, script, PackageResources.upload_js),
             "volunteer.js": .text(200, script, PackageResources.volunteer_js),
             "icon.svg": .text(200, "image/svg+xml", PackageResources.icon_svg),

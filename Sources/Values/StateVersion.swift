@@ -30,4 +30,6 @@ package enum StateVersion {
     package static let downtime: UInt32 = 8
     /// Added the terms of a dataset, its coverage and its changes, and rows that keep their person.
     package static let jobs: UInt32 = 8
+    /// Added leases that are shorter than their service's. From this version on, no cool-down keeps a vouched client idle.
+    package static let shortLeases: UInt32 = 8
 }

@@ -31,8 +31,8 @@ package struct CheckerFailure: Error, Hashable, CustomStringConvertible {
 /// One item of a checker's output.
 package enum CheckerLine: Hashable, Sendable {
     case result(CheckResult)
-    /// Progress on the one list of a platform's run.
-    case step(ListStep)
+    /// Progress on a list of a platform's run: that of the named user, or else of the only one.
+    case step(ListStep, of: String? = nil)
     /// A message for the person who runs the volunteer.
     case remark(String)
     /// The user cannot be judged, and asking again would not help.
@@ -106,7 +106,7 @@ package struct ListService: Hashable, Sendable {
 
 /// One run of a checker for a service of the schema `users`.
 ///
-/// A platform's checker gets one user and makes one request: for ``page`` if that is set, else for the account. Other
+/// A platform's checker reads the ``page`` of one user if that is set, and else looks the accounts up. Other
 /// checkers read the whole lists of all users.
 package struct ListJob: Hashable, Sendable {
     package struct Page: Hashable, Sendable {

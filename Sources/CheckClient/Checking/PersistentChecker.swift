@@ -44,6 +44,7 @@ package actor PersistentChecker: Checker {
     private var hasDroppedCall: Bool = false
     private var failuresInARow: Int = 0
     private var refusalsInARow: Int = 0
+    private var lastRefusal: Duration = .zero
     /// The accounts for which the platform kept failing, in lower case.
     package private(set) var failed: Set<String> = []
 
@@ -86,8 +87,8 @@ package actor PersistentChecker: Checker {
     }
 
     package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
-        try await persist(with: job.users, say: say) { [base] _, hear in
-            try await base.list(job) { await say(hear($0)) }
+        try await persist(with: job.users, say: say) { [base] users, hear in
+            try await base.list(ListJob(service: job.service, users: users, page: job.page)) { await say(hear($0)) }
         }
     }
 
@@ -156,8 +157,10 @@ package actor PersistentChecker: Checker {
                 witness = users.first { $0.screenName == result.screenName } ?? witness
                 left.removeAll { $0.screenName == result.screenName }
                 (stuckSince, hasDroppedCall) = (nil, false)
-            case .step(.page): (left, stuckSince, hasDroppedCall) = ([], nil, false)
-            case .step(.account): (left, witness) = ([], users.first)
+            case .step(.page, _): (left, stuckSince, hasDroppedCall) = ([], nil, false)
+            case .step(.account, let name):
+                witness = users.first { name == nil || $0.screenName == name }
+                left.removeAll { name == nil || $0.screenName == name }
             case .skipped(let name):
                 failed.insert(name.lowercased())
                 left.removeAll { $0.screenName == name }
@@ -185,7 +188,10 @@ package actor PersistentChecker: Checker {
         switch failure {
         case .permanent, .listsRefused: throw failure
         case .wait:
-            refusalsInARow += 1
+            // The requests that were under way together are refused together.
+            if refusalsInARow == 0 || clock.now() >= lastRefusal + Self.hanging.time {
+                (refusalsInARow, lastRefusal) = (refusalsInARow + 1, clock.now())
+            }
             guard refusalsInARow >= Self.endlessLimit.refusals, stuck >= Self.endlessLimit.time else { throw failure }
             throw .permanent("the platform's rate limit does not end")
         case .temporary(let reason, let mayBeCharged):

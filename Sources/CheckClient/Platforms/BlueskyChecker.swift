@@ -8,18 +8,28 @@ import struct Values.ScreenName
 
 /// Looks accounts up at Bluesky's public API, which needs no account.
 ///
-/// One run is one `getProfiles` for up to 25 users, and one `getProfile` for each that the answer leaves out: only
-/// that call tells why. For lists, one run is one request.
+/// One run is one page of a list, or one `getProfiles` for up to 25 users with one `getProfile` for each that the answer
+/// leaves out: only that call tells why. Many runs may be under way.
 package actor BlueskyChecker: Checker {
+    /// What Bluesky says about an account.
+    private enum Finding {
+        case profile(ActorProfile)
+        case missing(Verdict)
+    }
+
+    private typealias Speaker = @Sendable (CheckerLine) async -> Void
+
     private let api: any PlatformAPI
-    /// Actors of the last interrupted run that `getProfiles` has left out. The next run need not ask it again.
+    private let lookUpsAtOnce: Int
+    /// Actors of interrupted runs that `getProfiles` has left out. The next run need not ask it again.
     private var omitted: Set<String> = []
-    /// Set when an answer of this run has used up the rate limit.
-    private var pause: Double?
-    /// Answers in a row with the status 429.
+    /// How often in a row the requests have had the status 429. Those that were under way together count once.
     private var refusals: Int = 0
 
-    package init(api: any PlatformAPI) { self.api = api }
+    package init(api: any PlatformAPI, lookUpsAtOnce: Int = 1) {
+        self.api = api
+        self.lookUpsAtOnce = lookUpsAtOnce
+    }
 
     package func close() async { await api.close() }
 
@@ -27,69 +37,84 @@ package actor BlueskyChecker: Checker {
         if let name = users.first(where: { !$0.screenName.contains(".") && $0.knownID?.platform != .bluesky }) {
             throw PlatformFailure.permanent("\(name.screenName) is not a Bluesky handle; use --checker x")
         }
-        pause = nil
-        defer { if let pause { say(.pause(seconds: pause)) } }
+        try await find(users, say: say) { user, finding in
+            switch finding {
+            case .profile(let profile): .result(profile.result(for: user))
+            case .missing(let verdict): .result(CheckResult(screenName: user.screenName, verdict: verdict))
+            }
+        }
+    }
+
+    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
+        let isFollowers: Bool = job.service.direction == .followers
+        if let page = job.page, let user = job.users.first {
+            return try await read(page, of: user, isFollowers: isFollowers, say: say)
+        }
+        try await find(job.users, say: say) { user, finding in
+            switch finding {
+            case .missing(let verdict): return .result(CheckResult(screenName: user.screenName, outcome: verdict))
+            case .profile(let profile) where profile.hasOptedOut:
+                let result = CheckResult(screenName: user.screenName, accountID: profile.accountID, outcome: .protected)
+                return .result(result.flagged(["optedOut"]).named(profile.name))
+            case .profile(let profile):
+                let size: Int? = isFollowers ? profile.followersCount : profile.followsCount
+                return .step(.account(id: profile.did, size: size, name: profile.name), of: user.screenName)
+            }
+        }
+    }
+
+    private func read(_ page: ListJob.Page, of user: UserReference, isFollowers: Bool, say: Speaker) async throws {
+        var query: [(String, String)] = [("actor", page.accountID), ("limit", String(page.size))]
+        if let cursor = page.cursor { query.append(("cursor", cursor)) }
+        let response = try await get(isFollowers ? "graph.getFollowers" : "graph.getFollows", query)
+        if response.status == 400 {
+            guard let outcome = response.decoded(as: Refusal.self)?.verdict(on: page.accountID) else { return }
+            return await say(.result(CheckResult(screenName: user.screenName, outcome: outcome)))
+        }
+        guard let page = response.decoded(as: GraphPage.self), let actors = isFollowers ? page.followers : page.follows
+        else { throw Self.unreadable }
+        let next: String? = page.cursor == "" ? nil : page.cursor
+        let hidden: [String] = actors.filter(\.hasOptedOut).map(\.did)
+        await say(.step(.page(actors.compactMap(\.reference), read: actors.count, next: next, hidden: hidden)))
+    }
+
+    /// Says a line for each user that Bluesky tells something about.
+    private func find(_ users: [UserReference], say: Speaker, line: (UserReference, Finding) -> CheckerLine)
+        async throws
+    {
         let profiles = try await profiles(of: users.compactMap(\.actor).filter { !omitted.contains($0) })
-        var missing: [(user: UserReference, actor: String)] = []
+        var missing: ArraySlice<(user: UserReference, actor: String)> = []
         for user in users {
             guard let actor = user.actor else {
-                say(.skipped(screenName: user.screenName))
+                await say(.skipped(screenName: user.screenName))
                 continue
             }
             if let profile = profiles.first(where: { $0.did == actor || $0.handle.lowercased() == actor }) {
-                say(.result(profile.result(for: user)))
+                await say(line(user, .profile(profile)))
             } else {
                 missing.append((user, actor))
             }
         }
-        omitted = Set(missing.map(\.actor))
+        if omitted.count > Limits.rememberedUsers { omitted = [] }
+        omitted.formUnion(missing.map(\.actor))
         // One account that makes the platform fail must not block the others.
         var failures: [PlatformFailure] = []
-        for (user, actor) in missing where failures.count < Limits.checkerFailures {
-            do {
-                if let result = try await lookUp(user, as: actor) { say(.result(result)) }
-                omitted.remove(actor)
-            } catch {
-                failures.append(error)
+        await withTaskGroup(of: (UserReference, Result<Finding?, PlatformFailure>).self) { group in
+            for _ in 0..<lookUpsAtOnce {
+                if let (user, actor) = missing.popFirst() { group.addTask { (user, await self.lookUp(actor)) } }
+            }
+            for await (user, result) in group {
+                switch result {
+                case .success(let finding): if let finding { await say(line(user, finding)) }
+                case .failure(let failure): failures.append(failure)
+                }
+                guard failures.count < Limits.checkerFailures, !failures.contains(where: \.isWait),
+                    let (next, actor) = missing.popFirst()
+                else { continue }
+                group.addTask { (next, await self.lookUp(actor)) }
             }
         }
-        if let failure = failures.first { throw failure }
-    }
-
-    package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
-        guard let user = job.users.first else { return }
-        guard let actor = job.page?.accountID ?? user.actor else {
-            return await say(.skipped(screenName: user.screenName))
-        }
-        let isFollowers = job.service.direction == .followers
-        var (method, query) = ("actor.getProfile", [("actor", actor)])
-        if let page = job.page {
-            method = isFollowers ? "graph.getFollowers" : "graph.getFollows"
-            query.append(("limit", String(page.size)))
-            if let cursor = page.cursor { query.append(("cursor", cursor)) }
-        }
-        pause = nil
-        let response = try await get(method, query)
-        if let pause { await say(.pause(seconds: pause)) }
-        if response.status == 400 {
-            guard let outcome = response.decoded(as: Refusal.self)?.verdict(on: actor) else { return }
-            await say(.result(CheckResult(screenName: user.screenName, outcome: outcome)))
-        } else if job.page == nil {
-            guard let profile = response.decoded(as: ActorProfile.self) else { throw Self.unreadable }
-            guard !profile.hasOptedOut else {
-                let result = CheckResult(screenName: user.screenName, accountID: profile.accountID, outcome: .protected)
-                return await say(.result(result.flagged(["optedOut"]).named(profile.name)))
-            }
-            let size = isFollowers ? profile.followersCount : profile.followsCount
-            await say(.step(.account(id: profile.did, size: size, name: profile.name)))
-        } else {
-            guard let page = response.decoded(as: GraphPage.self),
-                let actors = isFollowers ? page.followers : page.follows
-            else { throw Self.unreadable }
-            let next = page.cursor == "" ? nil : page.cursor
-            let hidden: [String] = actors.filter(\.hasOptedOut).map(\.did)
-            await say(.step(.page(actors.compactMap(\.reference), read: actors.count, next: next, hidden: hidden)))
-        }
+        if let failure = failures.first(where: \.isWait) ?? failures.first { throw failure }
     }
 
     private func profiles(of actors: [String]) async throws(PlatformFailure) -> [ActorProfile] {
@@ -102,25 +127,30 @@ package actor BlueskyChecker: Checker {
         return answer.profiles
     }
 
-    /// Returns `nil` if Bluesky refuses for a reason that says nothing about the account.
-    private func lookUp(_ user: UserReference, as actor: String) async throws(PlatformFailure) -> CheckResult? {
-        let response = try await get("actor.getProfile", [("actor", actor)])
-        if response.status == 400 {
-            let verdict = response.decoded(as: Refusal.self)?.verdict(on: actor)
-            return verdict.map { CheckResult(screenName: user.screenName, verdict: $0) }
+    /// Gives `nil` if Bluesky refuses for a reason that says nothing about the account.
+    private func lookUp(_ actor: String) async -> Result<Finding?, PlatformFailure> {
+        do throws(PlatformFailure) {
+            let response: PlatformResponse = try await get("actor.getProfile", [("actor", actor)])
+            let profile: ActorProfile? = response.decoded(as: ActorProfile.self)
+            guard response.status == 400 || profile != nil else { throw Self.unreadable }
+            omitted.remove(actor)
+            return .success(
+                profile.map(Finding.profile)
+                    ?? response.decoded(as: Refusal.self)?.verdict(on: actor).map(Finding.missing))
+        } catch {
+            return .failure(error)
         }
-        guard let profile = response.decoded(as: ActorProfile.self) else { throw Self.unreadable }
-        return profile.result(for: user)
     }
 
     /// Returns an answer with status 200 or 400.
     private func get(_ method: String, _ query: [(String, String)]) async throws(PlatformFailure) -> PlatformResponse {
-        if let pause { throw .wait(seconds: pause) }
+        let earlier: Int = refusals
         let response = try await api.send(
             PlatformRequest(target: "/xrpc/app.bsky.\(method)?\(PlatformRequest.encode(query))"))
-        pause = response.rateLimitPause(prefix: "ratelimit", after: refusals)
-        refusals = response.status == 429 ? refusals + 1 : 0
-        if response.status == 429, let pause { throw .wait(seconds: pause) }
+        if refusals == earlier { refusals = response.status == 429 ? earlier + 1 : 0 }
+        if response.status == 429, let pause = response.rateLimitPause(prefix: "ratelimit", after: earlier) {
+            throw .wait(seconds: pause)
+        }
         guard [200, 400].contains(response.status) else { throw .temporary("Bluesky answers \(response.status)") }
         return response
     }

@@ -32,6 +32,8 @@ package enum PlatformFailure: Error, Hashable, CustomStringConvertible {
         }
     }
 
+    var isWait: Bool { if case .wait = self { true } else { false } }
+
     package var mayBeCharged: Bool {
         switch self {
         case .wait, .listsRefused: false
@@ -173,7 +175,10 @@ extension Platform {
         let requests: Int = requestsPerSecond.map { $0 * terms.windowSeconds } ?? terms.requestsPerWindow
         return switch self {
         case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
-        case .bluesky: BlueskyChecker(api: PacedPlatform(api, requests: requests, windowSeconds: terms.windowSeconds))
+        case .bluesky:
+            BlueskyChecker(
+                api: PacedPlatform(api, requests: requests, windowSeconds: terms.windowSeconds),
+                lookUpsAtOnce: Limits.lookUpsAtOnce)
         }
     }
 }

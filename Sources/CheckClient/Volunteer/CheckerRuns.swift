@@ -1,6 +1,6 @@
 import Synchronization
 
-/// The checker's active runs, one per lease.
+/// The checker's active runs, by their names.
 ///
 /// They are unstructured tasks, so that each can be cancelled separately. ``end()`` waits for all of them.
 struct CheckerRuns {
@@ -14,14 +14,14 @@ struct CheckerRuns {
         self.feed = feed
     }
 
-    mutating func begin(_ lease: String, _ users: [UserReference]) {
-        begin(lease) { [checker, feed] in try await checker.check(users) { feed.yield($0.input(for: lease)) } }
+    mutating func begin(_ name: String, _ users: [UserReference]) {
+        begin(name) { [checker, feed] in try await checker.check(users) { feed.yield($0.input(for: name)) } }
     }
 
-    mutating func begin(_ lease: String, _ job: ListJob) {
-        begin(lease) { [checker, feed, gate] in
+    mutating func begin(_ name: String, _ job: ListJob) {
+        begin(name) { [checker, feed, gate] in
             try await checker.list(job) { line in
-                feed.yield(line.input(for: lease))
+                feed.yield(line.input(for: name))
                 await gate.pass()
             }
         }
@@ -30,24 +30,24 @@ struct CheckerRuns {
     /// Suspends the runs for lists after their next line, or resumes them.
     func setPaused(_ isPaused: Bool) { gate.setClosed(isPaused) }
 
-    private mutating func begin(_ lease: String, _ run: @escaping @Sendable () async throws -> Void) {
-        runs[lease] = Task { [feed] in
+    private mutating func begin(_ name: String, _ run: @escaping @Sendable () async throws -> Void) {
+        runs[name] = Task { [feed] in
             var failure: String?
             do {
                 try await run()
             } catch let failure as PlatformFailure where !Task.isCancelled {
-                feed.yield(.platformFailed(lease: lease, failure))
+                feed.yield(.platformFailed(run: name, failure))
                 return
             } catch {
                 failure = Task.isCancelled ? nil : String(describing: error)
             }
-            feed.yield(.runEnded(lease: lease, failure: failure))
+            feed.yield(.runEnded(run: name, failure: failure))
         }
     }
 
-    func abandon(_ lease: String) { runs[lease]?.cancel() }
+    func abandon(_ name: String) { runs[name]?.cancel() }
 
-    mutating func ended(_ lease: String) { runs[lease] = nil }
+    mutating func ended(_ name: String) { runs[name] = nil }
 
     /// Ends all runs and waits until they are over.
     mutating func end() async {
@@ -77,12 +77,12 @@ private final class Gate: Sendable {
 
 extension CheckerLine {
     /// The line as an input of the volunteer.
-    package func input(for lease: String) -> VolunteerInput {
+    package func input(for name: String) -> VolunteerInput {
         switch self {
-        case .result(let result): .found(lease: lease, result)
-        case .step(let step): .step(lease: lease, step)
-        case .remark(let text): .remark(lease: lease, text)
-        case .skipped(let name): .skipped(lease: lease, screenName: name)
+        case .result(let result): .found(run: name, result)
+        case .step(let step, let user): .step(run: name, step, of: user)
+        case .remark(let text): .remark(run: name, text)
+        case .skipped(let user): .skipped(run: name, screenName: user)
         case .pause(let seconds): .rateLimited(seconds: seconds)
         }
     }

@@ -4,7 +4,8 @@ extension Volunteer {
     /// Starts checker runs as far as the workers and the platform's limit allow. A lease past its deadline is skipped
     /// until it is renewed, because its users may belong to another client by now.
     mutating func checkLeases(now: Double) {
-        if let platform = configuration.platform { return startPlatformRun(platform, now: now) }
+        if let platform = concurrentPlatform { return startConcurrentRuns(platform, now: now) }
+        if let platform = configuration.platform { return startSingleRun(platform, now: now) }
         for place in leases.indices {
             let lease = leases[place]
             guard case .none(let notBefore) = lease.run, now >= max(notBefore, checker.restUntil), now < lease.deadline,
@@ -16,29 +17,46 @@ extension Volunteer {
             // Later leases wait too. Otherwise small leases could starve a large one.
             guard count == wanted || (count > 0 && !window.opensSoon(now: now)) else { break }
             window.take(count, now: now)
-            startRun(at: place, users: count, now: now)
+            startRun(of: lease.waiting.prefix(count).map { (place, $0) }, now: now)
         }
         if runs.isEmpty, window.available(now: now) == 0, leases.contains(where: { !$0.waiting.isEmpty }) {
             announceWindowWait(now: now)
         }
     }
 
-    /// Hands the next users of a lease to the checker.
-    mutating func startRun(at place: Int, users count: Int, page: ListJob.Page? = nil, now: Double) {
-        let lease = leases[place]
-        budget.take(pageCharge ?? count, now: now)
-        totals.checked += pageCharge ?? count
-        let users = Array(lease.waiting.prefix(count))
-        leases[place].waiting.removeFirst(count)
-        for user in users { leases[place].beingChecked[user.screenName.lowercased()] = user }
-        leases[place].run = .underWay(silentSince: now, isProductive: false)
-        runs[lease.id] = .infinity
+    /// Hands waiting users of one service to the checker.
+    ///
+    /// - Parameters:
+    ///   - users: each with the position of its lease.
+    ///   - pageCharge: for a page, the look-ups that are counted for it in advance.
+    mutating func startRun(
+        of users: [(place: Int, user: UserReference)], page: ListJob.Page? = nil, pageCharge: Int? = nil, now: Double
+    ) {
+        guard let first = users.first.map({ leases[$0.place] }) else { return }
+        budget.take(pageCharge ?? users.count, now: now)
+        totals.checked += pageCharge ?? users.count
+        for (place, user) in users {
+            if leases[place].waiting.first == user {
+                leases[place].waiting.removeFirst()
+            } else {
+                leases[place].waiting.removeAll { $0 == user }
+            }
+            leases[place].beingChecked[user.screenName.lowercased()] = user
+            leases[place].run = .underWay(silentSince: now, isProductive: false)
+        }
+        var (name, number): (String, Int) = (first.id, 1)
+        while runs[name] != nil { (name, number) = ("\(first.id) \(number + 1)", number + 1) }
+        runs[name] = .infinity
+        if configuration.platform != nil {
+            platformRuns[name] = PlatformRun(
+                users.map { (leases[$0.place].id, $0.user) }, pageCharge: pageCharge, at: now, after: checker.failures)
+        }
         announcedWaits.subtract([.window, .dailyLimit])
         isWorkSaved = false
-        if let service = lease.listService {
-            effects.append(.list(lease: lease.id, ListJob(service: service, users: users, page: page)))
+        if let service = first.listService {
+            effects.append(.list(run: name, ListJob(service: service, users: users.map(\.user), page: page)))
         } else {
-            effects.append(.check(lease: lease.id, users))
+            effects.append(.check(run: name, users.map(\.user)))
         }
     }
 
@@ -60,6 +78,8 @@ extension Volunteer {
         }
         // A checker that always crashes in the middle of a list does not work.
         if result.isFinal { checker.succeeded() }
+        // A list that is never begun costs no page.
+        if leases[place].hasLists, leases[place].lists[user.screenName]?.position == nil { totals.outlook.lists += 1 }
         var result = result
         result.screenName = user.screenName
         if let service = leases[place].listService {
@@ -70,7 +90,9 @@ extension Volunteer {
             leases[place].beingChecked[folded] = nil
             leases[place].rows.append(HeldLease.Row(result: result, since: now))
         }
-        if leases[place].beingChecked.isEmpty { runs[lease] = now + Limits.checkerExitSeconds }
+        if leases[place].beingChecked.isEmpty, configuration.platform == nil {
+            runs[lease] = now + Limits.checkerExitSeconds
+        }
         leases[place].run = .underWay(silentSince: now, isProductive: true)
     }
 
@@ -86,7 +108,7 @@ extension Volunteer {
     /// cause.
     mutating func endRun(of lease: String, failure: String?, now: Double) {
         guard configuration.platform == nil else {
-            return endPlatformRun(of: lease, failure: failure.map { .temporary($0, mayBeCharged: true) }, now: now)
+            return endPlatformRun(lease, failure: failure.map { .temporary($0, mayBeCharged: true) }, now: now)
         }
         guard runs.removeValue(forKey: lease) != nil else { return }
         if case .stopping = phase { return }
@@ -111,6 +133,7 @@ extension Volunteer {
             }
         } else if !left.isEmpty {
             leases[place].unanswered += left.count
+            leases[place].unanswerable += left.map(\.screenName)
             say(.unanswered(users: left.count))
         }
     }
@@ -159,11 +182,17 @@ extension Volunteer {
         return false
     }
 
+    /// Cancels the runs of a lease, except those that another lease still waits for.
     mutating func abandonRun(of lease: String) {
-        guard runs[lease] != nil else { return }
-        runs[lease] = .infinity
-        // A request that is paid for may finish: it has its own deadline, and its results are kept.
-        if !isPaying { effects.append(.abandon(lease: lease)) }
+        let isStopping: Bool = isStopping
+        let shared: [String] = platformRuns.filter { _, run in
+            run.leases.contains(lease) && (isStopping || run.users.allSatisfy { $0.lease == lease })
+        }.keys.sorted()
+        for name in configuration.platform == nil ? [lease] : shared where runs[name] != nil {
+            runs[name] = .infinity
+            // A request that is paid for may finish: it has its own deadline, and its results are kept.
+            if !isPaying { effects.append(.abandon(run: name)) }
+        }
     }
 }
 

@@ -27,6 +27,10 @@ struct HeldLease: Sendable {
     private let takesCounts: Bool
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
+    /// How long a checker may be silent. A lease that was asked to be short does not make it less.
+    var patience: Double
+    /// Waiting rows at which a report is sent.
+    var rowsPerReport: Int = Limits.rowsPerReport
     /// The deadline, by the volunteer's clock.
     private(set) var deadline: Double
     /// When to renew the lease.
@@ -48,6 +52,8 @@ struct HeldLease: Sendable {
     var reporting: [Row] = []
     /// Users on whom the checker gave no result.
     var unanswered = 0
+    /// Those of them that it would give none on again.
+    var unanswerable: [String] = []
     /// How often a platform's answer has left each user out.
     var omissions: [UserReference: Int] = [:]
     /// The number of output lines that were not results.
@@ -70,6 +76,7 @@ struct HeldLease: Sendable {
             if let part = user.nextPart { lists[user.screenName] = ListProgress(nextPart: Int(part)) }
         }
         length = max(0, lease.deadline.timeIntervalSince(lease.grantedAt))
+        patience = max(length, Limits.shortestSilenceSeconds)
         waiting = lease.users.map(\.reference)[...]
         self.deadline = deadline
         renewAt = now
@@ -124,7 +131,7 @@ struct HeldLease: Sendable {
     /// several windows of a rate limit.
     var hangsAt: Double? {
         guard !hasLists, case .underWay(let silentSince, isProductive: true) = run else { return nil }
-        return silentSince + max(length, Limits.shortestSilenceSeconds)
+        return silentSince + patience
     }
 
     /// Results that the cluster did not confirm.
@@ -148,7 +155,7 @@ struct HeldLease: Sendable {
 
     /// Whether to send a report now.
     func isReportDue(now: Double, stopping: Bool) -> Bool {
-        if stopping || isChecked || backlog >= Limits.rowsPerReport { return true }
+        if stopping || isChecked || backlog >= rowsPerReport { return true }
         guard let first = rows.first else { return false }
         return now >= reportAt(first)
     }

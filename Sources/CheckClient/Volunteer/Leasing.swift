@@ -85,7 +85,7 @@ extension Volunteer {
         let own = others.filter { ownLeases.contains($0.id) }
         let neglected = others.filter { !ownLeases.contains($0.id) && $0.state == "dead" }
         for lease in own { hold(lease, now: now) }
-        let taken = neglected.prefix(wantedLeases)
+        let taken = neglected.prefix(wantedLeases(now: now))
         for lease in taken { hold(lease, now: now) }
         let resumed = own + taken
         if !resumed.isEmpty {
@@ -121,7 +121,14 @@ extension Volunteer {
         var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
         // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
+        if let asked = configuration.leaseSeconds, held.patience <= Double(asked),
+            lease.deadline >= lease.grantedAt + Double(asked)
+        {
+            held.patience = Double(ServiceSettings().leaseSeconds)
+        }
+        if configuration.isAlone, let platform = concurrentPlatform { held.rowsPerReport = platform.usersPerRequest }
         reusePaidResults(in: &held, now: now)
+        setAside.apply(to: &held, now: now)
         if configuration.platform != nil, let saved = configuration.saved.lists?[lease.id] {
             held.restore(saved, now: now)
         }
@@ -134,8 +141,9 @@ extension Volunteer {
     }
 
     /// Leases worth asking for: one for each worker that will soon have nothing to do.
-    var wantedLeases: Int {
+    func wantedLeases(now: Double) -> Int {
         guard noMoreLeases == nil else { return 0 }
+        if let platform = concurrentPlatform { return demand(platform, now: now).leases }
         let supplied = leases.count {
             // A single list may take hours.
             !$0.waiting.isEmpty || $0.beingChecked.count > ($0.hasLists ? 0 : Limits.usersBeforeNextLease)
@@ -143,8 +151,12 @@ extension Volunteer {
         return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
     }
 
+    func mayAskForLeases(now: Double) -> Bool {
+        leasing.isReady(now) && now >= checker.restUntil && canAffordLease(now: now) && wantedLeases(now: now) > 0
+    }
+
     mutating func askForLeases(now: Double) {
-        guard leasing.isReady(now), wantedLeases > 0, now >= checker.restUntil, canAffordLease(now: now) else { return }
+        guard mayAskForLeases(now: now) else { return }
         guard window.available(now: now) > 0 else {
             announceWindowWait(now: now)
             return
@@ -153,14 +165,18 @@ extension Volunteer {
             leaseRequests += 1
             let service = configuration.platform == nil ? configuration.service : services.names.first
             // Waiting at one service would keep the volunteer from the others, or from learning that only lists wait.
-            let wait = services.names.count > 1 || listRefusal != nil ? 0 : Limits.leaseWaitSeconds
-            leaseRequest = (
-                LeaseRequest(service: service, count: wantedLeases, waitSeconds: wait),
-                "\(configuration.keyPrefix)-\(leaseRequests)"
-            )
+            let isBusy: Bool = concurrentPlatform != nil && !leases.isEmpty
+            let wait: Int = services.names.count > 1 || listRefusal != nil || isBusy ? 0 : Limits.leaseWaitSeconds
+            var request = LeaseRequest(service: service, count: wantedLeases(now: now), waitSeconds: wait)
+            if now >= asksPlainlyUntil {
+                request.leaseSeconds = configuration.leaseSeconds
+                request.maxUsers = concurrentPlatform.flatMap { demand($0, now: now).users }
+            }
+            leaseRequest = (request, "\(configuration.keyPrefix)-\(leaseRequests)")
         }
         guard let leaseRequest else { return }
         leasing.begin()
+        waitsAtCap = false
         call(.lease(leaseRequest.request, key: leaseRequest.key))
     }
 
@@ -172,17 +188,21 @@ extension Volunteer {
         let heldIDs = Set(leases.map(\.id))
         let new = grant.leases.filter { !heldIDs.contains($0.id) }
         for lease in new { hold(lease, now: now) }
-        let pause = services.advance(wasGranted: !new.isEmpty, pause: grant.retryAfterSeconds ?? 1)
+        // The leases in hand may be what keeps the next one away, and they end within seconds.
+        let longest: Double = concurrentPlatform != nil && !leases.isEmpty ? Limits.idleRetrySeconds : .infinity
+        let pause = services.advance(wasGranted: !new.isEmpty, pause: min(grant.retryAfterSeconds ?? 1, longest))
         if !new.isEmpty {
+            leasing.pause(setAside.pause(after: leases.suffix(new.count)), now: now)
             announcedWaits = []
             say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
         } else if let pause {
             leasing.pause(pause, now: now)
+            waitsAtCap = concurrentPlatform != nil && grant.outstanding >= grant.cap
             if leases.isEmpty, !isStopping { announceNoGrant(grant, pause) }
         }
     }
 
-    private var isStopping: Bool { if case .stopping = phase { true } else { false } }
+    var isStopping: Bool { if case .stopping = phase { true } else { false } }
 
     /// Explains to the user why no lease was granted.
     private mutating func announceNoGrant(_ grant: Grant, _ pause: Double) {
@@ -219,6 +239,13 @@ extension Volunteer {
             // The outcome is unknown. If a lease was granted, it will expire.
             leasing.succeeded()
             return
+        }
+        if [.invalidRequest, .invalidFields].contains(error.kind), let request = leaseRequest?.request,
+            request.leaseSeconds ?? request.maxUsers != nil
+        {
+            // An older node refuses a field that it does not know.
+            (asksPlainlyUntil, leaseRequest) = (now + Limits.memorySeconds, nil)
+            return leasing.succeeded()
         }
         switch error.kind {
         case .quarantined:
@@ -297,7 +324,7 @@ extension Volunteer {
         }
     }
 
-    mutating func reported(_ lease: String, _ report: Report, _ receipt: Receipt) {
+    mutating func reported(_ lease: String, _ report: Report, _ receipt: Receipt, now: Double) {
         let rejected = Set(receipt.rejected.map(\.index))
         var unfinished = 0
         for (index, row) in report.results.enumerated() {
@@ -325,7 +352,7 @@ extension Volunteer {
             // All results are sent. If the lease is still open, give back its remaining users.
             if lease.isChecked, lease.rows.isEmpty { lease.releasing = true }
         }
-        if receipt.state != "open" { remove(lease) }
+        if receipt.state != "open" { remove(lease, now: now) }
     }
 
     mutating func reportFailed(_ lease: String, _ report: Report, _ error: ClientError, now: Double) {
@@ -359,9 +386,9 @@ extension Volunteer {
             if now >= until - Limits.stopSeconds + Limits.secondStopSeconds { finish(first) }
         case .finished: break
         case .registering, .listingLeases, .working:
+            phase = .stopping(until: now + Limits.stopSeconds, outcome)
             for lease in leases { abandonRun(of: lease.id) }
             if !leasing.inFlight { leaseRequest = nil }
-            phase = .stopping(until: now + Limits.stopSeconds, outcome)
         }
     }
 }

@@ -16,6 +16,8 @@ struct ListProgress: Codable, Hashable, Sendable {
         var hidden: HiddenEntries?
         /// Set if the profile has no count. ``size`` is then 0.
         var lacksSize: Bool?
+        /// The first page is not read before this time, when the platform's cache has forgotten the last reading.
+        var notBefore: Double?
     }
 
     /// Counts the accounts that a list leaves out because they have opted out, each once over both readings.
@@ -175,6 +177,7 @@ extension HeldLease {
         endList(of: name)
         waiting.removeAll { $0.screenName == name }
         unanswered += 1
+        unanswerable.append(name)
     }
 
     /// Drops a list's progress and its unsent parts.

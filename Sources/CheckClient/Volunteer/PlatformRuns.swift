@@ -1,22 +1,47 @@
 import enum Values.CommonLimits
 import struct Values.PlatformTerms
 
-/// How a volunteer runs the checker of a platform.
-///
-/// One run is one batch of users, and only one runs at a time. So the rate limit in the last answer is exact, and a
-/// failure costs one request at most. Every wait happens between runs, while leases are renewed as usual.
+/// One request's worth of work for the checker of a platform: a batch of users, or a page of a list.
+struct PlatformRun: Sendable {
+    /// The users that have no answer yet.
+    var users: [(lease: String, user: UserReference)]
+    let leases: [String]
+    /// For a page: the look-ups that were counted for it in advance.
+    var pageCharge: Int?
+    let startedAt: Double
+    /// The checker's failures when it began. Runs that fail together count as one failure.
+    let earlierFailures: Int
+
+    init(_ users: [(lease: String, user: UserReference)], pageCharge: Int?, at now: Double, after failures: Int) {
+        self.users = users
+        self.pageCharge = pageCharge
+        leases = users.reduce(into: []) { if $0.last != $1.lease { $0.append($1.lease) } }
+        (startedAt, earlierFailures) = (now, failures)
+    }
+}
+
+/// How a volunteer runs the checker of a platform. Every wait happens between runs, while leases are renewed as usual.
 extension Volunteer {
-    /// Starts the next run, if the platform and the volunteer's limits allow it.
-    mutating func startPlatformRun(_ platform: PlatformTerms, now: Double) {
+    /// Starts the next run on a platform that takes one at a time, if it and the volunteer's limits allow it.
+    mutating func startSingleRun(_ platform: PlatformTerms, now: Double) {
         guard runs.isEmpty, now >= checker.restUntil, backlog < Limits.unreportedResults else { return }
         for (place, lease) in leases.enumerated() where runs.isEmpty && !lease.waiting.isEmpty && now < lease.deadline {
             if let service = lease.listService {
                 startListRun(at: place, of: service, platform, now: now)
             } else {
-                let count = min(lease.waiting.count, platform.usersPerRequest, budget.available(now: now))
-                if count > 0 { startRun(at: place, users: count, now: now) }
+                let count: Int = min(platform.usersPerRequest, budget.available(now: now))
+                startRun(of: lease.waiting.prefix(count).map { (place, $0) }, now: now)
             }
         }
+    }
+
+    /// The lease of a user that a run has answered, or of its only user.
+    mutating func takeLease(of screenName: String?, from run: String) -> String {
+        let folded: String? = screenName?.lowercased()
+        let place: Int? = platformRuns[run]?.users.firstIndex {
+            folded == nil || $0.user.screenName.lowercased() == folded
+        }
+        return place.flatMap { platformRuns[run]?.users.remove(at: $0).lease } ?? platformRuns[run]?.leases.first ?? run
     }
 
     /// Starts no run and takes no lease until the platform's rate limit has room again.
@@ -35,53 +60,68 @@ extension Volunteer {
             return say(.listGivenBack(screenName: screenName, "the platform refuses to show it"))
         }
         change(lease) { lease, _ in
-            if lease.beingChecked.removeValue(forKey: screenName.lowercased()) != nil { lease.unanswered += 1 }
+            guard let user = lease.beingChecked.removeValue(forKey: screenName.lowercased()) else { return }
+            lease.unanswered += 1
+            lease.unanswerable.append(user.screenName)
         }
         remark(.checkerRemark("the platform does not tell who may write to \(screenName); given back"), on: lease)
     }
 
-    mutating func endPlatformRun(of lease: String, failure: PlatformFailure?, now: Double) {
-        guard runs.removeValue(forKey: lease) != nil else { return }
+    mutating func endPlatformRun(_ name: String, failure: PlatformFailure?, now: Double) {
+        guard runs.removeValue(forKey: name) != nil, let run = platformRuns.removeValue(forKey: name) else { return }
         isWorkSaved = false
-        var left: [UserReference] = []
-        change(lease) { lease, _ in
-            left = lease.beingChecked.values.sorted { $0.screenName < $1.screenName }
-            lease.beingChecked = [:]
-            lease.run = .none(notBefore: now)
+        var left: [(lease: String, users: [UserReference])] = []
+        for id in run.leases {
+            let hasOthers: Bool = platformRuns.values.contains { $0.leases.contains(id) }
+            change(id) { lease, _ in
+                let names: [String] = run.users.filter { $0.lease == id }.map(\.user.screenName).sorted()
+                left.append((id, names.compactMap { lease.beingChecked.removeValue(forKey: $0.lowercased()) }))
+                if !hasOthers { lease.run = .none(notBefore: now) }
+            }
         }
-        if let charge = pageCharge.take() {
+        if let charge = run.pageCharge {
             if failure?.mayBeCharged != true { refund(charge) }
         } else if !isPaying || failure?.mayBeCharged == false {
-            refund(left.count)
+            refund(left.reduce(0) { $0 + $1.users.count })
         }
         if case .stopping = phase { return }
+        guard let failure else {
+            totals.outlook.note(run, at: now)
+            for (lease, users) in left { askAgain(about: users, of: lease) }
+            if left.contains(where: { !$0.users.isEmpty }), checker.failures <= run.earlierFailures {
+                checker.backOff(now: now)
+            }
+            return
+        }
+        // After a failure these users are retried last, because one of them may have caused it.
+        for (id, users) in left {
+            change(id) { lease, _ in
+                lease.waiting.insert(
+                    contentsOf: users, at: failure.isWait ? lease.waiting.startIndex : lease.waiting.endIndex)
+            }
+        }
         switch failure {
-        case nil: askAgain(about: left, of: lease, now: now)
-        case .wait(let seconds):
-            change(lease) { lease, _ in lease.waiting = (left + Array(lease.waiting))[...] }
-            pauseForRateLimit(seconds: seconds, now: now)
+        case .wait(let seconds): pauseForRateLimit(seconds: seconds, now: now)
         case .temporary(let reason, let mayBeCharged):
-            // Retry these users last, because one of them may have caused the failure.
-            change(lease) { lease, _ in lease.waiting += left }
             if mayBeCharged, isPaying { checker.chargedFailures += 1 }
-            handleOutage(reason, now: now)
+            if checker.failures <= run.earlierFailures { handleOutage(reason, now: now) }
         case .permanent(let reason, _): stop(.failed(reason), now: now)
-        case .listsRefused(let reason):
-            change(lease) { lease, _ in lease.waiting += left }
-            stopLists(because: reason, now: now)
+        case .listsRefused(let reason): stopLists(because: reason, now: now)
         }
     }
 
     /// Users that a good answer did not explain get a few more attempts, and are then given back.
-    private mutating func askAgain(about users: [UserReference], of lease: String, now: Double) {
+    private mutating func askAgain(about users: [UserReference], of lease: String) {
         guard !users.isEmpty, let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         for user in users { leases[place].omissions[user, default: 0] += 1 }
         let again = users.filter { leases[place].omissions[$0, default: 0] < Limits.checkerFailures }
-        for user in users where !again.contains(user) { leases[place].forgetList(of: user.screenName) }
+        for user in users where !again.contains(user) {
+            leases[place].forgetList(of: user.screenName)
+            leases[place].unanswerable.append(user.screenName)
+        }
         leases[place].waiting += again
         leases[place].unanswered += users.count - again.count
         if again.count < users.count { say(.unanswered(users: users.count - again.count)) }
-        checker.backOff(now: now)
     }
 
     private mutating func handleOutage(_ reason: String, now: Double) {
@@ -106,33 +146,26 @@ extension Volunteer {
 /// waiting again, and its ``ListProgress`` is saved. So a list survives rate limits, failures and restarts.
 extension Volunteer {
     /// Starts the next request for a lease of the schema `users`.
-    mutating func startListRun(at place: Int, of service: ListService, _ platform: PlatformTerms, now: Double) {
-        let lease = leases[place]
-        let available = budget.available(now: now)
-        // Free pages do not count toward the limits.
-        let next = lease.waiting.firstIndex {
-            available > 0 || (!isPaying && lease.lists[$0.screenName]?.position != nil)
-        }
-        guard let next else { return }
-        leases[place].waiting.swapAt(lease.waiting.startIndex, next)
-        guard let list = lease.lists[lease.waiting[next].screenName], let position = list.position else {
-            return startRun(at: place, users: 1, now: now)
+    private mutating func startListRun(at place: Int, of service: ListService, _ platform: PlatformTerms, now: Double) {
+        let available: Int = budget.available(now: now)
+        guard available > 0, let user = leases[place].waiting.first else { return }
+        guard let list = leases[place].lists[user.screenName], let position = list.position else {
+            return startRun(of: [(place, user)], now: now)
         }
         // One user more than `maxConnections` shows that the list is too long.
-        let useful = max(0, service.maxConnections - list.count) + 1
-        let size = isPaying ? min(platform.usersPerPage, useful, available) : platform.usersPerPage
-        pageCharge = isPaying ? size : 0
+        let size: Int = min(platform.usersPerPage, max(0, service.maxConnections - list.count) + 1, available)
         let page = ListJob.Page(accountID: position.accountID, cursor: position.cursor, size: size)
-        startRun(at: place, users: 1, page: page, now: now)
+        startRun(of: [(place, user)], page: page, pageCharge: size, now: now)
     }
 
-    mutating func handle(_ step: ListStep, of lease: String, now: Double) {
-        if case .page(_, let read, _, _) = step, let charge = pageCharge, isPaying {
+    mutating func handle(_ step: ListStep, of name: String?, in run: String, now: Double) {
+        if case .page(_, let read, _, _) = step, let charge = platformRuns[run]?.pageCharge, isPaying {
             refund(charge - read)
-            pageCharge = 0
+            platformRuns[run]?.pageCharge = 0
         }
-        guard let place = leases.firstIndex(where: { $0.id == lease }),
-            let user = leases[place].beingChecked.values.first
+        guard let folded = (name ?? platformRuns[run]?.users.first?.user.screenName)?.lowercased() else { return }
+        let lease: String = takeLease(of: folded, from: run)
+        guard let place = leases.firstIndex(where: { $0.id == lease }), let user = leases[place].beingChecked[folded]
         else { return }
         checker.succeeded()
         switch step {
@@ -154,7 +187,7 @@ extension Volunteer {
         of user: UserReference, _ position: ListProgress.Position, at place: Int, now: Double
     ) {
         let lease = leases[place]
-        let needed = leases.flatMap(\.lists.values).reduce(0) { $0 + $1.remaining }
+        let needed: Int = isPaying ? leases.flatMap(\.lists.values).reduce(0) { $0 + $1.remaining } : 0
         if let known = user.accountID, known != position.accountID {
             // The cluster rejects this row, and flags the user as possibly renamed.
             handle(position.row(for: user, .unknown), of: lease.id, now: now)
@@ -165,6 +198,8 @@ extension Volunteer {
             say(.listGivenBack(screenName: user.screenName, "its \(position.size) users would exceed your limit"))
         } else {
             leases[place].lists[user.screenName, default: ListProgress()].position = position
+            totals.outlook.lists += 1
+            totals.outlook.pages += position.size / (configuration.platform?.usersPerPage ?? 1) + 1
         }
     }
 
@@ -200,6 +235,9 @@ extension Volunteer {
             accountID: position.accountID, size: position.size, name: position.name,
             reading: ListProgress.Reading(isRepeated: true), hidden: position.hidden)
         second.position?.hidden?.beginSecondReading()
+        if let cache = configuration.platform?.cacheSeconds, cache > 0 {
+            second.position?.notBefore = now + Double(cache + 1)
+        }
         leases[place].lists[user.screenName] = second
     }
 }

@@ -27,6 +27,13 @@ package struct VolunteerConfiguration: Sendable {
     package var capability: Capability?
     /// Whether its checker asks by id. Those of the platforms do.
     package var isByID: Bool
+    /// How long its leases are to last between renewals; `nil`: as long as the service says.
+    package var leaseSeconds: Int?
+    /// The pace of a platform that takes many requests at a time; `nil`: there is none.
+    package var requestsPerSecond: Double?
+    /// Whether the job has no other volunteer. It then takes all lists that it may, to begin with the longest, and a
+    /// crash costs it at most one bucket of look-ups.
+    package var isAlone: Bool = false
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,
@@ -74,11 +81,18 @@ package struct Volunteer: Sendable {
     var leases: [HeldLease] = []
     var window: LookupWindow
     var budget: LookupBudget
-    /// While a page of a list is being read: the look-ups that were counted for it in advance.
-    var pageCharge: Int?
+    /// The runs of a platform's checker, by their names.
+    var platformRuns: [String: PlatformRun] = [:]
+    /// When the pace lets the next run start.
+    var nextTurn: Double = 0
+    var setAside = SetAsideUsers()
+    /// Until then it asks for leases as an older node expects it.
+    var asksPlainlyUntil: Double = 0
+    /// Whether the pause before the next request for leases ends with one of the leases in hand.
+    var waitsAtCap: Bool = false
     var paid = PaidResults()
     var services: ServiceRotation
-    /// The unfinished checker runs by lease, including ended leases, with the time at which each is cancelled.
+    /// The unfinished checker runs by name, also those of ended leases, with the time at which each is cancelled.
     var runs: [String: Double] = [:]
     /// Ids of this process's leases. Other processes with the same profile keep theirs while they renew them.
     var ownLeases: Set<String>
@@ -141,17 +155,19 @@ package struct Volunteer: Sendable {
         case .answer(let id, let answer, let nodeTime):
             if let nodeTime { clockOffset = nodeTime.timeIntervalSince1970 - now }
             if let call = calls.removeValue(forKey: id) { handle(answer, to: call, now: now) }
-        case .found(let lease, let result): handle(result, of: lease, now: now)
-        case .step(let lease, let step): handle(step, of: lease, now: now)
-        case .runEnded(let lease, let failure): endRun(of: lease, failure: failure, now: now)
-        case .remark(let lease, let text): remark(.checkerRemark(text), on: lease)
-        case .skipped(let lease, let screenName): skip(screenName, of: lease)
+        case .found(let run, let result):
+            handle(result, of: takeLease(of: result.screenName, from: run), now: now)
+        case .step(let run, let step, let name): handle(step, of: name, in: run, now: now)
+        case .runEnded(let run, let failure): endRun(of: run, failure: failure, now: now)
+        case .remark(let run, let text): remark(.checkerRemark(text), on: platformRuns[run]?.leases.first ?? run)
+        case .skipped(let run, let screenName): skip(screenName, of: takeLease(of: screenName, from: run))
         case .rateLimited(let seconds): pauseForRateLimit(seconds: seconds, now: now)
-        case .platformFailed(let lease, let failure): endPlatformRun(of: lease, failure: failure, now: now)
+        case .platformFailed(let run, let failure): endPlatformRun(run, failure: failure, now: now)
         case .stop: stop(.stopped, now: now)
         }
         watchLeases(now: now)
         advance(now: now)
+        surveyLists()
         defer { effects = [] }
         guard !isWorkSaved else { return effects }
         isWorkSaved = true
@@ -251,6 +267,7 @@ package struct VolunteerTotals: Hashable, Sendable {
     package var leases = 0
     /// Failures of the checker.
     package var crashes = 0
+    package var outlook = Outlook()
 }
 
 extension Volunteer {
@@ -271,8 +288,8 @@ extension Volunteer {
                 paid.remove(report.results)
                 isWorkSaved = false
             }
-            reported(lease, report, receipt)
-        case (.giveBack(let lease), .givenBack): remove(lease)
+            reported(lease, report, receipt, now: now)
+        case (.giveBack(let lease), .givenBack): remove(lease, now: now)
         case (.register, _), (.listServices, _), (.listLeases, _), (.lease, _), (.renew, _), (.report, _),
             (.giveBack, _):
             assertionFailure("an answer fits its call")
@@ -298,7 +315,7 @@ extension Volunteer {
             if error.isTransient {
                 change(lease) { $0.report.failed(retryAfter: retryAfter, now: now, jitter: &$1) }
             } else {
-                remove(lease)
+                remove(lease, now: now)
             }
         }
     }
@@ -310,10 +327,12 @@ extension Volunteer {
     }
 
     /// Removes a lease that ended normally.
-    mutating func remove(_ lease: String) {
+    mutating func remove(_ lease: String, now: Double) {
         guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         let ended = leases.remove(at: place)
         forgetLease(lease)
+        if waitsAtCap { leasing.pause(0, now: now) }
+        setAside.add(ended.unanswerable, of: ended.service, now: now)
         // A checker that has answered everything ends by itself.
         if !ended.isChecked { abandonRun(of: lease) }
     }
@@ -367,10 +386,10 @@ extension Volunteer {
         if leases.contains(where: { !$0.waiting.isEmpty && !$0.isInRun }), let opening = window.nextOpening(now: now) {
             moments.append(opening)
         }
-        if wantedLeases > 0, let ready = leasing.readyAt {
+        if wantedLeases(now: now) > 0, let ready = leasing.readyAt {
             moments.append(max(ready, window.nextMoment(now: now), checker.restUntil))
         }
-        moments += runs.values
+        moments += runs.values + concurrentMoments(now: now)
         if let reopening = budget.reopening(now: now) { moments.append(reopening) }
         if let look = checkOtherLeasesAt, let ready = leaseListing.readyAt { moments.append(max(look, ready)) }
         return moments

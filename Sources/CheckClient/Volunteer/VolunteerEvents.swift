@@ -6,24 +6,26 @@ package struct CallID: Hashable, Sendable {
 }
 
 /// An input to a volunteer's state machine.
+///
+/// A run of the checker is named after its first lease, with a number if that has another run.
 package enum VolunteerInput: Sendable {
     case start
     /// A call ended; `nodeTime` is the node's clock when it answered.
     case answer(CallID, VolunteerAnswer, nodeTime: Date? = nil)
-    /// The checker gave a result for a user of a lease.
-    case found(lease: String, CheckResult)
+    /// The checker gave a result for a user.
+    case found(run: String, CheckResult)
     /// A platform's checker made progress on a list.
-    case step(lease: String, ListStep)
-    /// The checker's run for a lease ended. `failure` is `nil` unless it failed.
-    case runEnded(lease: String, failure: String?)
+    case step(run: String, ListStep, of: String? = nil)
+    /// A run ended. `failure` is `nil` unless it failed.
+    case runEnded(run: String, failure: String?)
     /// The checker wrote something other than a result.
-    case remark(lease: String, String)
+    case remark(run: String, String)
     /// The checker cannot judge a user.
-    case skipped(lease: String, screenName: String)
+    case skipped(run: String, screenName: String)
     /// The platform allows no further request for this long.
     case rateLimited(seconds: Double)
     /// The run of a platform's checker ended early.
-    case platformFailed(lease: String, PlatformFailure)
+    case platformFailed(run: String, PlatformFailure)
     /// The wake-up time was reached.
     case wake
     /// Stop cleanly: report existing results and give back the rest. A second stop ends the volunteer at once.
@@ -57,12 +59,12 @@ package enum VolunteerCall: Hashable, Sendable {
 package enum VolunteerEffect: Hashable, Sendable {
     /// Make a call and deliver its outcome.
     case call(CallID, VolunteerCall)
-    /// Run the checker on users of a lease.
-    case check(lease: String, [UserReference])
+    /// Begin a run of the checker on these users.
+    case check(run: String, [UserReference])
     /// The same for a service of the schema `users`.
-    case list(lease: String, ListJob)
-    /// Cancel the checker's run for a lease. Its further output is ignored.
-    case abandon(lease: String)
+    case list(run: String, ListJob)
+    /// Cancel a run. Its further output is ignored.
+    case abandon(run: String)
     /// Save the state for the next start.
     case save(SavedWork)
     /// Deliver ``VolunteerInput/wake`` at this time. Replaces the previous wake-up.

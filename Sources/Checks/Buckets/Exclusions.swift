@@ -70,6 +70,15 @@ final class Exclusions {
         set(client, list.filter { !$0.covers(key, 1) })
     }
 
+    /// Removes the client's exclusions in a queue that end with time. Returns whether it had any.
+    func endCoolDowns(of client: ClientID, in queue: Int) throws -> Bool {
+        let list: [Exclusion] = byClient[client] ?? []
+        let ended: [Exclusion] = list.filter { $0.until != Self.forEver && $0.first.queue == queue }
+        for exclusion in ended { try delete(client, exclusion.first, exclusion.count) }
+        set(client, list.filter { $0.until == Self.forEver || $0.first.queue != queue })
+        return !ended.isEmpty
+    }
+
     /// Removes the exclusions that last until this bucket closes.
     func bucketClosed(_ bucket: Bucket) throws {
         for client in byClient.keys.sorted() {

@@ -24,6 +24,8 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     package var network: Source
     /// Whether the client looks accounts up by their ids.
     package var isByID: Bool
+    /// The length that the client has asked for.
+    package var seconds: Int?
 
     package init(
         lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
@@ -45,12 +47,15 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
+        var order = try Self(
             lease: coder.field(1, \.lease), client: coder.field(2, \.client), secret: coder.field(3, \.secret),
             service: coder.field(4, \.service), lane: coder.field(5, \.lane), allowance: coder.field(6, \.allowance),
             home: coder.field(7, \.home), slot: coder.field(8, \.slot), notAfter: coder.field(9, \.notAfter),
             isProven: coder.field(10, \.isProven), network: coder.field(70, \.network),
             isByID: coder.field(110, \.isByID))
+        order.seconds = try coder.field(120, \.seconds)
+        try coder.require(order.seconds.map { (1...Int(Int32.max)).contains($0) } ?? true, "seconds of a lease")
+        return order
     }
 }
 
@@ -100,7 +105,7 @@ final class Granting {
         if try refusals.contains(order.lease) { return .nothingToGrant }
         guard context.now <= order.notAfter, context.service(order.service)?.state == .active,
             let queue = tasks.queues.find(Marking(service: order.service, lane: order.lane)),
-            var bucket = try suitableBucket(for: order, from: queue)
+            var bucket = try suitableBucket(for: order, from: queue) ?? bucketGivenBack(by: order, from: queue)
         else {
             try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
             try acceptance.endLoneWait(for: order)
@@ -123,11 +128,12 @@ final class Granting {
             Lease(
                 number: 0, id: order.lease, first: bucket.first, count: bucket.count, client: order.client,
                 secret: order.secret, home: order.home, slot: order.slot, granted: context.now,
-                deadline: context.now.adding(seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds)),
+                deadline: context.now.adding(
+                    seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds, order.seconds ?? .max)),
                 state: .live,
                 attempt: bucket.attempts + 1, userCount: waiting, reported: false,
                 positions: waiting == bucket.count ? nil : positions, isProven: order.isProven,
-                isByID: order.isByID && context.hasAccounts))
+                isByID: order.isByID && context.hasAccounts, seconds: order.seconds))
         if settings.trust == .sampled {
             try trust.confirmations.setNetwork(order.network, of: lease, in: order.service)
         }
@@ -149,6 +155,14 @@ final class Granting {
         for (uid, limit) in zip(uids, limits) {
             try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
         }
+    }
+
+    /// No cool-down keeps work from a vouched client. What it has given back comes last, since it may fail at it again.
+    private func bucketGivenBack(by order: GrantOrder, from queue: Int) throws -> Bucket? {
+        guard context.configuration.stateVersion >= StateVersion.shortLeases, trust.statuses.isVouched(order.client),
+            try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
+        else { return nil }
+        return try suitableBucket(for: order, from: queue)
     }
 
     /// Only a client that asks by id gets renamed users, and those without a name. For another one they are set aside.

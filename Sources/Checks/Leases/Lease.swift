@@ -41,6 +41,13 @@ struct Lease {
     var isProven: Bool
     /// Its client looks accounts up by their ids.
     var isByID: Bool = false
+    /// The length that its client has asked for.
+    var seconds: Int?
+
+    /// The time from a renewal to the deadline, and from there to the end of the grace.
+    func terms(under settings: ServiceSettings) -> (seconds: Int, grace: Int) {
+        (min(settings.leaseSeconds, seconds ?? .max), min(settings.graceSeconds, (seconds ?? .max) / 2))
+    }
 
     /// Whether the lease was marked dead at its current deadline.
     var isDead: Bool { dead.map { $0 >= deadline } ?? false }

@@ -135,7 +135,7 @@ final class LeaseEnding {
 
     /// A shard that is on ends a lease within seconds of its grace period. If it was off, the client could not report.
     private func expiredInDowntime(_ lease: Lease) -> Bool {
-        let grace: Int = context.settings(tasks.service(of: lease.first)).graceSeconds
+        let grace: Int = lease.terms(under: context.settings(tasks.service(of: lease.first))).grace
         return context.notesDowntime && context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
     }
 

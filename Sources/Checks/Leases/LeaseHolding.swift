@@ -75,7 +75,8 @@ final class LeaseHolding {
     private func renewedDeadline(_ lease: Lease) -> Timestamp {
         let settings = context.settings(tasks.service(of: lease.first))
         return min(
-            context.now.adding(seconds: settings.leaseSeconds), lease.granted.adding(seconds: settings.maxLeaseSeconds))
+            context.now.adding(seconds: lease.terms(under: settings).seconds),
+            lease.granted.adding(seconds: settings.maxLeaseSeconds))
     }
 
     /// Gives a lease back; repeating it is no error for 24 hours.

@@ -47,7 +47,7 @@ final class LeaseReader {
 
     /// Until when a dead lease accepts results.
     func graceEnd(_ lease: Lease) -> Timestamp {
-        lease.deadline.adding(seconds: context.settings(tasks.service(of: lease.first)).graceSeconds)
+        lease.deadline.adding(seconds: lease.terms(under: context.settings(tasks.service(of: lease.first))).grace)
     }
 
     /// Returns the lease changes of the current entry. O(1) each.

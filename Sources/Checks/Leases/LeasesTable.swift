@@ -30,7 +30,8 @@ final class LeasesTable {
             "INSERT INTO leases VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", lease.number,
             Self.bytes(lease.id), lease.first, lease.count, lease.client, lease.secret, lease.home, lease.slot,
             lease.granted, lease.deadline, lease.ended, lease.dead, lease.state, lease.attempt, lease.userCount,
-            lease.reported, lease.positions, (lease.isProven ? 1 : 0) | (lease.isByID ? 2 : 0))
+            lease.reported, lease.positions,
+            (lease.isProven ? 1 : 0) | (lease.isByID ? 2 : 0) | (lease.seconds ?? 0) << 2)
         live[lease.id] = lease
         changed.append(lease)
         return lease
@@ -91,14 +92,15 @@ final class LeasesTable {
     private func lease(_ row: StoredRow) throws -> Lease {
         let id: UnsafeRawBufferPointer = row.column(1).bytes
         try row.require(id.count == MemoryLayout<UInt128>.size, at: 1)
-        let traits: Int = try row.count(17)
-        try row.require(traits < 4, at: 17)
+        // Two flags, and above them the seconds.
+        let traits: Int = try row[17]
+        try row.require((0...Int(Int32.max)).contains(traits >> 2), at: 17)
         let lease: Lease = try Lease(
             number: row[0], id: LeaseID(shard: shard, secret: UInt128(bigEndian: id.loadUnaligned(as: UInt128.self))),
             first: queues.key(in: row, at: 2), count: row.count(3), client: row[4], secret: row[5], home: row[6],
             slot: row[7], granted: row[8], deadline: row[9], ended: row[10], dead: row[11], state: row[12],
             attempt: row.count(13), userCount: row.count(14), reported: row[15], positions: row[16],
-            isProven: traits & 1 != 0, isByID: traits & 2 != 0)
+            isProven: traits & 1 != 0, isByID: traits & 2 != 0, seconds: traits < 4 ? nil : traits >> 2)
         try row.require(lease.positions?.count ?? lease.count == lease.count, at: 16)
         return lease
     }

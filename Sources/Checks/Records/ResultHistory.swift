@@ -62,6 +62,13 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
         }
     }
 
+    /// About when the first result from `time` on was accepted.
+    package func firstResult(from time: Timestamp) -> Timestamp? {
+        guard let newest = bins.last?.start else { return nil }
+        return bins.first { Self.time($0.start + Self.width(at: $0.start, newest: newest)) > time }
+            .map { max(time, Self.time($0.start)) }
+    }
+
     /// The mean rate in the `window` seconds before `now`. Idle time at the start of the window does not count.
     package func resultsPerSecond(window: Int, now: Timestamp) -> Double {
         let recent = bins.drop { Self.time($0.start) < now.adding(seconds: -window) }

@@ -7,7 +7,7 @@ import HashRing
 /// names. A slot moves to another shard only after the previous one has committed a permanent refusal of the lease id.
 /// The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
 ///
-/// Nothing that the client sends influences which shards are asked, or in which order.
+/// Nothing that the client sends influences which shards are asked, in which order, or which bucket is drawn.
 struct LeaseExchange: Operation {
     typealias Answer = LeaseAnswer
 
@@ -302,13 +302,14 @@ struct LeaseExchange: Operation {
         let ask = slots[position].ask
         slots[position].state = .granting
         slots[position].asked.append(ask.lease.shard)
-        let order = GrantOrder(
+        var grant = GrantOrder(
             lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
-            allowance: ask.allowance, home: home, slot: ask.slot,
+            allowance: min(ask.allowance, order.maxUsers ?? .max), home: home, slot: ask.slot,
             notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
             isProven: reserved?.isProven ?? false, network: order.source.network,
             isByID: reserved?.isByID ?? false)
-        node.propose(.grant(order), to: ask.lease.shard, then(.slot(position)))
+        if node.registry.stateVersion >= StateVersion.shortLeases { grant.seconds = order.leaseSeconds }
+        node.propose(.grant(grant), to: ask.lease.shard, then(.slot(position)))
     }
 
     private mutating func handleOutcome(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {

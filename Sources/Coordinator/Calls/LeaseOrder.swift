@@ -11,6 +11,8 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     package var key: Reservation.Key?
     /// The network that the client asks from.
     package var source: Source
+    /// For a shorter lease than the service's, and a smaller one.
+    package var leaseSeconds: Int?, maxUsers: Int?
 
     package init(
         service: ServiceName, count: Int, waitSeconds: Int, key: Reservation.Key?, source: Source = .local

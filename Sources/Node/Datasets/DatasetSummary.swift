@@ -23,7 +23,9 @@ extension DatasetAccess {
             var dataset = Dataset(record, progress)
             dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
             dataset.describeTerms(of: record, progress, registry, now: environment.now())
-            if let figures { dataset.describeAnswers(of: record, progress, figures) }
+            guard let figures else { return dataset }
+            dataset.describeAnswers(of: record, progress, figures)
+            obstacles?.describePace(of: &dataset, record, progress, figures, now: environment.now())
             return dataset
         }
     }
@@ -88,6 +90,36 @@ private struct Obstacles {
         }
         return sentences
     }
+
+    /// Adds the time left, or says that the dataset has not had its turn.
+    func describePace(
+        of dataset: inout Dataset, _ record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures,
+        now: Timestamp
+    ) {
+        func waiting(on platform: Platform) -> Int { progress.accounts { $0.platform == platform && $0.isWaiting } }
+        guard dataset.waiting > 0, dataset.waitingFor.isEmpty,
+            let platform = Platform.allCases.max(by: { waiting(on: $0) < waiting(on: $1) })
+        else { return }
+        let recheck: Timestamp? = record.lastRecheck(figures)
+        let start: Timestamp = [recheck, record.terms?.lastAsked].compactMap(\.self).reduce(record.createdAt, max)
+        if let first = reasons.totals.history.firstResult(from: start) {
+            let elapsed: Double = max(1, Double(now.milliseconds - first.milliseconds) / 1000)
+            dataset.timeLeftSeconds = dataset.timeLeft(
+                on: platform.definition.terms, after: elapsed, isRecheck: recheck ?? record.createdAt > record.createdAt
+            )
+        }
+        let others: Int = record.questions.reduce(0) { sum, question in
+            let counts: ShardCounts = reasons.counts(of: question.service(on: platform))
+            return sum + max(0, counts.pending + counts.bucketed - progress.accounts { $0.waits(for: question) })
+        }
+        guard dataset.timeLeftSeconds == nil, others > Self.crowding * dataset.waiting else { return }
+        dataset.waitingFor.append(
+            "\(WaitingReasons.accounts(dataset.waiting)) behind up to \(others) checks of other lists. To put this dataset "
+                + "first, add its file again with \"--name \(dataset.name) --replace --urgent\".")
+    }
+
+    /// So many times its own work must wait before a dataset is said to stand behind it.
+    private static let crowding: Int = 2
 
     /// Why the question's service grants nothing, and what to do.
     private func fault(of question: Question, on platform: Platform) -> String? {

@@ -90,6 +90,9 @@ extension NodeConfiguration {
         return name.isEmpty ? "node" : name
     }
 
+    /// Whether a node has run in the data folder before.
+    package var hasDataFolder: Bool { (try? IdentityFile.read(DataFolder(path: dataFolder).identity)) != nil }
+
     /// The address advertised to clients.
     var advertisedHTTP: HostPort { HostPort(host: advertise, port: http.port) }
     /// The address advertised to peers.

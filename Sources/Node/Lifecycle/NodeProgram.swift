@@ -14,10 +14,10 @@ import Values
 package enum NodeProgram {
     /// Runs a node until a ``StopSignal`` arrives. It then rejects new requests, finishes pending ones and returns.
     ///
-    /// - Parameter whenServing: gets the address at which the node listens.
+    /// - Parameter whenServing: gets the node once it listens. If it throws, the node stops.
     /// - Throws: an error whose `description` is the line to print.
     package static func run(
-        _ configuration: NodeConfiguration, logger: Logger, whenServing: (HostPort) -> Void = { _ in }
+        _ configuration: NodeConfiguration, logger: Logger, whenServing: (RunningNode) async throws -> Void = { _ in }
     ) async throws {
         #if PlantedFaults
             var configuration = configuration
@@ -36,12 +36,15 @@ package enum NodeProgram {
         let node = try await RunningNode.start(
             configuration, logger: logger, handlesSignals: true,
             crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
-        whenServing(node.http)
+        do { try await whenServing(node) } catch {
+            try await node.stop()
+            throw error
+        }
         try await node.run()
     }
 }
 
 extension HostPort {
     /// Whether only this machine can reach it.
-    var isLoopback: Bool { InternetAddress.isLoopback(host: host) }
+    package var isLoopback: Bool { InternetAddress.isLoopback(host: host) }
 }

@@ -46,10 +46,11 @@ extension Endpoints {
     }
 
     private func grant(_ request: LeaseRequest, _ call: Call) async throws -> Answer {
-        let order = LeaseOrder(
+        var order = LeaseOrder(
             service: request.service.flatMap { ServiceName($0) } ?? .dmcheck, count: request.count ?? 1,
             waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
             source: call.peer.source)
+        (order.leaseSeconds, order.maxUsers) = (request.leaseSeconds, request.maxUsers)
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
         let answer = Answer.json(capacity: 512 + 64 * users) {

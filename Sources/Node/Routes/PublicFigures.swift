@@ -34,6 +34,8 @@ struct PublicFigures: Sendable {
     private var remainingForBrowsers = 0
     /// Larger than `remaining` where several clients check each user.
     private var resultsNeeded = 0.0
+    /// The tasks for lists. One takes as long as a hundred verdicts.
+    private var lists: (finished: Int, remaining: Int) = (0, 0)
     /// By name in lower case.
     private var volunteers: [String: Volunteer] = [:]
     private var hasAllClients = false
@@ -55,6 +57,9 @@ struct PublicFigures: Sendable {
             }
             let open = part.counts.pending + part.counts.bucketed + part.counts.leased
             remaining += open
+            if service.schema == .users {
+                lists = (lists.finished + part.counts.done + part.counts.failed, lists.remaining + shown(open))
+            }
             resultsNeeded += Double(shown(open)) * Double(service.settings.redundancy)
             if service.platform.definition.browserScript != nil,
                 service.name == Question.dm.service(on: service.platform) || service.direction != nil
@@ -102,6 +107,10 @@ struct PublicFigures: Sendable {
     var progress: PublicProgress {
         let age: Int = since.map { Int((now.milliseconds - $0.milliseconds) / 1000) } ?? .max
         let rate = history.resultsPerSecond(window: min(Self.rateWindowSeconds, max(1, age)), now: now)
+        let recent: Int =
+            history.total(before: now) - history.total(before: now.adding(seconds: -min(Self.rateWindowSeconds, age)))
+        let listRate: Double = rate * min(1, Double(shown(lists.finished)) / Double(max(1, recent)))
+        let seconds: Double = max(resultsNeeded / rate, lists.remaining == 0 ? 0 : Double(lists.remaining) / listRate)
         let earlier: Int = since.map(history.total) ?? 0
         let ranking = volunteers.values.sorted { ($1.results, $0.name) < ($0.results, $1.name) }
         return .with {
@@ -111,7 +120,7 @@ struct PublicFigures: Sendable {
             $0.remaining = shown(remaining)
             $0.remainingForBrowsers = shown(remainingForBrowsers)
             $0.resultsPerSecond = rate
-            $0.timeLeftSeconds = remaining > 0 && rate > 0 ? (resultsNeeded / rate).rounded(.up) : nil
+            $0.timeLeftSeconds = remaining > 0 && seconds.isFinite ? seconds.rounded(.up) : nil
             $0.curve = curveTimes.map { time in
                 .with {
                     $0.at = time.date

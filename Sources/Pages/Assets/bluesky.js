@@ -67,6 +67,9 @@ function verdictOf(refusal, actor) {
 const hasProfiles = body => Array.isArray(body.profiles);
 
 export class Bluesky {
+  // The turn of the request that has asked last.
+  #lastTurn = Promise.resolve();
+
   constructor(base, signal, onStatus) {
     Object.assign(this, { base, signal, onStatus });
   }
@@ -76,32 +79,31 @@ export class Bluesky {
    * says nothing gets none.
    */
   async check(users) {
+    const found = await this.find(users);
+    return found.map(({ user, profile, verdict }) => ({ screenName: user.screenName, ...profile ? resultOf(profile) : { verdict } }));
+  }
+
+  /** The same users, each with its profile, or else with the verdict that says why it has none. */
+  async find(users) {
     const query = users.map(user => ["actors", actorOf(user)]);
     const body = await this.#get("actor.getProfiles", query, hasProfiles, users.length > 1 ? 1 : strikesPerAccount);
     if (!body) {
       // One account makes the request fail. Halving finds it.
       const half = users.length >> 1;
-      return half === 0 ? [] : [...await this.check(users.slice(0, half)), ...await this.check(users.slice(half))];
+      return half === 0 ? [] : (await Promise.all([this.find(users.slice(0, half)), this.find(users.slice(half))])).flat();
     }
     // One malformed name makes Bluesky refuse the whole request. Then each user is looked up alone.
     const { profiles = [] } = body;
-    const results = [];
-    for (const user of users) {
+    const found = await Promise.all(users.map(async user => {
       const actor = actorOf(user);
-      const profile = profiles.find(found => found?.did === actor || found?.handle?.toLowerCase() === actor);
-      const result = profile ? resultOf(profile) : await this.#checkAlone(user);
-      if (result) results.push({ screenName: user.screenName, ...result });
-    }
-    return results;
-  }
-
-  async #checkAlone(user) {
-    const { profile, verdict } = await this.lookUp(user);
-    return profile ? resultOf(profile) : verdict && { verdict };
+      const profile = profiles.find(one => one?.did === actor || one?.handle?.toLowerCase() === actor);
+      return { user, ...profile ? { profile } : await this.#lookUp(user) };
+    }));
+    return found.filter(({ profile, verdict }) => profile || verdict);
   }
 
   /** Returns the profile, or else why there is none, or neither. Only this call tells why an account is missing. */
-  async lookUp(user) {
+  async #lookUp(user) {
     const body = await this.#get("actor.getProfile", { actor: actorOf(user) }, profile => profile.did, strikesPerAccount);
     return { profile: body?.did && body, verdict: body && verdictOf(body, actorOf(user)) };
   }
@@ -121,7 +123,7 @@ export class Bluesky {
   async #get(method, query, isValid, strikes = Infinity) {
     const url = `${this.base}/xrpc/app.bsky.${method}?${new URLSearchParams(query)}`;
     for (let failures = 0, refusals = 0; ;) {
-      await this.#waitForTurn();
+      await (this.#lastTurn = this.#lastTurn.then(() => this.#waitForTurn()));
       const { status, headers, body } = await fetchJSON(url, { signal: this.signal });
       if (headers.get("ratelimit-remaining") === "0") pause(requestedPause(headers));
       if (body && (status === 200 && isValid(body) || status === 400 && body.error)) {
@@ -149,7 +151,7 @@ export class Bluesky {
         this.onStatus("waiting", `Bluesky asked for a pause until ${new Date(nextRequestAt.get()).toLocaleTimeString()}.`);
       }
       // The random part gives every tab a chance to be first.
-      await sleep(seconds + Math.random() * spacingSeconds / 2, this.signal);
+      await sleep(seconds + Math.random() * spacingSeconds / 20, this.signal);
     }
     pause(spacingSeconds);
   }

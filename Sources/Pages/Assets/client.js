@@ -1,12 +1,18 @@
-// A dmcheck client: registers, takes one lease at a time, checks its users and reports.
+// A dmcheck client: registers, takes as many leases as keep its pace, checks their users and reports.
 
 import { Bluesky, usersPerRequest } from "./bluesky.js";
 import { fetchJSON, sleep } from "./common.js";
-import { readList } from "./lists.js";
+import { readList, sizeOf } from "./lists.js";
 
 const isForBrowsers = ({ name, platform, direction }) => name === "dmcheck-bluesky" || platform === "bluesky" && direction;
 // What five full requests a second can check.
-const capability = { usersPerWindow: 37500, windowSeconds: 300, maxBuckets: 1 };
+const capability = { usersPerWindow: 37500, windowSeconds: 300, maxBuckets: 4 };
+// Requests that must be ready at a time to keep the pace, if an answer takes over half a second.
+const neededStreams = 4;
+// A tab that is killed holds its work for 90 seconds.
+const leaseSeconds = 60;
+// Half a minute of the tab's pace.
+const requestsPerLease = 150;
 
 /** Returns a random client id (at most 19 digits) and secret. */
 export function newCredential() {
@@ -25,7 +31,14 @@ class Refusal extends Error {
 /** One run, from Start until Stop. */
 export class Client {
   #abort = new AbortController();
-  #lease = null;
+  #leases = new Set();
+  // The batches and lists that are being worked on. Each has one request under way at a time.
+  #streams = 0;
+  // The lists that it has looked up, and their pages.
+  #seen = { lists: 0, pages: 0 };
+  // Leases in a row that had to be given back without a single result.
+  #fruitless = 0;
+  #isNodeOlder = false;
   #isLeasing = false;
   #turn = 0;
 
@@ -50,13 +63,12 @@ export class Client {
     }
   }
 
-  /** Ends the run and gives the lease back. The request outlives the tab. If it is lost, the lease expires. */
+  /** Ends the run and gives the leases back. The requests outlive the tab. If they are lost, the leases expire. */
   stop() {
     this.#abort.abort();
-    if (!this.#lease && !this.#isLeasing) return;
     // The id of a lease that is being granted is not known yet. Unregistering ends that lease too.
-    const path = this.#lease ? `leases/${this.#lease.id}` : `clients/${this.identity.id}`;
-    fetchJSON(`/v1/${path}`, { method: "DELETE", headers: this.headers, keepalive: true });
+    const paths = this.#isLeasing ? [`clients/${this.identity.id}`] : [...this.#leases].map(id => `leases/${id}`);
+    for (const path of paths) fetchJSON(`/v1/${path}`, { method: "DELETE", headers: this.headers, keepalive: true });
   }
 
   async #registerAndWork() {
@@ -68,63 +80,100 @@ export class Client {
       return register();
     });
     await this.page.onRegistered();
+    let failure;
     for (;;) {
-      this.#lease = await this.#nextLease();
-      await this.#finish(this.#lease);
-      this.#lease = null;
+      while (!failure && this.#streams >= neededStreams) await sleep(0.1, this.#abort.signal);
+      if (failure) throw failure;
+      // A volunteer that is vouched for is offered again what it has given back.
+      if (this.#fruitless > 0) await sleep(Math.min(2 ** this.#fruitless, 60), this.#abort.signal);
+      for (const lease of await this.#nextLeases()) this.#finish(lease).catch(error => { failure ??= error; });
     }
   }
 
-  /** The services take turns. After a reload or a lost answer the client already holds a lease, so no key is needed. */
-  async #nextLease() {
-    for (;;) {
-      const services = (await this.#call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
-      let seconds = 30;
-      this.#isLeasing = true;
-      let [lease] = (await this.#call("GET", "leases")).items;
-      for (let left = services.length; !lease && left > 0; left--) {
-        const answer = await this.#call("POST", "leases", { service: services[this.#turn++ % services.length].name });
-        [lease] = answer.granted === 0 && answer.outstanding > 0 ? (await this.#call("GET", "leases")).items : answer.leases;
-        seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
-      }
-      this.#isLeasing = false;
-      if (lease) return lease;
-      this.page.onStatus("idle");
-      await sleep(Math.max(seconds, 2), this.#abort.signal);
+  /** The services take turns. After a reload or a lost answer the client already holds leases, so no key is needed. */
+  async #nextLeases() {
+    const services = (await this.#call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
+    let seconds = 30;
+    this.#isLeasing = true;
+    // A lease that ends during the call may still be listed.
+    const held = new Set(this.#leases);
+    let leases = (await this.#call("GET", "leases")).items.filter(lease => !held.has(lease.id));
+    for (let left = services.length; leases.length === 0 && left > 0; left--) {
+      const answer = await this.#askForLease(services[this.#turn++ % services.length]);
+      leases = answer.leases;
+      seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
+    }
+    this.#isLeasing = false;
+    if (leases.length > 0) return leases;
+    if (this.#leases.size === 0) this.page.onStatus("idle");
+    await sleep(this.#leases.size > 0 ? 1 : Math.max(seconds, 2), this.#abort.signal);
+    return [];
+  }
+
+  async #askForLease({ name: service, direction }) {
+    if (this.#isNodeOlder) return this.#call("POST", "leases", { service });
+    const { lists, pages } = this.#seen;
+    const maxUsers = direction && lists > 0 ? Math.ceil(requestsPerLease * lists / pages) : undefined;
+    return this.#call("POST", "leases", { service, leaseSeconds, maxUsers }).catch(error => {
+      if (error.slug !== "invalid-fields") throw error;
+      this.#isNodeOlder = true;
+      return this.#call("POST", "leases", { service });
+    });
+  }
+
+  /** Counts `work` as so many streams while it lasts. */
+  async #asStreams(count, work) {
+    this.#streams += count;
+    try {
+      return await work();
+    } finally {
+      this.#streams -= count;
     }
   }
 
-  /** Yields the rows of each report. */
-  async* #results(lease) {
-    const users = [...lease.users];
-    while (users.length > 0) {
-      if (lease.schema !== "users") yield await this.bluesky.check(users.splice(0, usersPerRequest));
-      else for await (const row of readList(this.bluesky, users.shift(), lease)) yield [row];
-    }
+  /** Reads the lists of some users side by side, the longest first. */
+  async #readLists(users, lease, report) {
+    const found = await this.#asStreams(users.length, () => this.bluesky.find(users));
+    const size = ({ profile }) => Math.min(sizeOf(profile, lease) ?? 0, lease.maxConnections);
+    this.#seen.lists += found.length;
+    this.#seen.pages += found.reduce((sum, one) => sum + Math.floor(size(one) / 100) + 1, 0);
+    const rest = seconds => this.#asStreams(-1, () => sleep(seconds, this.#abort.signal));
+    await Promise.all(found.sort((one, other) => size(other) - size(one)).map(one => this.#asStreams(1, async () => {
+      for await (const row of readList(this.bluesky, one, lease, rest)) await report([row]);
+    })));
   }
 
   async #finish(lease) {
     const finished = new AbortController();
+    let [isOpen, accepted] = [true, 0];
+    const report = async results => {
+      if (results.length === 0) return;
+      // An older node rejects a row with a field that it does not know.
+      if (!lease.takesFlags) for (const result of results) delete result.flags;
+      if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
+      const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
+      if (results[0].complete !== false) this.page.onResults(results, receipt.accepted + receipt.replayed);
+      accepted += receipt.accepted;
+      if (receipt.state !== "open") isOpen = false;
+    };
+    const check = users => this.#asStreams(1, async () => report(await this.bluesky.check(users)));
+    this.#leases.add(lease.id);
     // Renewing ends with the lease, or when the node refuses it. The next report shows whether the lease is gone.
     this.#keepRenewing(lease, finished.signal).catch(() => {});
     this.page.onStatus("working");
     try {
-      for await (const results of this.#results(lease)) {
-        if (results.length === 0) continue;
-        // An older node rejects a row with a field that it does not know.
-        if (!lease.takesFlags) for (const result of results) delete result.flags;
-        if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
-        const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
-        if (results[0].complete !== false) this.page.onResults(results, receipt.accepted + receipt.replayed);
-        if (receipt.state !== "open") return;
-      }
+      const batches = [];
+      for (const users = [...lease.users]; users.length > 0;) batches.push(users.splice(0, usersPerRequest));
+      await Promise.all(batches.map(users => lease.schema === "users" ? this.#readLists(users, lease, report) : check(users)));
+      this.#fruitless = isOpen && accepted === 0 ? this.#fruitless + 1 : 0;
       // Some users have no result, or the node rejected it. Another volunteer gets those users.
-      await this.#call("DELETE", `leases/${lease.id}`);
+      if (isOpen) await this.#call("DELETE", `leases/${lease.id}`);
     } catch (error) {
       if (error.slug !== "lease-gone") throw error;
     } finally {
       finished.abort();
     }
+    this.#leases.delete(lease.id);
   }
 
   async #keepRenewing({ id, grantedAt, deadline }, signal) {

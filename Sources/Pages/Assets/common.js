@@ -3,13 +3,33 @@
 const refreshSeconds = 5;
 const requestSeconds = 30;
 
+// The sleepers by their numbers, and the worker that wakes them in a background tab.
+const sleepers = new Map();
+let lastSleeper = 0;
+let alarm;
+
+function startAlarm() {
+  try {
+    return Object.assign(new Worker(new URL("./timer.js", import.meta.url)), { onmessage: ({ data }) => sleepers.get(data)?.() });
+  } catch {
+    return null; // The page's own timers still work.
+  }
+}
+
 /** Resolves after `seconds`. Rejects as soon as `signal` is aborted. */
 export function sleep(seconds, signal) {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
-    const abort = () => { clearTimeout(timer); reject(signal.reason); };
-    const timer = setTimeout(() => { signal?.removeEventListener("abort", abort); resolve(); }, seconds * 1000);
+    const id = ++lastSleeper;
+    const end = () => { clearTimeout(timer); sleepers.delete(id); signal?.removeEventListener("abort", abort); };
+    const abort = () => { end(); reject(signal.reason); };
+    sleepers.set(id, () => { end(); resolve(); });
+    const timer = setTimeout(sleepers.get(id), seconds * 1000);
     signal?.addEventListener("abort", abort, { once: true });
+    if (!signal) return;
+    // Only work has a signal. What merely updates the page may be late.
+    if (alarm === undefined) alarm = startAlarm();
+    alarm?.postMessage({ id, milliseconds: seconds * 1000 });
   });
 }
 

@@ -4,7 +4,7 @@ import { enableButtons, enableInvites, enableRules, enableSignIn } from "./actio
 import { enableAnswers } from "./answers.js";
 import { call, on, part } from "./api.js";
 import { Client, newCredential } from "./client.js";
-import { number, timeLeft } from "./common.js";
+import { number, stored, timeLeft } from "./common.js";
 import { showCurve } from "./curve.js";
 import { claim, Identities } from "./identity.js";
 import { keepUpToDate } from "./live.js";
@@ -17,7 +17,12 @@ function enableHistory(section) {
     const figures = await call("GET", `/v1/progress?since=${section.dataset.since}`).catch(() => null);
     if (!figures) return;
     showCurve(figures.curve);
-    part("time-left").textContent = part("state").dataset.waiting === "0" ? "Done" : timeLeft(figures);
+    const { waiting, seconds } = part("state").dataset;
+    part("time-left").textContent = timeLeft({
+      finished: 1,
+      remaining: Number(waiting),
+      timeLeftSeconds: seconds ? Number(seconds) : undefined,
+    });
   }
   document.addEventListener("refreshed", show);
   show();
@@ -31,6 +36,9 @@ function enableChecking(section) {
   /** @type {Client | null} */
   let client = null;
   let checked = 0;
+  // The identity under which this tab works. It survives a reload, and so do the leases.
+  const working = stored("sessionStorage", "dmcheck.organiser.working");
+  let isReloading = false;
 
   /** @param {string} state @param {string} [text] @returns {void} */
   function show(state, text) {
@@ -47,11 +55,12 @@ function enableChecking(section) {
     if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
     client?.stop();
     client = null;
+    working.set(null);
     show(state, text);
   }
 
-  on(part("check"), "click", async () => {
-    if (client) return stop("stopped", "Stopped.");
+  /** @returns {Promise<void>} */
+  async function start() {
     identity ??= await identities.takeFree();
     if (!identity) {
       identity = { ...newCredential(), name: "organiser" };
@@ -77,9 +86,25 @@ function enableChecking(section) {
       },
     });
     show("working", "Starting…");
+    working.set(own);
     client.run().catch(error => stop("failed", error.message));
+  }
+
+  /** @returns {Promise<void>} */
+  async function resume() {
+    // The page before the reload may hold the lock for another moment.
+    const earlier = working.get();
+    if (!earlier || !(await claim(earlier.id, 3)) || client) return;
+    identity = earlier;
+    await start();
+  }
+
+  on(part("check"), "click", async () => (client ? stop("stopped", "Stopped.") : start()));
+  addEventListener("pageswap", event => {
+    isReloading = /** @type {any} */ (event).activation?.entry?.url === location.href;
   });
-  addEventListener("pagehide", () => stop("stopped", "Stopped."));
+  addEventListener("pagehide", () => isReloading || stop("stopped", "Stopped."));
+  resume().catch(error => stop("failed", error.message));
 }
 
 const parts = {

@@ -14,6 +14,12 @@ import { hasOptedOut, isDID, nameOf } from "./bluesky.js";
 // After this many empty pages in a row, the list is left to another volunteer.
 const emptyPages = 100;
 
+// Bluesky gives the same answer to the same request for half a minute.
+const cacheSeconds = 31;
+
+/** The length of a list by the profile. @param {any} profile @param {Lease} lease @returns {number | undefined} */
+export const sizeOf = (profile, lease) => (lease.direction === "followers" ? profile?.followersCount : profile?.followsCount);
+
 /** Lists are normally a few per cent below the profile's count. @param {number} read @param {number} size @returns {boolean} */
 const isShort = (read, size) => 4 * read < 3 * size && size - read >= 10;
 
@@ -28,17 +34,17 @@ function entries(profiles, lease) {
 /**
  * Yields a row for each page. Unless the last one is complete or has an outcome, the list could not be read.
  * @param {Bluesky} bluesky
- * @param {User} user
+ * @param {{ user: User, profile?: any, verdict?: string }} found What the look-up of the account has found.
  * @param {Lease} lease
+ * @param {(seconds: number) => Promise<void>} rest Waits, while other work goes on.
  * @returns {AsyncGenerator<Row, void>}
  */
-export async function* readList(bluesky, user, lease) {
+export async function* readList(bluesky, { user, profile, verdict }, lease, rest) {
   const { screenName } = user;
-  const { profile, verdict } = await bluesky.lookUp(user);
   if (!profile) return verdict && (yield { screenName, outcome: verdict });
   const owner = { screenName, accountID: isDID(profile.did) ? profile.did : undefined, currentName: nameOf(profile) };
   if (hasOptedOut(profile)) return yield { ...owner, outcome: "protected", flags: ["optedOut"] };
-  const listSize = lease.direction === "followers" ? profile.followersCount : profile.followsCount;
+  const listSize = sizeOf(profile, lease);
   const size = listSize ?? 0;
   if (size > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: size };
 
@@ -48,6 +54,7 @@ export async function* readList(bluesky, user, lease) {
   let part = user.nextPart ?? 0;
   // Bluesky sometimes ends a list early. A second reading adds to the first, because the node ignores repeated names.
   for (const isRepeated of [false, true]) {
+    if (isRepeated) await rest(cacheSeconds);
     const pages = new Set();
     for (let cursor = "", read = 0, empty = 0, isLast = false; !isLast; ) {
       const page = await bluesky.page(lease.direction, profile.did, cursor);

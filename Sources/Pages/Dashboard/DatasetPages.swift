@@ -103,7 +103,8 @@ struct DatasetPages {
             Values.Verdict.allCases.map { ($0.name, dataset.byVerdict[$0.name] ?? 0, "done") },
             of: dataset.byVerdict.values.reduce(0, +))
         return """
-            <section id="state" class="card half" data-waiting="\(String(dataset.waiting))"><h2>Progress</h2>
+            <section id="state" class="card half" data-waiting="\(String(dataset.waiting))" \
+            data-seconds="\(dataset.timeLeftSeconds.map { String(Int($0)) } ?? "")"><h2>Progress</h2>
             <p class="share"><b>\(HTML.percent(dataset.done, of: dataset.accounts))</b> \(dataset.done) of \(dataset.accounts) accounts</p>
             \(HTML.bar(parts, of: dataset.accounts))<p class="note">\(notes)</p>\(dataset.byVerdict.isEmpty ? "" : verdicts)\(details(of: dataset))</section>
             """
@@ -127,7 +128,7 @@ struct DatasetPages {
         <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="grid" d="M0 0H100M0 50H100M0 100H100"/>\
         <polygon id="curve-area"/><polyline id="curve-line"/></svg>
         <div class="axis times"><span id="curve-start"></span><span id="curve-end"></span></div></div>
-        <p class="note">Both count all work of the cluster since this dataset was added.</p></section>
+        <p class="note">The curve counts all work of the cluster since this dataset was added.</p></section>
         """
     }
 

@@ -20,7 +20,8 @@ extension ColumnChoice {
         return rivals(of: column).first { rival in
             let isSamePlatform: Bool = !platforms(in: rival).isDisjoint(with: platforms(in: column))
             guard column.heading.sureness > 0 else { return purpose == .dataset || isSamePlatform }
-            return rival.isCertain && rival.meaning >= .account && isSamePlatform && !agree(rival, column, whereFilled: true)
+            return rival.isCertain && rival.meaning >= .account && isSamePlatform
+                && !agree(rival, column, whereFilled: true)
         }
     }
 
@@ -33,7 +34,8 @@ extension ColumnChoice {
             // Many rows may say that there is no account, or have one of another network.
             let sure: Int = other.shape[.marked, .address]
             let isHeaded: Bool = isHeadedAsAccounts(other) && other.heading.sureness > 0 && other.heading.isExact
-            return other.isCertain || other.shape[.address] * 5 > other.shape.filled || isHeaded && (sure > 0 || !other.shape.isProse)
+            return other.isCertain || other.shape[.address] * 5 > other.shape.filled
+                || isHeaded && (sure > 0 || !other.shape.isProse)
         }
         let isConfirmed: Bool = others.contains { $0.isCertain && agree($0, column) }
         return isConfirmed ? [] : others.filter { !agree($0, column) && overlap($0, column) }
@@ -59,7 +61,8 @@ extension ColumnChoice {
 
     /// Refuses people's names under a heading such as `user_name`. A few of them are valid on X.
     func refuseDisplayNames(in column: Column) throws(TableError) {
-        guard purpose == .dataset, column.heading.sureness == 0, column.shape.isFreeText, column.shape[.word] > column.shape[.plain]
+        guard purpose == .dataset, column.heading.sureness == 0, column.shape.isFreeText,
+            column.shape[.word] > column.shape[.plain]
         else { return }
         throw unclear("column \(label(column)) seems to hold the names of people")
     }
@@ -75,7 +78,8 @@ extension ColumnChoice {
                 let (name, text): (String, String) = (row[column.index].lowercased(), row[other.index].lowercased())
                 guard hasHeader else { return text.dropFirst().contains("@") && !text.contains(" ") }
                 return !name.isEmpty
-                    && (text.hasSuffix("/@" + name) || other.text == "acct" && text == name || other.text == "acct" && text.hasPrefix(name + "@"))
+                    && (text.hasSuffix("/@" + name) || other.text == "acct" && text == name
+                        || other.text == "acct" && text.hasPrefix(name + "@"))
             }
             return matches * 2 > column.shape.filled
         }

@@ -51,7 +51,8 @@ struct SheetEditor: RowEditor {
         edits.append(Edit(span: outline.columnsSpan ?? before, bytes: columns(prefix: rows.prefix)))
         // Sorting by a filter that left the answers out would put them beside strangers.
         let filter: KeptTag? = outline.filter.flatMap { tag in
-            tag["ref"].flatMap { SheetOutline.corner(of: String($0.prefix { $0 != ":" })) }?.row == header.line ? tag : nil
+            tag["ref"].flatMap { SheetOutline.corner(of: String($0.prefix { $0 != ":" })) }?.row == header.line
+                ? tag : nil
         }
         for var tag in [outline.dimension, filter].compactMap(\.self) {
             guard let range = tag["ref"], let corner = SheetOutline.corner(of: range), corner.row < .max else {

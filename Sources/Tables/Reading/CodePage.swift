@@ -45,7 +45,8 @@ enum CodePage {
         guard page != western else {
             return strange * 4 <= words.count || words.allSatisfy(WesternText.isWord) ? western : nil
         }
-        guard words.count >= enough.words || text.count(where: { $0 >= 0x80 }) >= enough.bytes, strange * 10 > words.count,
+        guard words.count >= enough.words || text.count(where: { $0 >= 0x80 }) >= enough.bytes,
+            strange * 10 > words.count,
             let decoded = try? Converter(from: page).convert(text[...]),
             !WesternText.hasInnerCapital(Array(String(decoding: decoded, as: UTF8.self).unicodeScalars))
         else { return nil }
@@ -79,7 +80,8 @@ private enum WesternText {
 
     /// Whether it could be a word of any language in Latin letters.
     static func isWord(_ word: [Unicode.Scalar]) -> Bool {
-        word.allSatisfy { $0.properties.isCased && $0 != "ª" && $0 != "º" } && word.contains(where: \.isASCII) && !hasInnerCapital(word)
+        word.allSatisfy { $0.properties.isCased && $0 != "ª" && $0 != "º" } && word.contains(where: \.isASCII)
+            && !hasInnerCapital(word)
     }
 
     static func hasInnerCapital(_ text: [Unicode.Scalar]) -> Bool {

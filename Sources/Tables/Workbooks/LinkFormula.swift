@@ -50,7 +50,9 @@ struct LinkFormula {
                 return .text(String(decoding: term.dropFirst().dropLast(), as: UTF8.self).replacing("\"\"", with: "\""))
             }
             // Neither function changes which account a cell names.
-            let place: String = ["TRIM(", "LOWER(", ")", "$"].reduce(String(decoding: term, as: UTF8.self)) { $0.replacing($1, with: "") }
+            let place: String = ["TRIM(", "LOWER(", ")", "$"].reduce(String(decoding: term, as: UTF8.self)) {
+                $0.replacing($1, with: "")
+            }
             return Int(place.drop(while: \.isLetter)) == row ? SheetParser.column(of: place).map(Part.cell) : nil
         }
         return parts.count == terms.count && parts.count <= mostParts ? parts : nil

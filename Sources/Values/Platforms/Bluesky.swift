@@ -90,9 +90,11 @@ package enum BlueskyPlatform: PlatformDefinition {
 
     // MARK: For volunteers
 
+    /// Twenty requests keep the pace with answers that take two seconds.
     package static let terms: PlatformTerms = PlatformTerms(
         platform: .bluesky, address: "https://public.api.bsky.app", needsToken: false, usersPerRequest: 25,
-        usersPerPage: 100, requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0)
+        usersPerPage: 100, requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0, requestsInFlight: 20,
+        cacheSeconds: 30)
     package static func madeUpName(_ number: Int) -> String { "demo-\(number).example" }
     package static let browserScript: String? = "bluesky.js"
 }

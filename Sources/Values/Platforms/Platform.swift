@@ -123,6 +123,11 @@ package struct PlatformTerms: Hashable, Sendable {
     package let windowSeconds: Int
     /// US cents for each user that is read, also in a list.
     package let centsPerUser: Int
+    /// Requests that a volunteer has under way at most. With one, the rate limit in the last answer is exact, and a
+    /// failure costs one request.
+    package let requestsInFlight: Int
+    /// For how long the same request gets the same answer.
+    package let cacheSeconds: Int
 
     /// The `platform` of the services that its checker can serve.
     package var name: String { platform.rawValue }

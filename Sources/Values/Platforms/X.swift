@@ -81,7 +81,7 @@ package enum XPlatform: PlatformDefinition {
 
     package static let terms: PlatformTerms = PlatformTerms(
         platform: .x, address: "https://api.x.com", needsToken: true, usersPerRequest: 100, usersPerPage: 1000,
-        requestsPerWindow: 900, windowSeconds: 900, centsPerUser: 1)
+        requestsPerWindow: 900, windowSeconds: 900, centsPerUser: 1, requestsInFlight: 1, cacheSeconds: 0)
     package static func madeUpName(_ number: Int) -> String { "demo_\(number)" }
     package static let browserScript: String? = nil
 }

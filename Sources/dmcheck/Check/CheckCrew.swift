@@ -92,7 +92,6 @@ struct CheckCrew: Sendable {
     func work(seeds: () async throws -> [ScreenName]) async throws -> Ending {
         let client = try ClusterClient(nodes: [NodeAddress(socket: socket)])
         var ending: Ending = try await ClusterClient.with(client) { client in
-            try await prepare(client)
             if command.depth > 0 { try await startCrawl(from: seeds(), client) }
             let volunteers: [LoneVolunteer] = try platforms.map { try LoneVolunteer($0, command, socket: socket) }
             let outcomes: [VolunteerOutcome] = try await run(volunteers, client)
@@ -106,39 +105,50 @@ struct CheckCrew: Sendable {
         return ending
     }
 
-    /// Lifts the limits that protect a cluster from strangers, and takes back the leases of earlier runs.
-    private func prepare(_ client: ClusterClient) async throws {
-        let many: JSONValue = .integer(1_000_000_000)
-        _ = try await client.send(
-            .changeSettings(
-                .object([
-                    "unreportedUsersPerSource": many, "requestsPerSecondPerClient": .integer(1_000_000),
-                    "malfunction": .object(["enabled": .bool(false)]),
-                ])))
-        for platform in platforms {
-            let lists: [JSONValue] = questions.filter { $0 != .dm }.map { .string($0.service(on: platform).text) }
-            // A bucket is a whole number of requests.
-            let perRequest: Int = platform.definition.terms.usersPerRequest
-            let bucketSize: Int = max(1, CommonLimits.lookupsPerWindow / perRequest) * perRequest
-            for question in questions {
-                // A list of millions can take days at X's rate limit.
-                var settings: [String: JSONValue] = [
-                    "bucketSize": .integer(question != .dm ? 25 : Int64(bucketSize)),
-                    "maxLeaseSeconds": .integer(7 * 86_400), "coolDownSeconds": .integer(7 * 86_400),
-                    "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100),
-                ]
-                if question != .dm {
-                    settings["maxConnections"] = .integer(Int64(command.maxConnections))
-                    settings["maxDepth"] = .integer(Int64(command.depth))
-                    (settings["dailyBudget"], settings["discoverFor"]) = (many, .array(lists))
+    /// Lifts the limits that protect a cluster from strangers, and takes back the leases of earlier runs. It comes before
+    /// the rows, whose buckets are formed as they arrive.
+    static func prepare(for command: CheckCommand, socket: String) async throws {
+        try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { client in
+            _ = try await client.send(
+                .changeSettings(
+                    .object([
+                        "unreportedUsersPerSource": many, "requestsPerSecondPerClient": .integer(1_000_000),
+                        "malfunction": .object(["enabled": .bool(false)]),
+                    ])))
+            for platform in Platform.allCases {
+                for question in command.source.questions {
+                    let change = ServiceChange(settings: settings(for: question, on: platform, command))
+                    _ = try await client.send(.setService(question.service(on: platform).text, change))
                 }
-                _ = try await client.send(
-                    .setService(question.service(on: platform).text, ServiceChange(settings: settings)))
+            }
+            for try await earlier in client.items(of: .clients) where earlier.state != "unregistered" {
+                _ = try await client.send(.unregister(earlier.id))
             }
         }
-        for try await earlier in client.items(of: .clients) where earlier.state != "unregistered" {
-            _ = try await client.send(.unregister(earlier.id))
+    }
+
+    private static let many: JSONValue = .integer(1_000_000_000)
+
+    private static func settings(for question: Question, on platform: Platform, _ command: CheckCommand)
+        -> [String: JSONValue]
+    {
+        let terms: PlatformTerms = platform.definition.terms
+        // A bucket is a whole number of requests.
+        let bucketSize: Int = max(1, CommonLimits.lookupsPerWindow / terms.usersPerRequest) * terms.usersPerRequest
+        // A list of millions can take days at X's rate limit.
+        var settings: [String: JSONValue] = [
+            "maxLeaseSeconds": .integer(7 * 86_400), "coolDownSeconds": .integer(7 * 86_400),
+            "maxWaitSeconds": .integer(30 * 86_400), "maxAttempts": .integer(100),
+        ]
+        if question == .dm || terms.requestsInFlight > 1 { settings["bucketSize"] = .integer(Int64(bucketSize)) }
+        guard question != .dm else { return settings }
+        let lists: [JSONValue] = command.source.questions.filter { $0 != .dm }.map {
+            .string($0.service(on: platform).text)
         }
+        settings["maxConnections"] = .integer(Int64(command.maxConnections))
+        settings["maxDepth"] = .integer(Int64(command.depth))
+        (settings["dailyBudget"], settings["discoverFor"]) = (many, .array(lists))
+        return settings
     }
 
     /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
@@ -156,15 +166,15 @@ struct CheckCrew: Sendable {
         let runs: [Task<VolunteerOutcome, Never>] = volunteers.map { volunteer in Task { await volunteer.run() } }
         var failure: (any Error)?
         do {
-            var meter = ProgressMeter()
+            var meter = ProgressMeter(isQuiet: command.json)
             while volunteers.contains(where: \.isRunning) {
-                var sum = Workload()
+                var loads: [(LoneVolunteer, Workload)] = []
                 for volunteer in volunteers {
                     let load: Workload = try await workload(on: volunteer.platform, client)
                     volunteer.stopIfFinished(load)
-                    sum.add(load)
+                    loads.append((volunteer, load))
                 }
-                meter.show(sum)
+                meter.show(loads)
                 try await Task.sleep(for: Self.pollInterval)
             }
         } catch {
@@ -185,6 +195,7 @@ struct CheckCrew: Sendable {
             load.add(
                 Workload(
                     finished: counts.done + counts.failed, unfinished: counts.unfinished,
+                    unfinishedLists: question == .dm ? 0 : counts.unfinished,
                     underWay: counts.leased + (counts.discovery?.underWay ?? 0)))
         }
         return load
@@ -237,30 +248,14 @@ extension ClusterClient {
 struct Workload: Sendable {
     var finished: Int = 0
     var unfinished: Int = 0
+    var unfinishedLists: Int = 0
     /// Tasks that are leased, and names that discovery has not finished.
     var underWay: Int = 0
 
     mutating func add(_ other: Workload) {
         finished += other.finished
         unfinished += other.unfinished
+        unfinishedLists += other.unfinishedLists
         underWay += other.underWay
-    }
-}
-
-/// The progress line of a check, with the time left.
-private struct ProgressMeter {
-    private let began: ContinuousClock.Instant = .now
-    /// What earlier runs have finished. It does not count for the rate.
-    private var before: Int?
-
-    mutating func show(_ load: Workload) {
-        before = before ?? load.finished
-        let (total, done) = (load.finished + load.unfinished, load.finished - (before ?? 0))
-        var line: String = "\(load.finished * 100 / max(1, total)) %  \(load.finished) of \(total) answers"
-        if done > 0, load.unfinished > 0 {
-            let seconds: Double = (ContinuousClock.now - began) / .seconds(1)
-            line += ", about \(Wording.duration(seconds: seconds * Double(load.unfinished) / Double(done))) left"
-        }
-        Terminal.progress(line)
     }
 }

@@ -83,6 +83,7 @@ struct CheckRun: Sendable {
     private func work(on job: Job, in node: RunningNode, or interrupted: CommandFailure) async throws
         -> CheckSummary
     {
+        try await CheckCrew.prepare(for: command, socket: node.socket)
         let record: DatasetRecord = try await dataset(of: job, in: node.datasets)
         let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
         let crew = try CheckCrew(command, socket: node.socket, progress: progress)

@@ -115,7 +115,11 @@ struct CheckSummary: Encodable, Sendable {
         }
         if kept > 0 { facts.append(("kept", "\(kept) rows have the answers and dates that the file had")) }
         if keptWithoutID > 0 {
-            facts.append(("", "nobody was found for \(keptWithoutID) of them; if you have corrected such a name, empty its checkedAt"))
+            facts.append(
+                (
+                    "",
+                    "nobody was found for \(keptWithoutID) of them; if you have corrected such a name, empty its checkedAt"
+                ))
         }
         facts +=
             byQuestion?.lines(ofAccounts: accounts - keptAccounts.count).map { ("question \($0.question)", $0.text) }

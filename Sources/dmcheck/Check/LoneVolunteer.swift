@@ -13,6 +13,7 @@ final class LoneVolunteer: Sendable {
         /// Since when the node has had no lease for it.
         var idleSince: ContinuousClock.Instant?
         var remarks: [String] = []
+        var outlook = Outlook()
     }
 
     /// How long one answer of a platform may take. A platform that hangs must be given up within two minutes.
@@ -26,6 +27,7 @@ final class LoneVolunteer: Sendable {
     let checker: PersistentChecker
     private let terms: PlatformTerms
     private let limit: Int?
+    private let pace: Double
     private let readsLists: Bool
     private let isQuiet: Bool
     private let socket: String
@@ -42,6 +44,7 @@ final class LoneVolunteer: Sendable {
         let base: any Checker = platform.checker(
             api: api, tokenFile: command.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform))
         terms = platform.definition.terms
+        pace = try addresses.pace(of: platform)
         limit = terms.centsPerUser > 0 ? command.limit : nil
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
         self.platform = platform
@@ -52,6 +55,7 @@ final class LoneVolunteer: Sendable {
 
     var title: String { platform.definition.title }
     var isRunning: Bool { state.withLock { $0.isRunning } }
+    var outlook: Outlook { state.withLock { $0.outlook } }
     /// Why it has left accounts without an answer.
     var remarks: [String] { state.withLock { $0.remarks } }
 
@@ -61,6 +65,7 @@ final class LoneVolunteer: Sendable {
         let profile = Profile(screenName: "check", using: &generator)
         var configuration = VolunteerConfiguration(
             keyPrefix: "check", seed: generator.next(), platform: terms, limit: limit)
+        (configuration.isAlone, configuration.requestsPerSecond) = (true, pace)
         // The node need not ration its only volunteer: the platform says when it has had enough.
         configuration.capability = Capability(usersPerWindow: 1_000_000, windowSeconds: 1)
         do {
@@ -68,7 +73,10 @@ final class LoneVolunteer: Sendable {
                 nodes: [NodeAddress(socket: socket)], credential: profile.credential, patienceSeconds: 0)
             let run = VolunteerRun(
                 client: client, profile: profile, invite: nil, checker: checker, configuration: configuration
-            ) { notice, _ in self.note(notice) }
+            ) { notice, totals in
+                self.state.withLock { $0.outlook = totals.outlook }
+                self.note(notice)
+            }
             return try await ClusterClient.with(client) { _ in await run.run(stops: stops.stream) }
         } catch {
             await checker.close()

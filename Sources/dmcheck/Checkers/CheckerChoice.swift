@@ -74,6 +74,13 @@ struct PlatformAddresses {
         return rate
     }
 
+    /// The requests that a volunteer starts in a second. It is a little below the limit, so that none has to queue there.
+    func pace(of platform: Platform) throws(CommandFailure) -> Double {
+        let terms: PlatformTerms = platform.definition.terms
+        return 0.99
+            * (try rate(of: platform).map(Double.init) ?? Double(terms.requestsPerWindow) / Double(terms.windowSeconds))
+    }
+
     private func replacement(for platform: Platform) -> String? {
         guard let text = environment["DMCHECK_\(platform.rawValue.uppercased())_URL"], !text.isEmpty else { return nil }
         return text.hasSuffix("/") ? String(text.dropLast()) : text

@@ -16,10 +16,21 @@ struct OpenCommand: AsyncParsableCommand {
         Terminal.output(cluster.json ? try answer.json.line : answer.value.link)
         let environment: [String: String] = ProcessInfo.processInfo.environment
         guard !cluster.json, isatty(STDOUT_FILENO) == 1,
-            environment["DISPLAY"] ?? environment["WAYLAND_DISPLAY"] != nil,
-            answer.value.link.hasPrefix("http")
+            environment["DISPLAY"] ?? environment["WAYLAND_DISPLAY"] != nil
         else { return }
-        // The link is on the screen, so a desktop without this program needs no message.
-        _ = try? Process.run(URL(fileURLWithPath: "/usr/bin/xdg-open"), arguments: [answer.value.link])
+        Browser.open(answer.value.link)
+    }
+}
+
+enum Browser {
+    /// Opens a link that is on the screen too, so a machine without a browser needs no message.
+    static func open(_ link: String) {
+        guard link.hasPrefix("http") else { return }
+        let chosen: Substring? = ProcessInfo.processInfo.environment["BROWSER"]?.split(separator: ":").first
+        let process = Process()
+        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
+        process.arguments = [String(chosen ?? "xdg-open"), link]
+        (process.standardInput, process.standardError) = (FileHandle.nullDevice, FileHandle.nullDevice)
+        try? process.run()
     }
 }

@@ -69,7 +69,7 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Your name on the thanks page, such as 'Anna Müller'. It is kept.", valueName: "name"))
     var displayName: String?
 
-    @Option(help: "The number of leases to work on at the same time.")
+    @Option(help: "The number of leases to work on at the same time; no effect on bluesky.")
     var processes = 1
 
     @Option(help: "A multiplier for the limit of 180 users in 15 minutes; no effect on x and bluesky.")
@@ -135,7 +135,7 @@ struct WorkCommand: AsyncParsableCommand {
     {
         let platform = choice.platform
         let saved = try savedWork(beside: access.profilePath)
-        let client = try access.client(connections: 2 * processes + 2)
+        let client = try access.client(connections: 2 * processes + 2 + (platform?.requestsInFlight ?? 0) / 2)
         let signals = StopSignals()
         let journal = WorkJournal(json: node.json, centsPerUser: platform?.centsPerUser ?? 0, stop: signals.stop)
         var generator = SystemRandomNumberGenerator()
@@ -145,6 +145,10 @@ struct WorkCommand: AsyncParsableCommand {
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
             platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
         if byID || choice == .demo { configuration.isByID = true }
+        configuration.leaseSeconds = Limits.shortLeaseSeconds
+        configuration.requestsPerSecond = try platform.map {
+            try PlatformAddresses(environment: ProcessInfo.processInfo.environment).pace(of: $0.platform)
+        }
         var run = VolunteerRun(
             client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,
             configuration: configuration,

@@ -17,6 +17,8 @@ final class WorkJournal: Sendable {
     /// The `errno` of a failed write to standard output.
     private let fault = Mutex<Int32?>(nil)
 
+    private static let announcedLeases: Int = 10
+
     /// - Parameter stop: stops the volunteer. Called when standard output cannot be written.
     init(json: Bool, centsPerUser: Int, stop: @escaping @Sendable () -> Void) {
         self.json = json
@@ -36,6 +38,8 @@ final class WorkJournal: Sendable {
             if let text = try? line.line { output(text) }
             return
         }
+        // Leases of a few seconds would fill the screen.
+        if case .granted = notice, totals.leases > Self.announcedLeases { return }
         if case .reported = notice {
             Terminal.progress(progress(totals))
         } else {

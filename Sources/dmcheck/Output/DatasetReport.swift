@@ -19,6 +19,7 @@ extension Dataset {
         facts += [
             ("accounts", "\(accounts)"), ("  waiting", "\(waiting)"), ("  failed", "\(failed)"), ("  done", "\(done)"),
         ]
+        if let timeLeftSeconds { facts.append(("time left", "about \(Wording.duration(seconds: timeLeftSeconds))")) }
         if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
         facts += questionLines.map { ($0.question, $0.text) } + termFacts
         var advice: [String] = waitingFor + [skippedListsAdvice].compactMap(\.self)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CheckClient
 import Foundation
 import HTTPServer
 import Logging
@@ -98,8 +99,16 @@ struct StartCommand: AsyncParsableCommand {
     @Flag(name: .customLong("insecure-http"), help: "Plain HTTP, on loopback only.")
     var insecureHTTP = false
 
+    @Flag(help: "Check Bluesky accounts in this process too, as a volunteer that is vouched for.")
+    var work: Bool = false
+
+    @Flag(
+        help: "For one person: --insecure-http and --work, invites required in a new cluster, and the console opened.")
+    var open: Bool = false
+
     private var flags: [String: StartFlag] {
-        var flags: [String: StartFlag] = insecureHTTP ? ["insecureHTTP": .flag(true)] : [:]
+        var flags: [String: StartFlag] = insecureHTTP || open ? ["insecureHTTP": .flag(true)] : [:]
+        if work || open { flags["work"] = .flag(true) }
         if protectPages { flags["protectPages"] = .flag(true) }
         let texts = [
             "data": data, "name": name, "http": http, "peer": peer, "advertise": advertise, "zone": zone,
@@ -153,12 +162,34 @@ struct StartCommand: AsyncParsableCommand {
             Logger(label: "dmcheck").warning(
                 "without --trusted-proxy, all volunteers behind the proxy count as one network and share its limits")
         }
-        try await NodeProgram.run(configuration, logger: Logger(label: "dmcheck")) { http in
+        let logger = Logger(label: "dmcheck")
+        guard !open || configuration.http.isLoopback else {
+            throw ValidationError("--open serves this machine alone; leave --http out, or give --work instead.")
+        }
+        let volunteer: OwnVolunteer? = settings.work ? try OwnVolunteer(for: configuration, logger: logger) : nil
+        let isNew: Bool = configuration.join.isEmpty && !configuration.hasDataFolder
+        var working: Task<Void, Never>?
+        defer { working?.cancel() }
+        try await NodeProgram.run(configuration, logger: logger) { node in
+            if open { try await Self.openConsole(of: node, requiringInvites: isNew) }
+            working = volunteer.map { volunteer in Task { [socket = node.socket] in await volunteer.work(at: socket) } }
             guard Terminal.isWatched else { return }
             let hasToken = FileManager.default.fileExists(atPath: "\(configuration.dataFolder)/operator.token")
             Terminal.printError(
                 Welcome.text(
-                    for: configuration, at: http, hasToken: hasToken, environment: ProcessInfo.processInfo.environment))
+                    for: configuration, at: node.http, hasToken: hasToken, isWorking: settings.work,
+                    environment: ProcessInfo.processInfo.environment))
+        }
+    }
+
+    private static func openConsole(of node: RunningNode, requiringInvites: Bool) async throws {
+        try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: node.socket)])) { client in
+            if requiringInvites {
+                _ = try await client.send(.changeSettings(.object(["enrollment": .string("invite")])))
+            }
+            let link: String = try await client.send(.signInLink).link
+            Terminal.output(link)
+            Browser.open(link)
         }
     }
 }

@@ -32,11 +32,13 @@ package struct StartSettings: Hashable, Sendable {
     /// Addresses or ranges of proxies that are trusted to report a client's address.
     package var trustedProxies: [String]
     package var protectPages: Bool
+    /// Whether a volunteer runs in the node's process.
+    var work: Bool
 
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey", "memory",
-        "publicURL",
+        "publicURL", "work",
     ]
 
     /// Merges and validates the settings.
@@ -77,6 +79,7 @@ package struct StartSettings: Hashable, Sendable {
         joinTokenFile = try await reader.text("joinTokenFile")
         trustedProxies = try await reader.texts("trustedProxy") ?? []
         protectPages = try await reader.flag("protectPages") ?? false
+        work = try await reader.flag("work") ?? false
         guard Self.isLabel(name) else { throw CommandFailure("name is '\(name)'; give \(Self.labelRule)") }
         guard Self.isZone(zone) else { throw CommandFailure("zone is '\(zone)'; give \(Self.labelRule)") }
     }

@@ -10,7 +10,8 @@ package enum Welcome {
     ///   - http: where the node listens.
     ///   - hasToken: whether its folder has an operator's token. Only the founding node's has.
     package static func text(
-        for configuration: NodeConfiguration, at http: HostPort, hasToken: Bool, environment: [String: String]
+        for configuration: NodeConfiguration, at http: HostPort, hasToken: Bool, isWorking: Bool = false,
+        environment: [String: String]
     ) -> String {
         let folder = configuration.dataFolder
         let isDefault = folder == DataOption.defaultFolder && environment["DMCHECK_DATA"] == nil
@@ -30,7 +31,9 @@ package enum Welcome {
             (lines + [
                 "Or go on in another terminal\(folder.hasPrefix("/") ? "" : ", from this folder"):",
                 "  add a spreadsheet of accounts:  \(adding)",
-                "  check its Bluesky accounts:     dmcheck work\(data)", "",
+                isWorking
+                    ? "The node checks Bluesky accounts by itself."
+                    : "  check its Bluesky accounts:     dmcheck work\(data)", "",
             ]).joined(separator: "\n")
     }
 }

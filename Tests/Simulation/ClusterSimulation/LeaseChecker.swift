@@ -63,6 +63,9 @@ struct LeaseChecker {
             observe(rows, receipt, under: lease)
         case (.renew(let lease, let client, let secret), .renewed(let deadline)):
             checkHolder(client, secret, of: lease, "a renewal by")
+            if let seconds = leases[lease]?.order.seconds, deadline > entry.time.adding(seconds: seconds) {
+                findings.report("I10: \(lease) is renewed for longer than its client has asked for")
+            }
             leases[lease]?.deadline = deadline
         case (.giveBack(let lease, let client, let secret), .done) where !entry.emitted.isEmpty:
             checkHolder(client, secret, of: lease, "the return by")
@@ -106,7 +109,8 @@ struct LeaseChecker {
 
     private func graceEnd(of lease: Lease, at shard: ShardID) -> Timestamp {
         let service = configurations[shard]?.services.first { $0.name == lease.order.service }
-        return lease.deadline.adding(seconds: service?.settings.graceSeconds ?? 0)
+        return lease.deadline.adding(
+            seconds: min(service?.settings.graceSeconds ?? 0, (lease.order.seconds ?? .max) / 2))
     }
 
     // MARK: I10: leases expire

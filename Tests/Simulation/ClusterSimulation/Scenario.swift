@@ -39,6 +39,8 @@ package struct Scenario {
     package var unregisterOneIn = 200
     /// A volunteer abandons one of this many leases after a few renewals.
     package var abandonOneIn = 12
+    /// Whether the service's leases are long, and the volunteers ask for short and small ones.
+    package var asksForShortLeases: Bool = false
     /// The bug planted in the cluster.
     package var fault: PlantedFault?
     /// Whether every peer message is encoded and decoded on its way.
@@ -165,6 +167,16 @@ extension Scenario {
         scenario.failures.crashOfLeader = 2
         scenario.failures.pauseOfLeader = 2
         scenario.failures.isolationOfLeader = 3
+        return scenario
+    }
+
+    /// Short leases while leaders change. The volunteers often fall silent and come back late, like laptops that sleep.
+    package static var shortLeases: Scenario {
+        var scenario = Scenario.leaders
+        (scenario.asksForShortLeases, scenario.encodesMessages) = (true, true)
+        scenario.abandonOneIn = 4
+        scenario.failures.crashOfAll = 1
+        scenario.failures.misconduct = 2
         return scenario
     }
 

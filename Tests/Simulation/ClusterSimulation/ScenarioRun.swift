@@ -65,11 +65,13 @@ final class ScenarioRun {
         cluster.add(nodeOperator)
         let hasGrown = try cluster.run(within: .seconds(120)) { nodeOperator.isDone || !findings.isEmpty }
         if !hasGrown { report("the cluster did not grow to \(scenario.nodes) nodes") }
+        let (lease, grace): (Int, Int) = scenario.asksForShortLeases ? (18, 15) : (5, 2)
+        for volunteer in volunteers where scenario.asksForShortLeases { volunteer.wish = (seconds: 4, users: 5) }
         let change = ServiceChange(
             schema: nil,
             settings: [
-                .init(name: .bucketSize, value: 8), .init(name: .leaseSeconds, value: 5),
-                .init(name: .graceSeconds, value: 2), .init(name: .maxLeaseSeconds, value: 20),
+                .init(name: .bucketSize, value: 8), .init(name: .leaseSeconds, value: lease),
+                .init(name: .graceSeconds, value: grace), .init(name: .maxLeaseSeconds, value: 20),
                 .init(name: .epochSeconds, value: 3), .init(name: .coolDownSeconds, value: 4),
                 .init(name: .maxAttempts, value: 50), .init(name: .redundancy, value: scenario.redundancy),
             ])

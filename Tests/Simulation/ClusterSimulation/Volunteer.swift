@@ -58,6 +58,8 @@ final class Volunteer: SimulatedActor {
     var lies = false
     /// The network that it calls from.
     var source = Source.local
+    /// The length and size of the leases that it asks for; `nil`: the service's.
+    var wish: (seconds: Int, users: Int)?
 
     private var held: [HeldLease] = []
     /// Leases that it renews a few times and never reports on, like a slow client that then crashes.
@@ -179,11 +181,7 @@ final class Volunteer: SimulatedActor {
                         capability: Capability(usersPerWindow: 1_000_000), invited: false)
                 ).by(.nobody)
             case .unregister: UnregisterCall(client: id).by(caller)
-            case .lease(let key):
-                LeaseOrder(
-                    service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key,
-                    source: source
-                ).by(caller)
+            case .lease(let key): order(key).by(caller)
             case .leases: LeasesCall().by(caller)
             case .report(let lease, let rows):
                 ReportCall(lease: lease, rows: rows, release: !isSteady && cluster.random.oneIn(10)).by(caller)
@@ -197,6 +195,14 @@ final class Volunteer: SimulatedActor {
         if !isSteady, cluster.random.oneIn(Self.hangUpOneIn) { hangUp(on: id, in: cluster) }
         if case .forbidden = action { cluster.counters.forbiddenCalls += 1 }
         if case .report = action, blackboard.misconduct == .dying, !isSteady { crash(soonAfter: id, in: cluster) }
+    }
+
+    private func order(_ key: Reservation.Key?) -> LeaseOrder {
+        var order = LeaseOrder(
+            service: service, count: 1 + keys % 3, waitSeconds: keys.isMultiple(of: 5) ? 2 : 0, key: key, source: source
+        )
+        (order.leaseSeconds, order.maxUsers) = (wish?.seconds, wish?.users)
+        return order
     }
 
     /// Hangs up before the node's timeout. Then it retries the call or does the opposite.
@@ -274,6 +280,9 @@ final class Volunteer: SimulatedActor {
         for lease in answer.leases where granted[lease.id] == nil {
             let users = lease.users.map(\.screenName)
             granted[lease.id] = Set(users)
+            if let wish, users.count > wish.users || lease.deadline > lease.grantedAt.adding(seconds: wish.seconds) {
+                findings.report("\(lease.id) is longer or larger than client \(id) has asked for")
+            }
             blackboard.add(Blackboard.Lease(id: lease.id, client: id, users: users))
             if !isSteady, cluster.random.oneIn(abandonOneIn) {
                 let renewals = Int.random(in: 0...6, using: &cluster.random)

@@ -111,6 +111,14 @@ struct ScenarioTests {
         }
     }
 
+    @Test("short leases end on time and never early, with elections and volunteers that sleep")
+    func shortLeases() throws {
+        try Seeds.each(2, from: 6601) { seed in
+            let result = try run(.shortLeases, seed: seed, atLeast: Floor(grants: 25, reports: 80))
+            #expect(result.counters.leaderFailures > 2, "seed \(seed)")
+        }
+    }
+
     /// Seed 2 is a regression test: a shard's only report is applied while its new leader reads the undelivered events.
     /// The report's event was then not delivered until the next change of leader.
     @Test("volunteers unregister and register while leaders change")

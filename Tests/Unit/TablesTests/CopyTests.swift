@@ -108,8 +108,11 @@ struct CopyTests {
 
     @Test("a count below the answers stays, and an answer goes with its account")
     func below() async throws {
-        let text = "handle,\(Self.usual.joined(separator: ","))\na.example,,,dm,then,\nno,,a.example,dm,then,\n,,mine,,,"
-        #expect(try await Self.copy(text).hasSuffix("\nno,~accountID3,,~verdict3,~checkedAt3,~flags3\n,~accountID4,mine,~verdict4,~checkedAt4,~flags4"))
+        let text =
+            "handle,\(Self.usual.joined(separator: ","))\na.example,,,dm,then,\nno,,a.example,dm,then,\n,,mine,,,"
+        #expect(
+            try await Self.copy(text).hasSuffix(
+                "\nno,~accountID3,,~verdict3,~checkedAt3,~flags3\n,~accountID4,mine,~verdict4,~checkedAt4,~flags4"))
     }
 
     @Test("what cannot be kept is refused")

@@ -29,10 +29,14 @@ struct EncodingTests {
             "Windows-1254", "Ayşe Yılmaz Erdoğan Çağlar",
             "4179fe652059fd6c6d617a204572646ff0616e20c761f06c6172"
         ),
-        ("Windows-1250", "Kovač Kočevar Potočnik Zupančič",
- "4b6f7661e8204b6fe86576617220506f746fe86e696b205a7570616ee869e8"),
-        ("Windows-1252", "Müller 50 m² Miloš Žižek Hélène Nº 5",
- "4dfc6c6c6572203530206db2204d696c6f9a208e699e656b2048e96ce86e65204eba2035"),
+        (
+            "Windows-1250", "Kovač Kočevar Potočnik Zupančič",
+            "4b6f7661e8204b6fe86576617220506f746fe86e696b205a7570616ee869e8"
+        ),
+        (
+            "Windows-1252", "Müller 50 m² Miloš Žižek Hélène Nº 5",
+            "4dfc6c6c6572203530206db2204d696c6f9a208e699e656b2048e96ce86e65204eba2035"
+        ),
     ]
 
     static func bytes(_ hex: String) -> [UInt8] {

@@ -13,7 +13,10 @@ enum Body {
         var capability = Capability()
     }
 
-    struct LeaseRequest: Encodable { var count: Int }
+    struct LeaseRequest: Encodable {
+        var count: Int
+        var leaseSeconds: Int?, maxUsers: Int?
+    }
 
     struct Leases: Decodable { var leases: [Lease] }
 

@@ -121,8 +121,11 @@ struct Volunteer {
     }
 
     private mutating func wish(_ count: Int) async -> Call {
+        var body = Body.LeaseRequest(count: count)
+        // As built-in volunteers do. The service's leases are shorter still, so all end by the same rule.
+        if leaseRequests.isMultiple(of: 2) { (body.leaseSeconds, body.maxUsers) = (30, 5 + leaseRequests % 8) }
         let call = await callWithRetries(
-            .lease, .POST, "/v1/leases", body: Body.LeaseRequest(count: count), key: "v\(number)-\(leaseRequests)"
+            .lease, .POST, "/v1/leases", body: body, key: "v\(number)-\(leaseRequests)"
         ) { reply, call in
             call.asked = count
             call.grants = reply.read(Body.Leases.self, into: &call)?.leases.map(\.grant) ?? []

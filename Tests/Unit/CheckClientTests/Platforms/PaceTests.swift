@@ -41,6 +41,18 @@ struct PaceTests {
         #expect(failures == pauses.map { $0.map { .wait(seconds: $0) } })
     }
 
+    @Test("after a 429 no request is sent until its pause has ended")
+    func pause() async throws {
+        let (time, bluesky) = (VirtualTime(), BlueskyStandIn(faults: [1: PlatformResponse(status: 429, body: "")]))
+        let paced = PacedPlatform(bluesky, requests: 3000, windowSeconds: 300, clock: time.stopwatch)
+        _ = try await paced.send(PlatformRequest(target: "/"))
+        time.pass(.seconds(4))
+        await #expect(throws: PlatformFailure.wait(seconds: 6)) { try await paced.send(PlatformRequest(target: "/")) }
+        time.pass(.seconds(6))
+        _ = try await paced.send(PlatformRequest(target: "/"))
+        #expect(await bluesky.requests == 2)
+    }
+
     @Test("a request names the version and accepts gzip")
     func headers() async throws {
         try await StubNode.with([.lost]) { stub in

@@ -163,7 +163,10 @@ final class PlatformListTests: Sendable {
             "banned.example", "left.example", "all.example", on: .bluesky, service: "graph", direction: direction,
             maxConnections: 10)
         try await lists.work(BlueskyChecker(api: bluesky))
-        #expect(lists.outcomes == [.suspended, .nonexistent, direction == .followers ? .skipped : .listed])
+        #expect(
+            lists.outcomes
+                == (direction == .followers
+                    ? [.skipped, .suspended, .nonexistent] : [.suspended, .nonexistent, .listed]))
         #expect(await bluesky.requests == (direction == .followers ? 3 : 5))
     }
 }

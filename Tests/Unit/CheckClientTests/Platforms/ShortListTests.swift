@@ -20,6 +20,10 @@ struct ShortListTests {
         func close() {}
 
         func send(_ request: PlatformRequest) -> PlatformResponse {
+            if request.target.contains("getProfiles") {
+                let owner = actor(-1).replacing("u-1.example", with: "owner.example")
+                return PlatformResponse(status: 200, body: #"{"profiles":[\#(owner)]}"#)
+            }
             guard request.target.contains("getFollowers") else { return PlatformResponse(status: 200, body: actor(-1)) }
             let cursor = URLComponents(string: request.target)?.queryItems?.first { $0.name == "cursor" }?.value
             if cursor == nil { current = readings.isEmpty ? [] : readings.removeFirst() }
@@ -124,13 +128,17 @@ struct ShortListTests {
     }
 
     @Test("opted-out accounts beyond those that are told apart are not counted again by a second reading")
-    func manyHidden() {
+    func manyHidden() throws {
         var lists = ListWorld("owner.example", on: .bluesky)
         let hidden: [String] = (0..<20_500).map { "did:plc:u\($0)" }
         let page: ListStep = .page([], read: hidden.count, next: nil, hidden: hidden)
         for step in [.account(id: "did:plc:owner", size: 90_000), page, page] {
-            lists.world.give(.step(lease: "a", step))
-            lists.world.endRun("a")
+            lists.world.pass(31)
+            lists.world.grantNothing()
+            let run = try #require(lists.world.listJobs.keys.min())
+            lists.world.listJobs[run] = nil
+            lists.world.give(.step(run: run, step))
+            lists.world.give(.runEnded(run: run, failure: nil))
             lists.deliver()
         }
         #expect(lists.counts.last == "90000/20500")

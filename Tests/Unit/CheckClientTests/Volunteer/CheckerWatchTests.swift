@@ -124,7 +124,7 @@ struct CheckerWatchTests {
     func doesNotEnd() {
         var world = holding(2)
         for user in world.inChecker["a"] ?? [] {
-            world.give(.found(lease: "a", CheckResult(screenName: user.screenName, verdict: .dm)))
+            world.give(.found(run: "a", CheckResult(screenName: user.screenName, verdict: .dm)))
         }
         world.answer(.received(Receipt(accepted: 2, remaining: 0, state: "done")))
         world.answer(world.grant(world.lease("b", users: 2)))
@@ -157,7 +157,7 @@ struct CheckerWatchTests {
     @Test("log lines among a checker's results cause a warning, but not for every line")
     func remarks() {
         var world = holding(10)
-        for number in 0..<50 { world.give(.remark(lease: "a", "looking up \(number)")) }
+        for number in 0..<50 { world.give(.remark(run: "a", "looking up \(number)")) }
         #expect(world.notices.count { if case .checkerRemark = $0 { true } else { false } } == 3)
         #expect(world.notices.last == .moreRemarks)
     }

@@ -9,7 +9,7 @@ struct FlagsAndDirectionTests {
         var lease = VolunteerWorld().lease("a", users: 1)
         lease.takesFlags = takesFlags
         var world = VolunteerWorld.working(holding: [lease])
-        world.give(.found(lease: "a", CheckResult(screenName: "a_0", verdict: .dm).flagged(["demo"])))
+        world.give(.found(run: "a", CheckResult(screenName: "a_0", verdict: .dm).flagged(["demo"])))
         world.endRun("a")
         #expect(world.reports.flatMap(\.report.results).map(\.flags) == [takesFlags == true ? ["demo"] : []])
     }
@@ -44,6 +44,7 @@ struct FlagsAndDirectionTests {
             .leases([
                 Lease(id: "a", service: "fans", grantedAt: now, deadline: now + 300, users: users, maxConnections: 9)
             ]))
+        world.grantNothing()
         #expect(world.listJobs["a"]?.service.direction == .followers)
         #expect(
             fans(direction: .followings).outcome

@@ -27,7 +27,7 @@ struct ListRefusalTests {
         world.answer(.services(Self.services))
         world.answer(.leases([]))
         world.answer(world.grant(lists("a", of: "followers", in: world)))
-        world.give(.platformFailed(lease: "a", .listsRefused("no plan")))
+        world.give(.platformFailed(run: "a", .listsRefused("no plan")))
         #expect(world.reports.map(\.report) == [Report(results: [], release: true)])
         world.answer(Self.released)
         return world

@@ -10,6 +10,7 @@ struct ListWorld {
     /// The reports that the cluster has answered.
     private(set) var reports: [Report] = []
     private let users: Int
+    private let isConcurrent: Bool
 
     init(
         _ names: String..., on platform: PlatformTerms? = nil, service: String = "followers",
@@ -17,7 +18,7 @@ struct ListWorld {
         nextParts: [String: Int] = [:], limit: Int? = nil, perDay: Int? = nil,
         saved: SavedWork = SavedWork(leases: ["a"]), takesCounts: Bool? = true
     ) {
-        users = names.count
+        (users, isConcurrent) = (names.count, platform?.requestsInFlight ?? 1 > 1)
         world.volunteer = Volunteer(
             VolunteerConfiguration(
                 service: service, keyPrefix: "run", seed: 1, saved: saved, platform: platform, limit: limit,
@@ -44,6 +45,9 @@ struct ListWorld {
     var counts: [String] {
         rows.map { row in ["listSize", "hidden"].map { row.details[$0]?.text ?? "-" }.joined(separator: "/") }
     }
+    private var isWaitingForCache: Bool {
+        ((try? JSONCoding.encode(world.saved)).map { String(decoding: $0, as: UTF8.self) } ?? "").contains("notBefore")
+    }
     var isReleased: Bool { reports.last?.release == true }
 
     static func names(_ range: Range<Int>) -> [String] { range.map { "u\($0)" } }
@@ -51,7 +55,7 @@ struct ListWorld {
     /// The checker writes a list, or a part of one.
     mutating func write(_ name: String, _ range: Range<Int>, number: Int? = nil, isLast: Bool = true) {
         let part = ListPart(Self.names(range).map { UserReference(screenName: $0) }, number: number, isLast: isLast)
-        world.give(.found(lease: "a", CheckResult(screenName: name, outcome: .listed, list: part)))
+        world.give(.found(run: "a", CheckResult(screenName: name, outcome: .listed, list: part)))
     }
 
     /// The cluster accepts all reports.
@@ -80,13 +84,16 @@ struct ListWorld {
     mutating func work(_ checker: some Checker, runs: Int = 200, delivering: Bool = true) async throws {
         for _ in 0..<runs {
             if delivering { deliver() }
-            guard let job = world.listJobs.removeValue(forKey: "a") else { return }
+            if isConcurrent { world.grantNothing() }
+            // A short list is read again when the platform's cache has passed.
+            if world.listJobs.isEmpty, isWaitingForCache { world.pass(31) }
+            guard let run = world.listJobs.keys.min(), let job = world.listJobs.removeValue(forKey: run) else { return }
             let (inputs, feed) = AsyncStream.makeStream(of: VolunteerInput.self)
             do {
-                try await checker.list(job) { feed.yield($0.input(for: "a")) }
-                feed.yield(.runEnded(lease: "a", failure: nil))
+                try await checker.list(job) { feed.yield($0.input(for: run)) }
+                feed.yield(.runEnded(run: run, failure: nil))
             } catch let failure as PlatformFailure {
-                feed.yield(.platformFailed(lease: "a", failure))
+                feed.yield(.platformFailed(run: run, failure))
             }
             feed.finish()
             for await input in inputs { world.give(input) }

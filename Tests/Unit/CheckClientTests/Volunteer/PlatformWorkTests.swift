@@ -37,7 +37,7 @@ extension VolunteerWorld {
     fileprivate mutating func fail(_ failure: PlatformFailure) {
         running.remove("a")
         inChecker["a"] = nil
-        give(.platformFailed(lease: "a", failure))
+        give(.platformFailed(run: "a", failure))
     }
 
     fileprivate var batch: Int { inChecker["a"]?.count ?? 0 }
@@ -93,7 +93,7 @@ struct PlatformWorkTests {
     @Test("a user that is left out gets three attempts, a skipped one only one")
     func omitted() {
         var world = VolunteerWorld.on(.x).granted(users: 2)
-        world.give(.skipped(lease: "a", screenName: "a_0"))
+        world.give(.skipped(run: "a", screenName: "a_0"))
         for _ in 0..<3 {
             world.endRun("a")
             world.pass(4)

@@ -81,7 +81,7 @@ struct ReportingTests {
     @Test("a result for a user that was not requested causes a warning and is not reported")
     func notAsked() {
         var world = holding(1)
-        world.give(.found(lease: "a", CheckResult(screenName: "somebody", verdict: .dm)))
+        world.give(.found(run: "a", CheckResult(screenName: "somebody", verdict: .dm)))
         #expect(world.notices.contains(.notAsked(screenName: "somebody")))
         #expect(world.reports.isEmpty)
     }
@@ -89,7 +89,7 @@ struct ReportingTests {
     @Test("names are compared folded and reported as the lease spells them")
     func foldedNames() {
         var world = holding(1)
-        world.give(.found(lease: "a", CheckResult(screenName: "A_0", verdict: .dm)))
+        world.give(.found(run: "a", CheckResult(screenName: "A_0", verdict: .dm)))
         #expect(world.reports.first?.report.results.map(\.screenName) == ["a_0"])
     }
 

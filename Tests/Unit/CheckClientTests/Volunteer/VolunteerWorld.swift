@@ -67,6 +67,12 @@ struct VolunteerWorld {
         give(.answer(call.id, answer, nodeTime: nodeTime))
     }
 
+    /// The cluster has no more work, if it is asked.
+    mutating func grantNothing() {
+        guard !leaseRequests.isEmpty else { return }
+        answer(.granted(Grant(leases: [], requested: 1, cap: 10, outstanding: 1, retryAfterSeconds: 1)))
+    }
+
     /// Lets time pass, waking the volunteer whenever it asked for it.
     mutating func pass(_ seconds: Double) {
         let end = now + seconds
@@ -84,7 +90,7 @@ struct VolunteerWorld {
         var left = count
         while left > 0, let user = inChecker[lease]?.first {
             inChecker[lease]?.removeFirst()
-            give(.found(lease: lease, CheckResult(screenName: user.screenName, verdict: .dm)))
+            give(.found(run: lease, CheckResult(screenName: user.screenName, verdict: .dm)))
             if inChecker[lease]?.isEmpty == true { endRun(lease) }
             left -= 1
         }
@@ -104,7 +110,7 @@ struct VolunteerWorld {
     mutating func endRun(_ lease: String, failure: String? = nil) {
         guard running.remove(lease) != nil else { return }
         inChecker[lease] = nil
-        give(.runEnded(lease: lease, failure: failure))
+        give(.runEnded(run: lease, failure: failure))
     }
 
     /// The reasons for waiting that the volunteer has shown.

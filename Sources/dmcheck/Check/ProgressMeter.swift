@@ -1,0 +1,40 @@
+import CheckClient
+import Foundation
+import Values
+
+/// The progress line of a check. Its share and its time left go by requests, since one list can outweigh all verdicts.
+struct ProgressMeter {
+    /// A log gets a line for each tenth of the work, once a check has taken this many seconds.
+    private static let secondsUntilLog: Double = 5
+
+    private let isQuiet: Bool
+    private let began: ContinuousClock.Instant = .now
+    private var loggedTenths: Int = 0
+
+    init(isQuiet: Bool) { self.isQuiet = isQuiet }
+
+    mutating func show(_ loads: [(volunteer: LoneVolunteer, load: Workload)]) {
+        let elapsed: Double = (ContinuousClock.now - began) / .seconds(1)
+        var (sum, done, left, times): (Workload, Double, Double, [Double?]) = (Workload(), 0, 0, [])
+        for (volunteer, load) in loads {
+            let outlook: Outlook = volunteer.outlook
+            let requests: Double = outlook.requestsLeft(
+                verdicts: load.unfinished - load.unfinishedLists, lists: load.unfinishedLists,
+                on: volunteer.platform.definition.terms)
+            sum.add(load)
+            (done, left) = (done + Double(outlook.requests), left + requests)
+            if load.unfinished > 0 { times.append(outlook.seconds(for: requests, after: elapsed)) }
+        }
+        let percent = Int(100 * done / max(1, done + left))
+        var line: String = "\(percent) %  \(sum.finished) of \(sum.finished + sum.unfinished) answers"
+        if !times.contains(nil), let seconds = times.compactMap(\.self).max() {
+            line += ", about \(Wording.duration(seconds: seconds)) left"
+        }
+        Terminal.progress(line)
+        guard !isQuiet, elapsed >= Self.secondsUntilLog, percent / 10 > loggedTenths, sum.unfinished > 0,
+            !Terminal.canRewriteLines(of: STDERR_FILENO)
+        else { return }
+        loggedTenths = percent / 10
+        Terminal.printError(line)
+    }
+}

@@ -1,0 +1,82 @@
+import CheckClient
+import Foundation
+import Logging
+import Node
+import Pages
+import Values
+
+/// The volunteer of `dmcheck start --work`. It uses the node's API like any other, and its profile is in the data folder.
+struct OwnVolunteer: Sendable {
+    /// After it has failed, as without a network, it begins again.
+    private static let pause: Duration = .seconds(15)
+    private static let platform: Platform = .bluesky
+
+    private let profilePath: String
+    private let environment: [String: String]
+    private let pace: Double
+    private let logger: Logger
+
+    /// - Throws: if the environment has a wrong value.
+    init(for configuration: NodeConfiguration, logger: Logger) throws {
+        profilePath = "\(configuration.dataFolder)/volunteer.json"
+        environment = ProcessInfo.processInfo.environment.merging(["DMCHECK_BLUESKY_URL": configuration.bluesky.base]) {
+            $1
+        }
+        pace = try PlatformAddresses(environment: environment).pace(of: Self.platform)
+        self.logger = logger
+    }
+
+    /// Returns when it is cancelled.
+    func work(at socket: String) async {
+        repeat {
+            do {
+                try await run(at: [NodeAddress(socket: socket)])
+            } catch {
+                if !Task.isCancelled {
+                    logger.warning("the node's volunteer begins again shortly", metadata: ["cause": "\(error)"])
+                }
+            }
+        } while (try? await Task.sleep(for: Self.pause)) != nil
+    }
+
+    private func run(at nodes: [NodeAddress]) async throws {
+        let profile: Profile = try .open(profilePath, name: "organiser")
+        let saved = try SavedWorkFile(beside: profilePath)
+        var configuration = VolunteerConfiguration(
+            keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
+            saved: saved.found, platform: Self.platform.definition.terms)
+        (configuration.leaseSeconds, configuration.requestsPerSecond) = (Limits.shortLeaseSeconds, pace)
+        let outcome: VolunteerOutcome = try await ClusterClient.with(ClusterClient(nodes: nodes)) {
+            [configuration] owner in
+            let invite: String? = try await invite(for: profile, from: owner)
+            let client = try ClusterClient(nodes: nodes, credential: profile.credential, patienceSeconds: 0)
+            return try await ClusterClient.with(client) { client in
+                var run = VolunteerRun(
+                    client: client, profile: profile, invite: invite,
+                    checker: try CheckerChoice.platform(Self.platform).checker(
+                        environment: environment, tokenFile: nil),
+                    configuration: configuration, save: { saved.save($0) }
+                ) { notice, _ in if notice.isWarning { logger.warning("the node's volunteer: \(notice)") } }
+                run.afterRegistering = {
+                    do { _ = try await owner.send(.vouch(profile.id)) } catch {
+                        logger.warning("the node's volunteer is not vouched for", metadata: ["cause": "\(error)"])
+                    }
+                }
+                // It ends with the node, which takes no report then. The next start resumes its leases.
+                return await run.run(stops: AsyncStream<Void> { $0.finish() })
+            }
+        }
+        if case .failed(let reason) = outcome { throw CommandFailure(reason) }
+    }
+
+    /// An invite for its first registration, if the cluster asks for one.
+    private func invite(for profile: Profile, from owner: ClusterClient) async throws -> String? {
+        let state: String? = try? await owner.send(.client(profile.id)).state
+        guard state ?? "unregistered" == "unregistered",
+            try await owner.send(.settings).enrollment as String? == "invite"
+        else {
+            return nil
+        }
+        return try await owner.send(.createInvite(uses: 1, expiresInSeconds: 600)).invite
+    }
+}
