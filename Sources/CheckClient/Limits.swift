@@ -134,6 +134,8 @@ package enum Limits {
     static let memorySeconds: Double = 3600
     /// Users that it remembers so.
     static let rememberedUsers: Int = 10_000
+    /// The longest pause after grants that had only such users. New work waits for as long.
+    static let longestSetAsidePauseSeconds: Double = 10
     /// Paid results that are kept until the cluster confirms them: those of several lost leases.
     package static let paidResults = 1000
     /// How long such a result may replace a look-up: the longest life of a lease by default.

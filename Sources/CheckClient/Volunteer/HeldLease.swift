@@ -83,10 +83,12 @@ struct HeldLease: Sendable {
         extend(to: deadline, now: now)
     }
 
-    /// Sets the deadline, and schedules a renewal after two thirds of the remaining time.
+    /// Sets the deadline, and schedules a renewal after two thirds of the remaining time. A short lease is renewed
+    /// after one third, so that it outlasts a minute without a node.
     mutating func extend(to deadline: Double, now: Double) {
         self.deadline = deadline
-        renewAt = now + max(0, deadline - now) * 2 / 3
+        let left: Double = max(0, deadline - now)
+        renewAt = now + left * (left < Double(2 * Limits.shortLeaseSeconds) ? 1 : 2) / 3
     }
 
     /// The results of the report that is being sent, in the form that the cluster takes.

@@ -121,10 +121,11 @@ extension Volunteer {
         var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
         // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
-        if let asked = configuration.leaseSeconds, held.patience <= Double(asked),
-            lease.deadline >= lease.grantedAt + Double(asked)
+        // A lease that is shorter than it has asked for has the service's length.
+        if let asked = configuration.leaseSeconds, lease.deadline >= lease.grantedAt + Double(asked),
+            held.patience <= Double(asked) || ownLeases.contains(lease.id)
         {
-            held.patience = Double(ServiceSettings().leaseSeconds)
+            held.patience = max(held.patience, Double(ServiceSettings().leaseSeconds))
         }
         if configuration.isAlone, let platform = concurrentPlatform { held.rowsPerReport = platform.usersPerRequest }
         reusePaidResults(in: &held, now: now)
@@ -328,7 +329,10 @@ extension Volunteer {
         let rejected = Set(receipt.rejected.map(\.index))
         var unfinished = 0
         for (index, row) in report.results.enumerated() {
-            guard let list = row.list else { continue }
+            guard let list = row.list else {
+                if rejected.contains(index) { change(lease) { lease, _ in lease.unanswerable.append(row.screenName) } }
+                continue
+            }
             if rejected.contains(index) {
                 change(lease) { lease, _ in lease.giveUpList(of: row.screenName) }
             } else {
@@ -370,7 +374,12 @@ extension Volunteer {
             change(lease) { lease, _ in
                 lease.report.succeeded()
                 for row in report.results {
-                    if lease.hasLists { lease.giveUpList(of: row.screenName) } else { lease.unanswered += 1 }
+                    if lease.hasLists {
+                        lease.giveUpList(of: row.screenName)
+                    } else {
+                        lease.unanswered += 1
+                        lease.unanswerable.append(row.screenName)
+                    }
                 }
                 lease.reporting = []
             }

@@ -24,6 +24,6 @@ struct SetAsideUsers: Sendable {
     /// The seconds to wait after a grant. They double while grants bring nothing else.
     mutating func pause(after granted: [HeldLease]) -> Double {
         emptyGrants = granted.allSatisfy { $0.waiting.isEmpty && $0.unanswered > 0 } ? emptyGrants + 1 : 0
-        return min(Double(1 << min(emptyGrants, 10) - 1), Limits.quarantinePauseSeconds)
+        return min(Double(1 << min(emptyGrants, 10) - 1), Limits.longestSetAsidePauseSeconds)
     }
 }

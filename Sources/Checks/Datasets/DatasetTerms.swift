@@ -83,10 +83,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         period(at: time).flatMap { $0.lowerBound > scheduledFrom ? $0.lowerBound : nil }
     }
 
-    /// When the last question was added.
-    package var lastAsked: Timestamp? { askedAt.max() }
-
-    func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
+    package func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
 
     /// `nil` if no answer is too old. That is the default where a look-up costs money.
     package func maxAgeSeconds(on platform: Platform) -> Int? {

@@ -158,8 +158,12 @@ final class Granting {
     }
 
     /// No cool-down keeps work from a vouched client. What it has given back comes last, since it may fail at it again.
+    ///
+    /// The volunteer of release 0.1.0, which asks by id and names no seconds, would pay for such a user again and again.
     private func bucketGivenBack(by order: GrantOrder, from queue: Int) throws -> Bucket? {
+        let isPaid: Bool = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0 > 0
         guard context.configuration.stateVersion >= StateVersion.shortLeases, trust.statuses.isVouched(order.client),
+            !(isPaid && order.isByID && order.seconds == nil),
             try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
         else { return nil }
         return try suitableBucket(for: order, from: queue)

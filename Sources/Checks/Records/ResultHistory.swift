@@ -62,11 +62,23 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
         }
     }
 
-    /// About when the first result from `time` on was accepted.
-    package func firstResult(from time: Timestamp) -> Timestamp? {
-        guard let newest = bins.last?.start else { return nil }
-        return bins.first { Self.time($0.start + Self.width(at: $0.start, newest: newest)) > time }
-            .map { max(time, Self.time($0.start)) }
+    /// The latest stretch of work: at most `limit` results, none before `start` or before a pause of `pause` seconds.
+    ///
+    /// - Returns: about how many they are, and the seconds since the first of them.
+    package func latest(_ limit: Double, from start: Timestamp, pause: Int, now: Timestamp) -> (
+        results: Double, seconds: Double
+    ) {
+        let end = Double(now.milliseconds) / 1000
+        var (results, first): (Double, Double) = (0, end)
+        for bin in bins.reversed() where results < limit && bin.results > 0 {
+            let width = Double(Self.width(at: bin.start, newest: bins[bins.count - 1].start))
+            let binEnd: Double = Double(bin.start) + width
+            let share: Double = min(
+                1, (binEnd - Double(start.milliseconds) / 1000) / width, (limit - results) / Double(bin.results))
+            guard share > 0, results == 0 || first - binEnd < Double(pause) else { break }
+            (results, first) = (results + share * Double(bin.results), binEnd - share * width)
+        }
+        return (results, max(1, end - first))
     }
 
     /// The mean rate in the `window` seconds before `now`. Idle time at the start of the window does not count.

@@ -64,7 +64,7 @@ private struct Obstacles {
                 if let fault = fault(of: question, on: platform) {
                     sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
                 } else if let service = registry.service(question.service(on: platform)) {
-                    if reasons.counts(of: service.name).leased == 0 { unattended.append(question) }
+                    if !isAttended(record, progress, on: platform) { unattended.append(question) }
                     let remedy: String = WaitingReasons.howToConfirm(in: service)
                     if !remedies.contains(remedy),
                         progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
@@ -97,25 +97,40 @@ private struct Obstacles {
         now: Timestamp
     ) {
         func waiting(on platform: Platform) -> Int { progress.accounts { $0.platform == platform && $0.isWaiting } }
-        guard dataset.waiting > 0, dataset.waitingFor.isEmpty,
-            let platform = Platform.allCases.max(by: { waiting(on: $0) < waiting(on: $1) })
+        guard dataset.waiting > 0, let platform = Platform.allCases.max(by: { waiting(on: $0) < waiting(on: $1) }),
+            isAttended(record, progress, on: platform)
         else { return }
-        let recheck: Timestamp? = record.lastRecheck(figures)
-        let start: Timestamp = [recheck, record.terms?.lastAsked].compactMap(\.self).reduce(record.createdAt, max)
-        if let first = reasons.totals.history.firstResult(from: start) {
-            let elapsed: Double = max(1, Double(now.milliseconds - first.milliseconds) / 1000)
-            dataset.timeLeftSeconds = dataset.timeLeft(
-                on: platform.definition.terms, after: elapsed, isRecheck: recheck ?? record.createdAt > record.createdAt
-            )
+        let open: [Question] = record.questions.filter { question in progress.accounts { $0.waits(for: question) } > 0 }
+        guard open.allSatisfy({ fault(of: $0, on: platform) == nil }) else { return }
+        var (others, resultsPerAnswer): (Int, Int) = (0, 1)
+        for question in open {
+            guard let service = registry.service(question.service(on: platform)) else { continue }
+            let counts: ShardCounts = reasons.counts(of: service.name)
+            others += max(0, counts.pending + counts.bucketed - progress.accounts { $0.waits(for: question) })
+            resultsPerAnswer = max(
+                resultsPerAnswer, service.settings.redundancy, service.settings.trust == .sampled ? 2 : 1)
         }
-        let others: Int = record.questions.reduce(0) { sum, question in
-            let counts: ShardCounts = reasons.counts(of: question.service(on: platform))
-            return sum + max(0, counts.pending + counts.bucketed - progress.accounts { $0.waits(for: question) })
-        }
+        let recheck: Timestamp = max(record.createdAt, record.lastRecheck(figures) ?? record.createdAt)
+        let asked: (Question) -> Timestamp = { max(recheck, record.terms?.asked($0) ?? recheck) }
+        let start: Timestamp = record.questions.map(asked).max() ?? recheck
+        dataset.timeLeftSeconds = TimeLeft(
+            of: dataset, on: platform.definition.terms, earlier: record.questions.filter { asked($0) < start },
+            isRecheck: recheck > record.createdAt
+        )?.seconds(
+            in: reasons.totals.history, from: start, resultsPerAnswer: others > 0 ? nil : resultsPerAnswer, now: now)
         guard dataset.timeLeftSeconds == nil, others > Self.crowding * dataset.waiting else { return }
         dataset.waitingFor.append(
-            "\(WaitingReasons.accounts(dataset.waiting)) behind up to \(others) checks of other lists. To put this dataset "
-                + "first, add its file again with \"--name \(dataset.name) --replace --urgent\".")
+            "\(WaitingReasons.accounts(dataset.waiting)) behind up to \(others) checks of other lists. To put it first, if it "
+                + "is not urgent yet, add its file again as before, with \"--name \(dataset.name) --ask "
+                + "\(dataset.questions.joined(separator: ",")) --replace --urgent\".")
+    }
+
+    /// Whether any of its open questions is being worked on. A volunteer takes them in turn.
+    private func isAttended(_ record: DatasetRecord, _ progress: DatasetProgress, on platform: Platform) -> Bool {
+        record.questions.contains { question in
+            progress.accounts { $0.platform == platform && $0.waits(for: question) } > 0
+                && reasons.counts(of: question.service(on: platform)).leased > 0
+        }
     }
 
     /// So many times its own work must wait before a dataset is said to stand behind it.

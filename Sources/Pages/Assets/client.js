@@ -85,7 +85,7 @@ export class Client {
       while (!failure && this.#streams >= neededStreams) await sleep(0.1, this.#abort.signal);
       if (failure) throw failure;
       // A volunteer that is vouched for is offered again what it has given back.
-      if (this.#fruitless > 0) await sleep(Math.min(2 ** this.#fruitless, 60), this.#abort.signal);
+      if (this.#fruitless > 0) await sleep(Math.min(2 ** this.#fruitless, 15), this.#abort.signal);
       for (const lease of await this.#nextLeases()) this.#finish(lease).catch(error => { failure ??= error; });
     }
   }
@@ -152,9 +152,10 @@ export class Client {
       if (!lease.takesFlags) for (const result of results) delete result.flags;
       if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
       const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
-      if (results[0].complete !== false) this.page.onResults(results, receipt.accepted + receipt.replayed);
-      accepted += receipt.accepted;
       if (receipt.state !== "open") isOpen = false;
+      if (results[0].complete === false) return;
+      this.page.onResults(results, receipt.accepted + receipt.replayed);
+      accepted += receipt.accepted;
     };
     const check = users => this.#asStreams(1, async () => report(await this.bluesky.check(users)));
     this.#leases.add(lease.id);
@@ -172,16 +173,18 @@ export class Client {
       if (error.slug !== "lease-gone") throw error;
     } finally {
       finished.abort();
+      this.#leases.delete(lease.id);
     }
-    this.#leases.delete(lease.id);
   }
 
   async #keepRenewing({ id, grantedAt, deadline }, signal) {
     // Only the node's times are compared: the clock of this machine may be wrong.
     const seconds = (Date.parse(deadline) - Date.parse(grantedAt)) / 1000;
+    // A longer lease may have been renewed before a reload, and be near its end.
+    if (seconds <= leaseSeconds) await sleep(Math.max(seconds / 4, 1), signal);
     for (;;) {
-      await sleep(Math.min(Math.max(seconds / 4, 1), 60), signal);
       await this.#call("POST", `leases/${id}/renew`);
+      await sleep(Math.max(Math.min(seconds, leaseSeconds) / 4, 1), signal);
     }
   }
 

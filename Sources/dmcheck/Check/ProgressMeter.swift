@@ -10,6 +10,8 @@ struct ProgressMeter {
     private let isQuiet: Bool
     private let began: ContinuousClock.Instant = .now
     private var loggedTenths: Int = 0
+    /// The share of the answers that earlier runs have found.
+    private var earlierShare: Double?
 
     init(isQuiet: Bool) { self.isQuiet = isQuiet }
 
@@ -25,7 +27,9 @@ struct ProgressMeter {
             (done, left) = (done + Double(outlook.requests), left + requests)
             if load.unfinished > 0 { times.append(outlook.seconds(for: requests, after: elapsed)) }
         }
-        let percent = Int(100 * done / max(1, done + left))
+        let earlier: Double = earlierShare ?? Double(sum.finished) / Double(max(1, sum.finished + sum.unfinished))
+        earlierShare = earlier
+        let percent = Int(100 * (earlier + (1 - earlier) * done / max(1, done + left)))
         var line: String = "\(percent) %  \(sum.finished) of \(sum.finished + sum.unfinished) answers"
         if !times.contains(nil), let seconds = times.compactMap(\.self).max() {
             line += ", about \(Wording.duration(seconds: seconds)) left"

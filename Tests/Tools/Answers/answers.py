@@ -128,7 +128,9 @@ class Job(ExitStack):
         yield f"{self.name}: time to the limit", took / limit, "times", None
         yield f"{self.name}: requests to the fewest", self.sky.requests() / self.sky.fewest, "times", requests_goal
         stated = next(((at, seconds) for at, seconds in self.estimates if at >= took / 5), None)
-        if stated and not late + lost:
+        if not late + lost:
+            if not stated:
+                sys.exit(f"{self.name}: no time left was stated")
             yield f"{self.name}: error of the time left", 100 * abs(stated[1] / (took - stated[0]) - 1), "%", 30
 
 

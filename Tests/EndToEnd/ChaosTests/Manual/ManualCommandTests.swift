@@ -17,6 +17,14 @@ struct ManualCommandTests {
             #expect(picture.count > 2)
             for row in picture.dropFirst(2) { #expect(answers.contains(row)) }
 
+            try await reader.nextUntilDone("start --open") {
+                _ = try await reader.succeeds("dmcheck dataset add cluster/sample-list.csv --name people")
+                guard try await reader.isAnswered() else { return false }
+                #expect(try await reader.json("settings show")["enrollment"] == "invite")
+                return try await reader.succeeds("dmcheck dataset export people -o alone.csv")
+            }
+            try reader.expect("alone.csv", has: reader.world.rows())
+
             try await reader.nextUntilDone("cluster-up 3") { try await reader.isAnswered() }
             try await reader.next("kill-node")
             try reader.expect("people.csv", has: reader.world.rows())

@@ -52,7 +52,7 @@ final class ManualReader {
             "PATH=\(file("bin").path):\(ProcessInfo.processInfo.environment["PATH"] ?? "")", "HOME=\(folder.path)",
             "DMCHECK_BIN=\(NodeProcess.program)", "DMCHECK_BASE_PORT=\(base)", "DMCHECK_HTTP=127.0.0.1:\(base + 10)",
             "DMCHECK_PEER=127.0.0.1:\(base + 11)", "DMCHECK_BLUESKY_URL=\(standIn)", "DMCHECK_X_URL=\(standIn)",
-            "DMCHECK_BLUESKY_RATE=1000",
+            "DMCHECK_BLUESKY_RATE=1000", "BROWSER=true",
         ]
         let script = ManualPage.root.appending(path: "Tests/Tools/StandIns/bluesky.py").path
         running.append(try start("python3 '\(script)' accounts.json \(base + 40)").shell)
