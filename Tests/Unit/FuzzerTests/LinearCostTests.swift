@@ -12,6 +12,9 @@ struct LinearCostTests {
     private static let limit = 24.0
     /// Below this many nanoseconds a ratio is only noise.
     private static let noise = 3_000_000.0
+    /// The same for each byte. An input of megabytes pays for fresh memory, which a smaller one reuses. Quadratic cost is
+    /// far above it.
+    private static let noisePerByte = 30.0
     private static let runs = 5
 
     @Test(
@@ -76,7 +79,7 @@ struct LinearCostTests {
         var least = (small: Double.infinity, large: Double.infinity)
         for _ in 0..<runs {
             least.large = min(least.large, await ProcessorTime.spent(by: decoder, on: large))
-            if least.large < noise { return }
+            if least.large < max(noise, noisePerByte * Double(large.count)) { return }
             least.small = min(least.small, await ProcessorTime.spent(by: decoder, on: small))
             if least.large / least.small < limit { return }
         }
