@@ -11,6 +11,7 @@ struct OwnVolunteer: Sendable {
     private static let pause: Duration = .seconds(15)
     private static let platform: Platform = .bluesky
 
+    private let node: OwnNode
     private let profilePath: String
     private let environment: [String: String]
     private let pace: Double
@@ -18,6 +19,7 @@ struct OwnVolunteer: Sendable {
 
     /// - Throws: if the environment has a wrong value.
     init(for configuration: NodeConfiguration, logger: Logger) throws {
+        node = OwnNode(folder: configuration.dataFolder)
         profilePath = "\(configuration.dataFolder)/volunteer.json"
         environment = ProcessInfo.processInfo.environment.merging(["DMCHECK_BLUESKY_URL": configuration.bluesky.base]) {
             $1
@@ -27,10 +29,10 @@ struct OwnVolunteer: Sendable {
     }
 
     /// Returns when it is cancelled.
-    func work(at socket: String) async {
+    func work() async {
         repeat {
             do {
-                try await run(at: [NodeAddress(socket: socket)])
+                try await run()
             } catch {
                 if !Task.isCancelled {
                     logger.warning("the node's volunteer begins again shortly", metadata: ["cause": "\(error)"])
@@ -39,17 +41,17 @@ struct OwnVolunteer: Sendable {
         } while (try? await Task.sleep(for: Self.pause)) != nil
     }
 
-    private func run(at nodes: [NodeAddress]) async throws {
+    private func run() async throws {
         let profile: Profile = try .open(profilePath, name: "organiser")
         let saved = try SavedWorkFile(beside: profilePath)
         var configuration = VolunteerConfiguration(
             keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
             saved: saved.found, platform: Self.platform.definition.terms)
         (configuration.leaseSeconds, configuration.requestsPerSecond) = (Limits.shortLeaseSeconds, pace)
-        let outcome: VolunteerOutcome = try await ClusterClient.with(ClusterClient(nodes: nodes)) {
+        let outcome: VolunteerOutcome = try await ClusterClient.with(node.operatorsClient()) {
             [configuration] owner in
             let invite: String? = try await invite(for: profile, from: owner)
-            let client = try ClusterClient(nodes: nodes, credential: profile.credential, patienceSeconds: 0)
+            let client: ClusterClient = try node.client(profile.credential, patienceSeconds: 0)
             return try await ClusterClient.with(client) { client in
                 var run = VolunteerRun(
                     client: client, profile: profile, invite: invite,

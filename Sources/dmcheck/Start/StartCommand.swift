@@ -171,8 +171,10 @@ struct StartCommand: AsyncParsableCommand {
         var working: Task<Void, Never>?
         defer { working?.cancel() }
         try await NodeProgram.run(configuration, logger: logger) { node in
-            if open { try await Self.openConsole(of: node, requiringInvites: isNew) }
-            working = volunteer.map { volunteer in Task { [socket = node.socket] in await volunteer.work(at: socket) } }
+            if open {
+                try await Self.openConsole(of: OwnNode(folder: configuration.dataFolder), requiringInvites: isNew)
+            }
+            working = volunteer.map { volunteer in Task { await volunteer.work() } }
             guard Terminal.isWatched else { return }
             let hasToken = FileManager.default.fileExists(atPath: "\(configuration.dataFolder)/operator.token")
             Terminal.printError(
@@ -182,8 +184,8 @@ struct StartCommand: AsyncParsableCommand {
         }
     }
 
-    private static func openConsole(of node: RunningNode, requiringInvites: Bool) async throws {
-        try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: node.socket)])) { client in
+    private static func openConsole(of node: OwnNode, requiringInvites: Bool) async throws {
+        try await ClusterClient.with(node.operatorsClient()) { client in
             if requiringInvites {
                 _ = try await client.send(.changeSettings(.object(["enrollment": .string("invite")])))
             }

@@ -138,7 +138,7 @@ struct PublicPagesTests {
                 if target.hasPrefix("/volunteer/assets/"), seen.insert(target).inserted { open.append(target) }
             }
         }
-        #expect(seen.count == 11)
+        #expect(seen.count == 12)
         #expect(try await site.get("/volunteer/assets/volunteer.html").status == 404)
     }
 

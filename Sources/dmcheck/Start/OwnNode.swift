@@ -1,0 +1,28 @@
+import CheckClient
+import Foundation
+
+/// How `dmcheck start` calls the node that it runs: by what the data folder says, whatever the environment names.
+struct OwnNode: Sendable {
+    let folder: String
+
+    private var location: ClusterLocation {
+        ClusterLocation(urls: [], authority: nil, tokenFile: nil, environment: [:], folder: folder) {
+            FileManager.default.contents(atPath: $0)
+        }
+    }
+
+    func client(_ credential: Credential, patienceSeconds: Double? = nil) throws -> ClusterClient {
+        let location: ClusterLocation = location
+        return try ClusterClient(
+            nodes: NodeAddress.given(location.urls), credential: credential,
+            trust: location.authority.map { .authority(file: $0) } ?? .system, patienceSeconds: patienceSeconds,
+            proxies: ProxySettings(environment: [:], exceptLoopback: true))
+    }
+
+    func operatorsClient() throws -> ClusterClient {
+        guard let token = location.tokenFile.flatMap({ FileManager.default.contents(atPath: $0) }) else {
+            throw CommandFailure("--work and --open need an operator's token in \(folder)/operator.token")
+        }
+        return try client(Credential(token: String(decoding: token, as: UTF8.self)))
+    }
+}
