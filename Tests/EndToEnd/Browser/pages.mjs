@@ -65,7 +65,11 @@ async function startNode() {
 const clients = async () => (await call("GET", "/v1/clients")).items;
 const statistics = async name => (await clients()).find(client => (client.displayName ?? client.screenName) === name).statistics;
 const results = async name => Object.values((await statistics(name)).usersByVerdict).reduce((sum, count) => sum + count, 0);
-const holds = (name, count) => until(`${name} holds ${count} leases`, async () => (await statistics(name)).bucketsHeld === count);
+// A tab takes as many leases as keep its pace.
+const holds = (name, least) => until(`${name} holds ${least} leases`, async () => {
+  const { bucketsHeld } = await statistics(name);
+  return least === 0 ? bucketsHeld === 0 : bucketsHeld >= least;
+});
 const addUsers = (count, oddEvery) => call("POST", "/v1/users", { users: bluesky.add(count, oddEvery), mark: { service } });
 const press = tab => tab.evaluate("document.querySelector('button').click()");
 const checkLayout = (tab, name) => tab.checkLayout(screenshots && `${screenshots}/${name}`);
@@ -91,11 +95,11 @@ await call("PATCH", "/v1/settings", { publicPage: true, enrollment: "invite" });
 await until("the page is served", () => call("GET", "/volunteer"));
 await call("PUT", `/v1/services/${service}`, { bucketSize: 60 });
 const { invite, link } = await call("POST", "/v1/invites", { uses: 4, expiresInSeconds: 3600 });
-await addUsers(120, 19);
+await addUsers(480, 19);
 
 step("without an invite the page asks for one");
 const ada = await browser.open(`${base}/volunteer`);
-await ada.shows("#totals", /0 of 120/);
+await ada.shows("#totals", /0 of 480/);
 await checkLayout(ada, "volunteer");
 await takePart(ada, "Ada");
 await ada.shows("#status", /need a valid invite/);
@@ -109,7 +113,7 @@ await press(ada);
 await holds("Ada", 1);
 await ada.reload();
 await ada.shows("#status", /Checking/);
-assert.deepEqual((await clients()).map(({ statistics }) => [statistics.bucketsAssigned, statistics.bucketsHeld]), [[1, 1]]);
+assert.deepEqual((await clients()).map(({ statistics }) => [statistics.bucketsReleased, statistics.bucketsHeld > 0]), [[0, true]]);
 
 step("a duplicated tab is a client of its own, and gives its lease back when it is closed");
 const copied = JSON.stringify(await ada.evaluate("sessionStorage['dmcheck.tab']"));
@@ -121,7 +125,7 @@ await holds("copy", 0);
 step("one tab finds the verdict of every kind of account");
 release();
 await expectAllChecked();
-await ada.shows("#checked", /^120$/);
+await ada.shows("#checked", /^480$/);
 
 step("the tab gives every kind of answer the result that the command line gives it");
 const users = JSON.stringify(answers.map(({ user }) => ({ screenName: user })));
