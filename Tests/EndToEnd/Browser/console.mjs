@@ -151,7 +151,7 @@ const found = await anna.evaluate(`(async () => {
   const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
   const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
   const read = async (screenName, maxConnections) => {
-    const rows = await Array.fromAsync(readList(platform, { screenName }, { direction: "followers", maxConnections, takesIDs: true }));
+    const rows = await Array.fromAsync(readList(platform, ...await platform.find([{ screenName }]), { direction: "followers", maxConnections, takesIDs: true }, async () => {}));
     return [rows.flatMap(row => row.related ?? []).length, rows.at(-1).flags ?? rows.at(-1).outcome ?? rows.at(-1).complete];
   };
   return [await read("${once.name}", 1000), await read("${twice.name}", 1000), await read("${once.name}", 249)];
@@ -169,7 +169,7 @@ const counts = await anna.evaluate(`(async () => {
   const [{ Bluesky }, { readList }] = await Promise.all(["bluesky", "lists"].map(name => import("/assets/" + name + ".js")));
   const platform = new Bluesky(document.body.dataset.bluesky, undefined, () => {});
   const read = async (screenName, takesCounts) => {
-    const rows = await Array.fromAsync(readList(platform, { screenName }, { direction: "followers", maxConnections: 1000, takesIDs: true, takesCounts }));
+    const rows = await Array.fromAsync(readList(platform, ...await platform.find([{ screenName }]), { direction: "followers", maxConnections: 1000, takesIDs: true, takesCounts }, async () => {}));
     return rows.map(({ listSize, hidden }) => JSON.stringify({ listSize, hidden })).join("");
   };
   return [await read("${once.name}", true), await read("${once.name}", false), await read("${twice.name}", true)];

@@ -140,7 +140,8 @@ step("it waits for the reset after a 429, renews its lease meanwhile, and repeat
 await call("PUT", `/v1/services/${service}`, { leaseSeconds: 12, graceSeconds: 0 });
 release = bluesky.hold();
 const before = bluesky.times.length;
-await addUsers(10, 1000);
+// One user, so that one request meets all faults.
+await addUsers(1, 1000);
 await until("the tab asks Bluesky", () => bluesky.times.length > before);
 const reset = Math.ceil(Date.now() / 1000) + 14;
 bluesky.faults.push(
@@ -155,8 +156,8 @@ assert.equal((await statistics("Ada")).bucketsDead, 0);
 step("two tabs and a command-line volunteer check one list; one tab is killed and one is reloaded");
 const grace = await takePart(await browser.open(link), "grace.example.com");
 const [began, requestsBefore] = [Date.now(), bluesky.times.length];
-await addUsers(2870, 97);
-await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 330);
+await addUsers(2519, 97);
+await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 680);
 assert.ok(bluesky.times.length - requestsBefore <= 2 + 5 * (Date.now() - began) / 1000, "the tabs share five requests a second");
 release = bluesky.hold();
 const heldFrom = bluesky.times.length;
