@@ -52,7 +52,7 @@ extension Volunteer {
                 users.map { (leases[$0.place].id, $0.user) }, pageCharge: pageCharge, at: now, after: checker.failures)
         }
         announcedWaits.subtract([.window, .dailyLimit])
-        isWorkSaved = false
+        noteRequest()
         if let service = first.listService {
             effects.append(.list(run: name, ListJob(service: service, users: users.map(\.user), page: page)))
         } else {

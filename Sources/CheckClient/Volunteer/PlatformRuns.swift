@@ -69,7 +69,7 @@ extension Volunteer {
 
     mutating func endPlatformRun(_ name: String, failure: PlatformFailure?, now: Double) {
         guard runs.removeValue(forKey: name) != nil, let run = platformRuns.removeValue(forKey: name) else { return }
-        isWorkSaved = false
+        noteRequest()
         var left: [(lease: String, users: [UserReference])] = []
         for id in run.leases {
             let hasOthers: Bool = platformRuns.values.contains { $0.leases.contains(id) }

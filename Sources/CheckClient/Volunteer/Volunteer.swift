@@ -183,6 +183,11 @@ package struct Volunteer: Sendable {
         }
     }
 
+    /// Has the work saved if a request counts toward a limit. Saving takes more time than anything else that a page needs.
+    mutating func noteRequest() {
+        if concurrentPlatform == nil || isPaying || configuration.limitPerDay != nil { isWorkSaved = false }
+    }
+
     private func savedWork(now: Double) -> SavedWork {
         var work = configuration.saved
         work.leases = ownLeases.sorted()

@@ -103,9 +103,11 @@ private struct Obstacles {
         let open: [Question] = record.questions.filter { question in progress.accounts { $0.waits(for: question) } > 0 }
         guard open.allSatisfy({ fault(of: $0, on: platform) == nil }) else { return }
         var (others, resultsPerAnswer): (Int, Int) = (0, 1)
+        var leased: [Question: Int] = [:]
         for question in open {
             guard let service = registry.service(question.service(on: platform)) else { continue }
             let counts: ShardCounts = reasons.counts(of: service.name)
+            leased[question] = counts.leased
             others += max(0, counts.pending + counts.bucketed - progress.accounts { $0.waits(for: question) })
             resultsPerAnswer = max(
                 resultsPerAnswer, service.settings.redundancy, service.settings.trust == .sampled ? 2 : 1)
@@ -115,7 +117,7 @@ private struct Obstacles {
         let start: Timestamp = record.questions.map(asked).max() ?? recheck
         dataset.timeLeftSeconds = TimeLeft(
             of: dataset, on: platform.definition.terms, earlier: record.questions.filter { asked($0) < start },
-            isRecheck: recheck > record.createdAt
+            leased: others > 0 ? [:] : leased, isRecheck: recheck > record.createdAt
         )?.seconds(
             in: reasons.totals.history, from: start, resultsPerAnswer: others > 0 ? nil : resultsPerAnswer, now: now)
         guard dataset.timeLeftSeconds == nil, others > Self.crowding * dataset.waiting else { return }

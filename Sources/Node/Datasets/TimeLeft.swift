@@ -11,6 +11,8 @@ struct TimeLeft {
         let waiting: Double
         /// For each answer.
         let requests: Double
+        /// The requests that are spent on answers which have not arrived.
+        var underWay: Double = 0
     }
 
     /// Fewer lists say nothing about the others.
@@ -22,8 +24,12 @@ struct TimeLeft {
 
     /// `nil` while too few lists are read.
     ///
-    /// - Parameter earlier: the questions that were asked before this round of work.
-    init?(of dataset: Dataset, on platform: PlatformTerms, earlier: [Question], isRecheck: Bool) {
+    /// - Parameters:
+    ///   - earlier: the questions that were asked before this round of work.
+    ///   - leased: the dataset's accounts that volunteers hold. Their lists count as half read.
+    init?(
+        of dataset: Dataset, on platform: PlatformTerms, earlier: [Question], leased: [Question: Int], isRecheck: Bool
+    ) {
         let questions: [(Question, Dataset.QuestionProgress)] = Question.allCases.compactMap { question in
             dataset.byQuestion?[question].map { (question, $0) }
         }
@@ -41,6 +47,9 @@ struct TimeLeft {
             reused -= old
             let done: Int = part.waiting == 0 && earlier.contains(question) ? 0 : part.done - old
             parts.append(Part(done: Double(done), waiting: Double(part.waiting), requests: requests))
+            if part.coverage != nil {
+                parts[parts.count - 1].underWay = Double(min(leased[question] ?? 0, part.waiting)) * requests / 2
+            }
         }
     }
 
@@ -60,6 +69,7 @@ struct TimeLeft {
             unexplained -= min(unexplained, count)
         }
         let left: Double = parts.reduce(0) { $0 + $1.waiting * $1.requests }
-        return left > 0 && done > 0 ? (seconds * left / done).rounded(.up) : nil
+        let underWay: Double = parts.reduce(0) { $0 + $1.underWay }
+        return left > 0 && done > 0 ? (seconds * left / (done + underWay)).rounded(.up) : nil
     }
 }
