@@ -257,6 +257,7 @@ let package = Package(
             name: "CoordinatorTests",
             dependencies: [
                 "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
+                "SeededRandom",
             ], path: "Tests/Unit/CoordinatorTests",
             swiftSettings: unoptimized
         ),
@@ -291,7 +292,7 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "HTTPServer", "Networking",
-                "Node", "Pages", "PeerNetwork", "SeededRandom", "Values",
+                "CheckClient", "Node", "Pages", "PeerNetwork", "SeededRandom", "Values",
                 "ShardStore", "Tables",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),

@@ -7,6 +7,12 @@ package struct BeginBackup: APIOperation {
         answers: .json(200, "The manifest"))
 }
 
+package struct NoteBackup: APIOperation {
+    package static let endpoint = Endpoint<Done>(
+        Self(), .POST, "/v1/backup/done", "Say that a backup is complete, for the metric of its age", access: .operator,
+        answers: .json(200, "Noted"), problems: [.conflict])
+}
+
 package struct TakeSnapshot: APIOperation {
     package static let endpoint = Endpoint<ShardSnapshot>(
         Self(), .POST, "/v1/backup/shards/{id}", "Take a snapshot of a shard, to be read within a minute",
@@ -36,6 +42,8 @@ package struct ReadSnapshot: APIOperation {
 extension Call {
     /// The manifest of a new backup.
     package static var backup: Call<Backup> { .init(BeginBackup()) }
+
+    package static var noteBackup: Call<Done> { .init(NoteBackup()) }
 
     /// Takes a snapshot of a shard. The answer comes once the shard is copied, which may take an hour.
     package static func takeSnapshot(ofShard shard: Int) -> Self where Answer == ShardSnapshot {

@@ -113,6 +113,8 @@ public struct Cluster: Model {
         public var version: String?
         /// `true` if its disk does not answer. Its health is `suspect` then.
         public var diskStalled: Bool?
+        /// The members that it reaches by TCP, but gets no UDP from; `nil` if there are none.
+        public var noUDPFrom: [String]?
 
         package init() {}
     }
@@ -200,6 +202,8 @@ public struct Cluster: Model {
     public var underReplicated = 0
     /// How many more nodes may fail, whichever they are, before a shard stops serving; `nil` from older nodes.
     @Always public var survivesFailures: Int? = nil
+    /// `true` if the answering node reaches no majority. The members that it calls dead may be serving.
+    public var minority: Bool?
 
     package static let schemaNote =
         "underReplicated: shards with an unreachable voter; survivesFailures: how many more nodes may fail"

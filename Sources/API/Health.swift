@@ -51,6 +51,8 @@ package struct Readiness: Model {
 package struct Authority: Model {
     package var certificate = ""
     package var members: [MemberKey] = []
+    /// Earlier authorities, oldest first, each followed by its signature of the next one; PEM.
+    package var succession: String?
 
     package static let schemaNote = "certificate: PEM; key: SHA-256 of the member's SubjectPublicKeyInfo, hex"
     package init() {}

@@ -12,6 +12,8 @@ package enum Limits {
     static let connectSeconds = 5.0
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     static let authorityCheckSeconds = 3600.0
+    /// How often it asks who the members are. A cluster that has grown is known before a node is likely to fail.
+    static let memberCheckSeconds: Double = 15
     /// How soon it checks after a refused certificate. The removal of a compromised node leaves no day of grace.
     static let authorityRetrySeconds = 5.0
     /// The first retry delay after all nodes have failed.

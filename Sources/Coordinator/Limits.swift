@@ -133,6 +133,13 @@ package enum Limits {
     static let members = 400
     /// Removed nodes that are remembered and refused. Far more than ever leave a cluster.
     static let removedNodes = 4096
+    /// Their names, and cluster secrets that have ended, which are remembered too.
+    static let removedNames: Int = 1024
+    /// Removals that an invite link outlasts. Each leaves a kilobyte of certificates in the registry.
+    static let successions: Int = 16
+    /// A linked member without a datagram for this long, and two seconds more for each member, is cut off from UDP. A member
+    /// probes each other one at least once in two rounds.
+    static let gossipSilence: Duration = .seconds(10)
     /// Join tokens that are neither expired nor used up.
     static let joinTokens = 1000
     /// Gossip keys accepted for decryption: the previous, the current and the next.

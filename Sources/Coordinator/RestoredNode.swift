@@ -45,6 +45,8 @@ package struct NodeIdentity: Sendable {
     package var node: NodeID
     /// SHA-256 of the node's public key, by which peers authenticate it.
     package var key: [UInt8] = []
+    /// A digest of the cluster secret that the node was started with; empty without one.
+    package var secretDigest: [UInt8] = []
     /// The cluster's id.
     package var cluster: String
     package var name: String

@@ -80,7 +80,7 @@ package enum Files {
     static func names(in path: String) -> [String] {
         (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
     }
-    static func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
+    package static func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
     static func remove(_ path: String) throws { if exists(path) { try FileManager.default.removeItem(atPath: path) } }
 
     /// Replaces a file. Readers see the old contents or the new ones.

@@ -32,4 +32,6 @@ package enum StateVersion {
     package static let jobs: UInt32 = 8
     /// Added leases that are shorter than their service's. From this version on, no cool-down keeps a vouched client idle.
     package static let shortLeases: UInt32 = 8
+    /// Added cluster secrets, the names of removed nodes, invite links that outlast a removal, and the last backup's time.
+    package static let clusterSecret: UInt32 = 8
 }

@@ -24,7 +24,7 @@ struct Dmcheck: AsyncParsableCommand {
         version: ProgramVersion.text,
         subcommands: [
             CheckCommand.self, DatasetCommand.self, StartCommand.self, OpenCommand.self, WorkCommand.self,
-            JoinTokenCommand.self,
+            JoinTokenCommand.self, ClusterSecretCommand.self,
             NodeCommand.self, ShardCommand.self,
             UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,
             CountsCommand.self, LimitsCommand.self, StatsCommand.self, ExportCommand.self, BackupCommand.self,

@@ -5,7 +5,7 @@ import NIOCore
 import NIOSSL
 import Synchronization
 
-/// Keeps a client's authority file up to date. The cluster replaces its authority whenever a node is removed, and the
+/// Keeps a client's authority file and its list of nodes up to date. The cluster replaces its authority whenever a node is removed, and the
 /// old one stops verifying the nodes a day later.
 ///
 /// On first contact, the members' keys are pinned in a file beside it. They never change. Afterwards, a new authority
@@ -20,7 +20,7 @@ package struct AuthorityUpdate: Sendable {
     private var membersFile: String { file + ".members" }
 
     /// The addresses of the remembered members.
-    package var knownNodes: [NodeAddress] { remembered().compactMap { try? NodeAddress("https://\($0.http)") } }
+    package var knownNodes: [NodeAddress] { remembered().compactMap(\.address) }
 
     /// Asks the cluster for its current authority and updates the file. The client then trusts the file's contents,
     /// also when an operator has replaced it.
@@ -31,6 +31,7 @@ package struct AuthorityUpdate: Sendable {
     package func check(_ client: ClusterClient) async throws(ClientError) -> Bool {
         try client.reloadTrust()
         let known = remembered()
+        learn(known, for: client)
         var believed: Authority?
         var distrust: String?
         do {
@@ -40,6 +41,7 @@ package struct AuthorityUpdate: Sendable {
         } catch {
             // That node gave no usable answer. The next call to the cluster reports the reason.
         }
+        learn(believed?.members ?? [], for: client)
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
         // A single node is trusted only at first contact, because a removed node would keep naming the old authority.
         if let believed, isPresent, known.isEmpty {
@@ -55,6 +57,7 @@ package struct AuthorityUpdate: Sendable {
                 try client.reloadTrust()
             }
             remember(confirmed.members)
+            learn(confirmed.members, for: client)
             return isNew
         }
         // Otherwise no node is reachable, or the new authority is still cross-signed by the old one.
@@ -65,17 +68,30 @@ package struct AuthorityUpdate: Sendable {
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
-    /// Calls ``check(_:)`` every hour, and soon after a certificate was refused, until the task is cancelled.
+    /// An address needs no confirmation, since the node there must show a trusted certificate.
+    private func learn(_ members: [MemberKey], for client: ClusterClient) {
+        guard client.nodes.allSatisfy({ $0.description.hasPrefix("https:") }) else { return }
+        client.learn(members.compactMap(\.address))
+    }
+
+    /// Calls ``check(_:)`` every hour, and soon after the members have changed or a certificate was refused, until the task
+    /// is cancelled.
     ///
     /// - Returns: the error that ended the checks, if any.
     package func follow(_ client: ClusterClient) async -> ClientError? {
-        var checked = ContinuousClock.now
+        var (checked, asked) = (ContinuousClock.now, ContinuousClock.now)
         while (try? await Task.sleep(for: .seconds(Limits.authorityRetrySeconds))) != nil {
             if checked.duration(to: .now) >= .seconds(Limits.authorityCheckSeconds) {
                 checked = .now
                 do throws(ClientError) { _ = try await check(client) } catch { return error }
             } else if client.sawUntrustedNode.exchange(false, ordering: .relaxed) {
                 // The members may not agree yet. Only the hourly check gives up.
+                _ = try? await check(client)
+            } else if asked.duration(to: .now) >= .seconds(Limits.memberCheckSeconds) {
+                asked = .now
+                guard let members = try? await client.send(.authority).members, members != remembered() else {
+                    continue
+                }
                 _ = try? await check(client)
             }
         }
@@ -88,7 +104,7 @@ package struct AuthorityUpdate: Sendable {
     private func confirmed(by members: [MemberKey], proxies: ProxySettings) async -> Authority? {
         guard !members.isEmpty else { return nil }
         return await withTaskGroup(of: Authority?.self) { group in
-            for member in members { group.addTask { await ask(member, proxies: proxies) } }
+            for member in members { group.addTask { await Self.ask(member, proxies: proxies) } }
             defer { group.cancelAll() }
             var votes: [Authority: Int] = [:]
             for await case let answer? in group {
@@ -100,8 +116,8 @@ package struct AuthorityUpdate: Sendable {
     }
 
     /// The member's answer; `nil` if the call fails or the server's key does not match.
-    private func ask(_ member: MemberKey, proxies: ProxySettings) async -> Authority? {
-        guard let node = try? NodeAddress("https://\(member.http)") else { return nil }
+    static func ask(_ member: MemberKey, proxies: ProxySettings) async -> Authority? {
+        guard let node = member.address else { return nil }
         if let answer = try? await Self.fetch(from: node, key: member.key, proxies: proxies) { return answer }
         // Under its own name the member may show a public certificate, which has another key.
         guard let alias = NodeAlias(node) else { return nil }
@@ -179,5 +195,42 @@ package struct AuthorityUpdate: Sendable {
     /// The fingerprint of the certificate's key, by which members are known.
     package static func key(of certificate: NIOSSLCertificate) throws -> String {
         SHA256.hash(try certificate.extractPublicKey().toSPKIBytes()).hex
+    }
+}
+
+extension MemberKey {
+    /// `nil` for a member that lets the system choose its port.
+    var address: NodeAddress? { http.hasSuffix(":0") ? nil : try? NodeAddress("https://\(http)") }
+}
+
+extension ClusterClient {
+    /// Whether one of the other `members` says that `member` is none any more. It sends them no credential.
+    package func isGone(_ member: MemberKey, accordingTo members: [MemberKey]) async -> Bool {
+        let isPlain: Bool = nodes.allSatisfy { $0.description.hasPrefix("http:") && $0.isLoopback }
+        for other in members where other != member {
+            var answer: Authority? = await AuthorityUpdate.ask(other, proxies: proxies)
+            if answer == nil, isPlain, let node = try? NodeAddress("http://\(other.http)"), node.isLoopback {
+                answer = try? await AuthorityUpdate.fetch(from: node, proxies: proxies)
+            }
+            if answer?.members.contains(where: { $0.key == member.key }) == false { return true }
+        }
+        return false
+    }
+}
+
+extension Authority {
+    /// The present certificate, if the authority with this fingerprint is it, or has signed its way to it.
+    package func certificate(following fingerprint: String?) -> Certificate? {
+        guard let present = try? Certificate.all(inPEM: certificate).first else { return nil }
+        let chain: [Certificate] = (try? Certificate.all(inPEM: succession ?? "")) ?? []
+        var trusted: PublicKey?
+        for place in stride(from: 0, to: chain.count - 1, by: 2) {
+            if chain[place].fingerprint.hex == fingerprint { trusted = chain[place].publicKey }
+            // A cross-certificate ends after a day, but stays a proof of who followed whom.
+            let next: Certificate = chain[place + 1]
+            trusted = trusted.flatMap { next.isAuthority && next.isSigned(by: $0) ? next.publicKey : nil }
+        }
+        let follows: Bool = present.publicKey == trusted && present.isSigned(by: present.publicKey)
+        return present.fingerprint.hex == fingerprint || follows ? present : nil
     }
 }

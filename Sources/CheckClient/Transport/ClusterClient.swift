@@ -19,14 +19,14 @@ import Synchronization
 /// ```
 public final class ClusterClient: Sendable {
     /// The nodes, in the order in which they are tried.
-    public let nodes: [NodeAddress]
-    /// How each node is reached, in the order of `nodes`.
-    private let routes: [NodeRoute]
-    /// The proxy settings, for members that are not in ``nodes``.
+    public var nodes: [NodeAddress] { routes.map(\.node) }
+    /// How each node is reached. Routes are only added, so an index stays valid.
+    var routes: [NodeRoute] { known.withLock { $0 } }
+    private let known: Mutex<[NodeRoute]>
+    /// What the connections to a further node are made with.
+    private let configuration: HTTPClient.Configuration
     let proxies: ProxySettings
     private let trust: Trust
-    /// The server names that ``Trust/pinned(file:)`` uses.
-    let aliases: [NodeAddress: NodeAlias]
     package let credential: Credential?
     package let patience: Double
     /// The index of the node that answered last. Races between calls are harmless, because any value is valid.
@@ -62,26 +62,15 @@ public final class ClusterClient: Sendable {
         guard !nodes.isEmpty else { throw .badInput("no URL of a node is given; write --url https://HOST:PORT") }
         var configuration = HTTPClient.Configuration.singleAttempt()
         configuration.tlsConfiguration = try trust.configuration(for: nodes)
-        var aliases: [NodeAddress: NodeAlias] = [:]
-        if case .pinned = trust {
-            for (number, node) in nodes.enumerated() { aliases[node] = NodeAlias(node, number: number) }
-        }
-        for alias in aliases.values { configuration.dnsOverride[alias.name] = alias.host }
         configuration.httpVersion = .http1Only
         // Ends a stream whose server has disappeared.
         configuration.timeout.read = .seconds(Int64(Limits.streamSeconds))
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = connections
         var servers: [ProxyServer?] = []
         for node in nodes { servers.append(try proxies.proxy(to: node.description)) }
-        var clients: [ProxyServer?: HTTPClient] = [:]
-        for server in Set(servers) {
-            configuration.proxy = server?.configuration
-            clients[server] = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-        }
-        routes = servers.compactMap { server in clients[server].map { NodeRoute(http: $0, proxy: server) } }
-        self.nodes = nodes
+        known = Mutex(zip(nodes, servers).map { NodeRoute(to: $0, by: $1, trust, configuration) })
+        self.configuration = configuration
         self.trust = trust
-        self.aliases = aliases
         self.proxies = proxies
         self.credential = credential
         patience = patienceSeconds ?? Limits.patienceSeconds
@@ -96,12 +85,19 @@ public final class ClusterClient: Sendable {
     /// The TLS configuration that each request must use instead of the initial one, if any.
     var tlsConfiguration: TLSConfiguration? { changedTrust.withLock { $0 } }
 
-    /// How `node`, one of ``nodes``, is reached.
-    func route(to node: NodeAddress) -> NodeRoute { routes[nodes.firstIndex(of: node) ?? 0] }
+    /// Also tries these nodes from now on, after the others.
+    package func learn(_ members: [NodeAddress]) {
+        known.withLock { routes in
+            for node in members where routes.count < Limits.nodes && !routes.contains(where: { $0.node == node }) {
+                // A node without a usable proxy setting is left out.
+                try? routes.append(NodeRoute(to: node, by: proxies.proxy(to: node.description), trust, configuration))
+            }
+        }
+    }
 
     /// Closes the connections. Calls under way end with an error.
     public func close() async {
-        // Nodes may share a route. The only possible error is a second shutdown, which is harmless.
+        // The only possible error is a second shutdown, which is harmless.
         for route in routes { try? await route.http.shutdown() }
     }
 
@@ -122,8 +118,20 @@ public final class ClusterClient: Sendable {
 
 /// The connections to a node, and the proxy on the way, if there is one.
 struct NodeRoute: Sendable {
+    let node: NodeAddress
     let http: HTTPClient
     let proxy: ProxyServer?
+    /// The server name that ``Trust/pinned(file:)`` uses.
+    let alias: NodeAlias?
+
+    init(to node: NodeAddress, by proxy: ProxyServer?, _ trust: Trust, _ shared: HTTPClient.Configuration) {
+        var configuration: HTTPClient.Configuration = shared
+        alias = if case .pinned = trust { NodeAlias(node) } else { nil }
+        if let alias { configuration.dnsOverride = [alias.name: alias.host] }
+        configuration.proxy = proxy?.configuration
+        (self.node, self.proxy) = (node, proxy)
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }
 }
 
 /// The id and secret of a client or an operator.

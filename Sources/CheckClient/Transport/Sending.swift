@@ -31,7 +31,24 @@ extension ClusterClient {
         return (reply.answer, reply.isCreated)
     }
 
-    func exchange<Answer>(_ call: Call<Answer>) async throws(ClientError) -> Reply<Answer> {
+    /// The cluster as a node sees it that finds it healthy, or else one that reaches a majority. A node that is cut off
+    /// would call the others dead.
+    package func view(digest: Bool = false) async throws(ClientError) -> Verbatim<Cluster> {
+        let call: Call<Verbatim<Cluster>> = Call.cluster(digest: digest).verbatim
+        var best: Verbatim<Cluster> = try await send(call)
+        let first: Int = preferred.load(ordering: .relaxed)
+        for place in routes.indices where place != first && !best.value.healthy {
+            guard let other = try? await exchange(call, onlyAt: place).answer,
+                other.value.healthy || best.value.minority == true && other.value.minority != true
+            else { continue }
+            best = other
+            preferred.store(place, ordering: .relaxed)
+        }
+        return best
+    }
+
+    /// - Parameter place: the one node to try, once.
+    func exchange<Answer>(_ call: Call<Answer>, onlyAt place: Int? = nil) async throws(ClientError) -> Reply<Answer> {
         var call = call
         if call.takesIdempotencyKey, call.idempotencyKey == nil {
             call.idempotencyKey = UUID().uuidString
@@ -39,9 +56,8 @@ extension ClusterClient {
         let body = try encoded(call.body)
         let timeout = Limits.attemptSeconds + Double(call.waitSeconds)
         let final = call
-        return try await failingOver { (node) async throws(AttemptError) in
-            let request = self.request(final, at: node, body: body)
-            let route = self.route(to: node)
+        return try await failingOver(onlyAt: place) { (route) async throws(AttemptError) in
+            let request = self.request(final, at: route, body: body)
             let answer: (response: HTTPClientResponse, bytes: [UInt8])
             do {
                 answer = try await withDeadline(seconds: timeout) {
@@ -49,7 +65,7 @@ extension ClusterClient {
                     return (response, try await response.collected())
                 }
             } catch {
-                let attempt = AttemptError(error, at: node, by: route.proxy)
+                let attempt = AttemptError(error, at: route.node, by: route.proxy)
                 if case .untrusted = attempt.error { self.sawUntrustedNode.store(true, ordering: .relaxed) }
                 throw attempt
             }
@@ -66,8 +82,8 @@ extension ClusterClient {
         }
     }
 
-    private func request<Answer>(_ call: Call<Answer>, at node: NodeAddress, body: [UInt8]?) -> HTTPClientRequest {
-        let alias = aliases[node]
+    private func request<Answer>(_ call: Call<Answer>, at route: NodeRoute, body: [UInt8]?) -> HTTPClientRequest {
+        let (node, alias) = (route.node, route.alias)
         var request = HTTPClientRequest(url: (alias?.url ?? node.description) + call.target)
         request.method = HTTPMethod(rawValue: call.method.rawValue)
         request.headers.add(name: "accept", value: "application/json, application/problem+json")
@@ -99,26 +115,27 @@ extension ClusterClient {
 
     /// Runs `attempt` against successive nodes, as ``FailOver`` directs.
     private func failingOver<Result: Sendable>(
-        _ attempt: (NodeAddress) async throws(AttemptError) -> Result
+        onlyAt place: Int? = nil, _ attempt: (NodeRoute) async throws(AttemptError) -> Result
     ) async throws(ClientError) -> Result {
         let clock = ContinuousClock()
         let start = clock.now
         func now() -> Double { (clock.now - start) / .seconds(1) }
+        let routes: [NodeRoute] = routes
         var failOver = FailOver(
-            nodes: nodes.count, first: preferred.load(ordering: .relaxed), now: 0, patience: patience)
+            nodes: routes.count, first: place ?? preferred.load(ordering: .relaxed), now: 0, patience: patience)
         // Prefer an error with a Retry-After, because it is more informative.
         var told: ClientError?
         while true {
             let failed: AttemptError
             do {
-                let result = try await attempt(nodes[failOver.node])
-                preferred.store(failOver.node, ordering: .relaxed)
+                let result = try await attempt(routes[failOver.node])
+                if place == nil { preferred.store(failOver.node, ordering: .relaxed) }
                 return result
             } catch {
                 failed = error
             }
             guard !Task.isCancelled else { throw .cancelled }
-            guard let failure = failed.failure else { throw failed.error }
+            guard let failure = failed.failure, place == nil else { throw failed.error }
             if failed.error.retryAfter != nil { told = failed.error }
             switch failOver.after(failure, now: now()) {
             case .send: continue
@@ -213,19 +230,19 @@ extension ClusterClient {
     package func upload<Pieces: AsyncSequence & Sendable, Answer>(
         _ pieces: Pieces, as contentType: String = "application/octet-stream", to call: Call<Answer>
     ) async throws(ClientError) -> Verbatim<Answer> where Pieces.Element == [UInt8] {
-        let node = try await readyNode()
-        var request = request(call, at: node, body: nil)
+        let route: NodeRoute = try await readyRoute()
+        var request = request(call, at: route, body: nil)
         request.headers.add(name: "content-type", value: contentType)
         request.body = .stream(pieces.map { ByteBuffer(bytes: $0) }, length: .unknown)
         do {
-            let response = try await route(to: node).http
+            let response = try await route.http
                 .execute(request, timeout: .seconds(Int64(Limits.streamSeconds)))
             let bytes = try await response.collected()
             return try Self.read(Verbatim<Answer>.self, response, bytes).answer
         } catch let failed as AttemptError {
             throw failed.error
         } catch {
-            throw AttemptError(error, at: node, by: self.route(to: node).proxy).error
+            throw AttemptError(error, at: route.node, by: route.proxy).error
         }
     }
 
@@ -264,9 +281,8 @@ extension ClusterClient {
     private func download<Result: Sendable>(
         _ call: Call<Done>, seconds: Double, endMark: String? = nil, read: (HTTPClientResponse) async throws -> Result
     ) async throws(ClientError) -> Result {
-        try await failingOver { (node) async throws(AttemptError) in
-            let route = self.route(to: node)
-            var request = self.request(call, at: node, body: nil)
+        try await failingOver { (route) async throws(AttemptError) in
+            var request = self.request(call, at: route, body: nil)
             request.headers.replaceOrAdd(name: "accept", value: "*/*")
             if let endMark { request.headers.add(name: EndMark.field, value: endMark) }
             do {
@@ -274,15 +290,17 @@ extension ClusterClient {
                 guard response.status == .ok else { throw AttemptError(response, try await response.collected()) }
                 return try await read(response)
             } catch {
-                throw error as? AttemptError ?? AttemptError(error, at: node, by: route.proxy)
+                throw error as? AttemptError ?? AttemptError(error, at: route.node, by: route.proxy)
             }
         }
     }
 
-    /// Finds a responsive node. An upload cannot fail over, because its stream can be read only once.
-    private func readyNode() async throws(ClientError) -> NodeAddress {
-        _ = try await exchange(.health)
-        return nodes[preferred.load(ordering: .relaxed) % nodes.count]
+    /// Finds a node that can serve, or else one that answers. An upload cannot fail over, because its stream can be read
+    /// only once.
+    private func readyRoute() async throws(ClientError) -> NodeRoute {
+        let isReady: Bool = routes.count > 1 ? (try? await exchange(.readiness)) != nil : false
+        if !isReady { _ = try await exchange(.health) }
+        return routes[preferred.load(ordering: .relaxed) % routes.count]
     }
 }
 

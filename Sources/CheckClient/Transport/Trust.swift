@@ -68,13 +68,11 @@ struct NodeAlias: Sendable {
     let url: String
 
     /// `nil` for an IP address or plain HTTP: then the client sends no server name.
-    ///
-    /// - Parameter number: distinguishes the nodes of one client.
-    init?(_ node: NodeAddress, number: Int = 0) {
+    init?(_ node: NodeAddress) {
         guard let host = node.hostName, let parts = URLComponents(string: node.description), parts.scheme == "https"
         else { return nil }
         self.host = host
-        name = "node\(number).dmcheck.invalid"
+        name = "node0.dmcheck.invalid"
         url = "https://\(name):\(parts.port ?? 443)"
     }
 }

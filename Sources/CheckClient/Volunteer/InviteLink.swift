@@ -49,7 +49,7 @@ package struct InviteLink: Hashable, Sendable {
     /// The invite in `text`, which is a link or the invite itself.
     package static func invite(in text: String) -> String { (try? InviteLink(text))?.invite ?? text }
 
-    /// Downloads the certificate that has the link's fingerprint to `file`. The requests carry no secret.
+    /// Downloads the certificate that has the link's fingerprint, or its successor's, to `file`. The requests carry no secret.
     ///
     /// An existing file is kept: ``AuthorityUpdate`` may have replaced its authority with a newer one.
     ///
@@ -59,16 +59,14 @@ package struct InviteLink: Hashable, Sendable {
         var failure = ""
         var hasMismatch = false
         for node in nodes {
-            let pem: String
+            let authority: Authority
             do {
-                pem = try await AuthorityUpdate.fetch(from: node, proxies: proxies).certificate
+                authority = try await AuthorityUpdate.fetch(from: node, proxies: proxies)
             } catch {
                 failure = "\(node): \(error is DecodingError ? "unexpected answer" : AttemptError.reason(error))"
                 continue
             }
-            guard let certificate = try? Certificate.all(inPEM: pem).first,
-                certificate.fingerprint.hex == fingerprint
-            else {
+            guard let certificate = authority.certificate(following: fingerprint) else {
                 hasMismatch = true
                 continue
             }

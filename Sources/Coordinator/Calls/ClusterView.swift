@@ -25,6 +25,8 @@ package struct ClusterView: Hashable, Sendable {
     package var survivesFailures: Int = 0
     /// The voters that each shard should have.
     package var replicationFactor: Int = 0
+    /// Whether this node reaches too few members to know how the cluster is.
+    package var isMinority: Bool = false
 
     /// A member's state in the registry.
     package enum MemberState: String, Hashable, Sendable, CodedByProxy { case joining, active, draining, lost }
@@ -56,6 +58,8 @@ package struct ClusterView: Hashable, Sendable {
         package var programVersion: String
         /// Whether its disk does not answer. It is `suspect` then, although it answers gossip.
         package var isDiskStalled: Bool = false
+        /// The members that it has a link to, but gets no datagram from.
+        package var unheard: [NodeID] = []
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""

@@ -19,8 +19,10 @@ package struct JoiningNode: Hashable, Sendable {
     package var zone: String
     /// The node's relative share of the shards.
     package var weight: Int
-    /// SHA-256 of its token's secret.
+    /// SHA-256 of its token's secret, or with `isBySecret` the digest of the cluster secret.
     package var tokenDigest: [UInt8]
+    /// Whether it has proved the cluster secret instead of a join token.
+    package var isBySecret: Bool = false
     /// The newest version of commands that its program applies.
     package var stateVersion: UInt32
 
@@ -60,10 +62,19 @@ package struct JoinCall: CoordinatorCall, Operation {
         switch step {
         case .refreshed:
             try reply.expect(registry: .current)
-            let member = Registry.Member(
+            var member = Registry.Member(
                 node: newcomer.node, key: newcomer.key, name: newcomer.name, http: newcomer.http, peer: newcomer.peer,
                 zone: newcomer.zone, weight: newcomer.weight, state: .joining, stateVersion: newcomer.stateVersion)
-            node.admit(.join(member, digest: newcomer.tokenDigest), then(.joined))
+            guard newcomer.isBySecret else {
+                return node.admit(.join(member, digest: newcomer.tokenDigest), then(.joined))
+            }
+            if let old = node.registry.member(named: member.name), old.node != member.node,
+                node.health(of: old.node) != .dead
+            {
+                throw .conflict("a member named \(member.name) is running; only one that is dead is replaced")
+            }
+            member.secretDigest = newcomer.tokenDigest
+            node.admit(.joinBySecret(member), then(.joined))
         case .joined:
             try reply.expect(registry: .done)
             guard node.registry.member(newcomer.node) != nil else {

@@ -125,7 +125,7 @@ extension RegistryCommand {
         case .putSettings, .patchSettings, .putService, .setServiceState: true
         case .found, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState, .removeMember, .addReplica,
             .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey, .raiseStateVersion,
-            .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket:
+            .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket, .joinBySecret, .noteBackup:
             false
         }
     }
@@ -136,6 +136,7 @@ extension RegistryCommand {
         case .putSettings(let settings): Needs(version: SettingsChange(settings).stateVersion)
         case .patchSettings(let change): Needs(version: change.stateVersion)
         case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
+        case .joinBySecret, .noteBackup: Needs(version: StateVersion.clusterSecret)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
             .raiseStateVersion, .changeOperator, .noteOperatorUse:

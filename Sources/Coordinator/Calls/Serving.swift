@@ -45,9 +45,20 @@ extension NodeState {
         return plan.work
     }
 
+    /// Whether the registry's leader and at least half of the members are out of reach.
+    var isMinority: Bool { registry.version > 0 && !reaches(0) && 2 * reachedMembers <= registry.members.count }
+
+    private var reachedMembers: Int {
+        registry.members.count { $0.node == identity.node || peers.isConnected($0.node) }
+    }
+
     var obstacles: [String] {
         var reasons: [String] = []
         if registry.version == 0 { reasons.append("there is no registry yet") }
+        if isMinority {
+            reasons.append(
+                "this node is in a minority: it reaches \(reachedMembers) of \(registry.members.count) members")
+        }
         if registry.members.count > 1, peers.nodes.isEmpty { reasons.append(Coordinator.cutOff) }
         if !reaches(0) { reasons.append("no leader reached for the registry") }
         let missing = shards.filter { !serves($0) }

@@ -18,6 +18,7 @@ extension ClusterView {
                 clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0,
                 programVersion: survey.reports[member.node]?.programVersion ?? "")
             shown.isDiskStalled = isStalled
+            shown.unheard = survey.reports[member.node]?.condition.unheard ?? []
             return shown
         }
         let registryMoves = survey.leadership(of: .registry).map {
@@ -32,6 +33,7 @@ extension ClusterView {
             underReplicated: shards.count { Self.isUnderReplicated($0, survey, in: node) })
         survivesFailures = registry.groups.map { Self.spareVoters(of: $0, survey, in: node) }.min() ?? 0
         replicationFactor = registry.replicationFactor
+        isMinority = node.isMinority
     }
 
     /// The voters that the group has beyond its majority. One that is silent or cannot keep up does not count.

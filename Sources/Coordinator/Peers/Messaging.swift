@@ -42,7 +42,7 @@ extension NodeState {
     // MARK: Links
 
     mutating func connected(to node: NodeID) {
-        peers.connect(node)
+        peers.connect(node, at: now.monotonic)
         peers.sendContacts(to: node, registry: registry)
         announce(groups.indices.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)
@@ -122,6 +122,7 @@ extension NodeState {
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
         report.condition.isDiskStalled = isDiskStalled
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
+        report.condition.unheard = peers.unheard(registry: registry, at: now.monotonic)
         return report
     }
 

@@ -1,6 +1,7 @@
 import Checks
 import Coding
 import Consensus
+import HashRing
 import Wire
 
 /// The groups that a node leads. Sent to all peers about once a second and after changes.
@@ -158,15 +159,19 @@ package struct NodeReport: Sendable, PackedRecord {
         }
     }
 
-    /// What the node's disk is doing.
+    /// What the node's disk and network are doing.
     package struct Condition: Hashable, Sendable, NumberedRecord {
         /// Whether a read or write has not ended for a long time.
         package var isDiskStalled: Bool = false
         /// The groups whose digests are being computed.
         package var digesting: [GroupKey] = []
+        /// The linked members from which no datagram arrives.
+        package var unheard: [NodeID] = []
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-            try Self(isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting))
+            try Self(
+                isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting),
+                unheard: coder.repeated(3, \.unheard))
         }
     }
 

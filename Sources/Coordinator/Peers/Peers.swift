@@ -9,6 +9,8 @@ struct Peers: Sendable {
     private(set) var gossip: Gossip
     /// The peers with a working link.
     private var connected: Set<NodeID> = []
+    /// When each linked peer's latest datagram came, or else its link.
+    private var heard: [NodeID: Duration] = [:]
     /// The peers that this node dials and accepts.
     private(set) var dialed: [NodeID: KnownPeer] = [:]
     /// Contacts from newer registries, by sender.
@@ -38,10 +40,20 @@ struct Peers: Sendable {
     /// The connected peers, sorted.
     var nodes: [NodeID] { connected.sorted() }
 
-    mutating func connect(_ node: NodeID) { connected.insert(node) }
+    /// The members with a working link from which no datagram arrives, sorted.
+    func unheard(registry: Registry, at now: Duration) -> [NodeID] {
+        let patience: Duration = Limits.gossipSilence + .seconds(2 * registry.members.count)
+        return nodes.filter { registry.member($0) != nil && now - (heard[$0] ?? now) > patience }
+    }
+
+    mutating func connect(_ node: NodeID, at now: Duration) {
+        connected.insert(node)
+        heard[node] = now
+    }
 
     mutating func disconnect(_ node: NodeID) {
         connected.remove(node)
+        heard[node] = nil
         outgoing[node] = nil
         consensus[node] = nil
     }
@@ -147,7 +159,9 @@ struct Peers: Sendable {
     mutating func handleDatagram(
         _ datagram: Datagram, from address: PeerAddress, registry: Registry, in agenda: inout Agenda
     ) {
-        guard registry.member(NodeID(rawValue: datagram.source.rawValue)) != nil else { return }
+        let sender = NodeID(rawValue: datagram.source.rawValue)
+        guard registry.member(sender) != nil else { return }
+        if isConnected(sender) { heard[sender] = agenda.now.monotonic }
         carryOut(
             gossip.membership.receive(datagram, from: address, now: agenda.now.monotonic), registry: registry,
             in: &agenda)

@@ -56,6 +56,9 @@ package struct ClusterSecrets: Hashable, Sendable, NumberedRecord {
     /// Certificates that lead from the present authority back to earlier ones, newest first, DER. Each is valid for a
     /// day.
     package var crossCertificates: [[UInt8]] = []
+    /// Earlier authorities, oldest first, each followed by its cross-certificate for the next, DER. With them an invite link's
+    /// fingerprint leads to the present authority.
+    package var succession: [[UInt8]] = []
     /// The key that maps users, clients and networks to shards.
     package var placement: [UInt8] = []
     /// The key for hashing the names of deleted users.
@@ -110,6 +113,13 @@ package struct ClusterSecrets: Hashable, Sendable, NumberedRecord {
         return true
     }
 
+    /// Keeps the present authority for invite links. A compromised one ends them all.
+    mutating func noteSuccession(to next: Authority) {
+        succession =
+            next.crossCertificate.isEmpty
+            ? [] : succession.suffix(2 * (Limits.successions - 1)) + [authorityCertificate, next.crossCertificate]
+    }
+
     /// Installs the next authority. `crossCertificates` link it to earlier ones for clients that still trust those.
     mutating func install(_ next: Authority) {
         authorityCertificate = next.certificate
@@ -129,6 +139,7 @@ package struct ClusterSecrets: Hashable, Sendable, NumberedRecord {
         secrets.sealing = try coder.field(6, \.sealing)
         secrets.sealingSince = try coder.field(7, \.sealingSince)
         secrets.crossCertificates = try coder.repeated(8, \.crossCertificates)
+        secrets.succession = try coder.repeated(9, \.succession)
         return secrets
     }
 }

@@ -34,7 +34,8 @@ extension Registry.Member {
         self.init(
             node: identity.node, key: identity.key, name: identity.name, http: identity.http, peer: identity.peer,
             zone: identity.zone,
-            weight: identity.weight, state: .active, stateVersion: identity.stateVersion)
+            weight: identity.weight, state: .active, stateVersion: identity.stateVersion,
+            secretDigest: identity.secretDigest)
     }
 }
 
@@ -74,6 +75,7 @@ extension Registry {
         registry.revokedOperators = []
         registry.joinTokens = []
         registry.removed = []
+        registry.removedNames = []
         registry.pins = []
         registry.shardCount = 0
         var member = founder

@@ -36,11 +36,7 @@ extension Registry {
             joinTokens[position].nodes.contains(newcomer.node)
                 || joinTokens[position].nodes.count < joinTokens[position].uses
         else { return .refused(.noJoinToken) }
-        guard !removed.contains(newcomer.node) else { return .refused(.removedNode) }
-        guard newcomer.stateVersion >= stateVersion else { return .refused(.tooOld) }
-        guard members.allSatisfy({ ($0.node == newcomer.node) == ($0.key == newcomer.key) }) else {
-            return .refused(.otherKey)
-        }
+        if let refusal = refusal(of: newcomer) { return .refused(refusal) }
         if let known = member(newcomer.node) {
             let outcome = put(updated(known, by: newcomer))
             if case .done = outcome { noteUse(ofTokenAt: position, by: newcomer.node) }
@@ -50,14 +46,26 @@ extension Registry {
         guard member(named: newcomer.name) == nil else { return .refused(.nameTaken) }
         guard members.count < Limits.members else { return .refused(.tooManyMembers) }
         noteUse(ofTokenAt: position, by: newcomer.node)
+        removedNames.removeAll { $0 == newcomer.name }
+        insert(newcomer, as: .joining)
+        return .done
+    }
+
+    /// Why the node cannot be a member, whatever admits it.
+    func refusal(of newcomer: Member) -> RegistryRefusal? {
+        guard !removed.contains(newcomer.node) else { return .removedNode }
+        guard newcomer.stateVersion >= stateVersion else { return .tooOld }
+        return members.allSatisfy { ($0.node == newcomer.node) == ($0.key == newcomer.key) } ? nil : .otherKey
+    }
+
+    mutating func insert(_ newcomer: Member, as state: ClusterView.MemberState) {
         var member = newcomer
-        member.state = .joining
+        member.state = state
         member.isLeaving = false
         member.joined = version + 1
         members.insert(member, at: members.firstIndex { $0.node > member.node } ?? members.endIndex)
         insertReplica(of: .registry, on: member.node)
         changed(configuration: false)
-        return .done
     }
 
     private mutating func noteUse(ofTokenAt position: Int, by node: NodeID) {
@@ -79,10 +87,11 @@ extension Registry {
         var member = own.withClusterFields(of: known)
         let isTaken = members.contains { $0.node != known.node && $0.name == own.name }
         if isTaken || !Member.isName(own.name) { member.name = known.name }
+        if stateVersion < StateVersion.clusterSecret { member.secretDigest = [] }
         return member
     }
 
-    private mutating func put(_ member: Member) -> RegistryOutcome {
+    mutating func put(_ member: Member) -> RegistryOutcome {
         guard let position = members.firstIndex(where: { $0.node == member.node }) else {
             return .refused(.unknownMember)
         }
@@ -109,6 +118,7 @@ extension Registry {
                 return .refused(.onlyItsOperator)
             }
         }
+        if leaving { bar(member, isCompromised: isCompromised) }
         member.state = state
         member.isLeaving = member.isLeaving || leaving
         member.isCompromised = member.isCompromised || isCompromised
@@ -138,7 +148,11 @@ extension Registry {
     mutating func remove(_ node: NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority) -> RegistryOutcome {
         guard let position = members.firstIndex(where: { $0.node == node }) else { return .done }
         guard members[position].isLeaving, !holdsAnything(node) else { return .refused(.stillHolding) }
-        members.remove(at: position)
+        let isCompromised: Bool = members.remove(at: position).isCompromised
+        if stateVersion >= StateVersion.clusterSecret {
+            secrets.noteSuccession(to: authority)
+            if isCompromised { for invite in invites { _ = revokeInvite(InviteID(digest: invite.digest)) } }
+        }
         revokeOperators(of: node)
         removed.append(node)
         if removed.count > Limits.removedNodes { removed.removeFirst() }

@@ -34,6 +34,8 @@ package struct Registry: Hashable, Sendable {
         package var isCompromised = false
         /// Its previous peer addresses, newest first. It may return to one of them.
         package var formerPeers: [String] = []
+        /// A digest of the cluster secret that it was started with; empty without one.
+        package var secretDigest: [UInt8] = []
     }
 
     /// Rises with every change; 0 before the founding.
@@ -65,6 +67,12 @@ package struct Registry: Hashable, Sendable {
     package internal(set) var nextReplica: UInt64 = 0
     /// Removed nodes, which may never join again, oldest first.
     package internal(set) var removed: [NodeID] = []
+    /// The names of nodes that an operator has removed, oldest first. Only a join token brings one back.
+    var removedNames: [String] = []
+    /// The digests of cluster secrets that a compromised node may have known, oldest first.
+    var endedSecrets: [[UInt8]] = []
+    /// When the latest complete backup was reported; 0 if none was.
+    package internal(set) var lastBackupAt = Timestamp(milliseconds: 0)
     /// In the order they were made.
     package internal(set) var joinTokens: [JoinToken] = []
     /// The leaders chosen by operators, sorted by shard. A pin is removed when its node is no longer active.
@@ -113,6 +121,7 @@ package struct Registry: Hashable, Sendable {
         case .patchSettings(let change): return put(settings.changed(by: change))
         case .layOut(let layout): return layOut(layout)
         case .join(let member, let digest): return join(member, with: digest)
+        case .joinBySecret(let member): return joinBySecret(member)
         case .setMemberState(let node, let state, let leaving, let isCompromised):
             return setState(node, state, leaving: leaving, isCompromised: isCompromised)
         case .removeMember(let node, let key, let authority):
@@ -126,6 +135,10 @@ package struct Registry: Hashable, Sendable {
         case .raiseStateVersion(let wanted): return raiseStateVersion(to: wanted)
         case .changeOperator(let change): return self.change(change)
         case .noteOperatorUse(let name): return noteUse(ofOperator: name)
+        case .noteBackup:
+            lastBackupAt = time
+            changed(configuration: false)
+            return .done
         }
     }
 
@@ -240,6 +253,9 @@ extension Registry: NumberedRecord {
         registry.stateVersion = try max(coder.field(19, \.stateVersion), 1)
         registry.revokedOperators = try coder.repeated(20, \.revokedOperators)
         registry.spentTickets = try coder.repeated(21, \.spentTickets)
+        registry.removedNames = try coder.repeated(22, \.removedNames)
+        registry.endedSecrets = try coder.repeated(23, \.endedSecrets)
+        registry.lastBackupAt = try coder.time(24, \.lastBackupAt)
         try coder.require(registry.shardCount <= ShardID.valid.upperBound, "shard count")
         return registry
     }
@@ -252,7 +268,8 @@ extension Registry.Member: NumberedRecord {
             http: coder.field(3, \.http), peer: coder.field(4, \.peer), zone: coder.field(5, \.zone),
             weight: coder.field(6, \.weight), state: coder.field(7, \.state), joined: coder.field(8, \.joined),
             isLeaving: coder.field(9, \.isLeaving), stateVersion: max(coder.field(10, \.stateVersion), 1),
-            isCompromised: coder.field(12, \.isCompromised), formerPeers: coder.repeated(13, \.formerPeers))
+            isCompromised: coder.field(12, \.isCompromised), formerPeers: coder.repeated(13, \.formerPeers),
+            secretDigest: coder.field(14, \.secretDigest))
         try coder.require(member.key.count == keyBytes, "member key")
         return member
     }

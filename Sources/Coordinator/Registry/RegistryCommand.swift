@@ -26,6 +26,8 @@ package enum RegistryCommand: Hashable, Sendable {
     case layOut(Layout)
     /// Adds a node, authorized by the digest of a join token.
     case join(Registry.Member, digest: [UInt8])
+    /// Adds a node that has proved the cluster secret. It replaces a member of the same name.
+    case joinBySecret(Registry.Member)
     case setMemberState(NodeID, ClusterView.MemberState, leaving: Bool, isCompromised: Bool = false)
     /// Removes a node permanently and rotates the gossip key and the authority.
     case removeMember(NodeID, gossipKey: [UInt8], authority: ClusterSecrets.Authority)
@@ -45,6 +47,8 @@ package enum RegistryCommand: Hashable, Sendable {
     case changeOperator(OperatorChange)
     /// The operator of that name has called.
     case noteOperatorUse(String)
+    /// A backup is complete.
+    case noteBackup
 }
 
 extension RegistryCommand: Numbered {
@@ -54,7 +58,7 @@ extension RegistryCommand: Numbered {
         case putMember = 9, layOut = 10, join = 11, setMemberState = 12, removeMember = 13, addReplica = 14
         case removeReplica = 15, createJoinToken = 16, rotateGossipKey = 17, patchSettings = 18, pin = 19
         case promoteGossipKey = 20, raiseStateVersion = 21, changeOperator = 30, noteOperatorUse = 31
-        case revokeInvite = 40, spendTicket = 41
+        case revokeInvite = 40, spendTicket = 41, joinBySecret = 50, noteBackup = 51
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -91,6 +95,8 @@ extension RegistryCommand: Numbered {
         case .raiseStateVersion(let version): writer.value(Tag.raiseStateVersion, version)
         case .changeOperator(let change): writer.value(Tag.changeOperator, change)
         case .noteOperatorUse(let name): writer.value(Tag.noteOperatorUse, name)
+        case .joinBySecret(let member): writer.value(Tag.joinBySecret, member)
+        case .noteBackup: writer.value(Tag.noteBackup, true)
         }
     }
 
@@ -126,6 +132,8 @@ extension RegistryCommand: Numbered {
         case .raiseStateVersion: self = try .raiseStateVersion(payload.value())
         case .changeOperator: self = try .changeOperator(payload.value())
         case .noteOperatorUse: self = try .noteOperatorUse(payload.value())
+        case .joinBySecret: self = try .joinBySecret(payload.value())
+        case .noteBackup: self = .noteBackup
         }
     }
 }
@@ -155,7 +163,8 @@ extension RegistryCommand {
         case .putMember(let member): member.node == peer
         case .putService, .setServiceState, .putSettings, .createInvite, .useInvite, .patchSettings, .join,
             .setMemberState, .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey,
-            .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket:
+            .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket,
+            .joinBySecret, .noteBackup:
             true
         }
     }
@@ -211,6 +220,10 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
     /// Unknown, expired or used up: one answer for all.
     case noJoinToken
     case removedNode
+    case removedName
+    /// No member is known to have it yet.
+    case unknownSecret
+    case endedSecret
     /// Its program is older than the commands that it would have to apply.
     case tooOld
     case nameTaken
@@ -251,6 +264,11 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .noJoinToken:
             .forbidden("the join token is unknown, expired, used up, or from before a node was removed")
         case .removedNode: .forbidden("this node was removed from the cluster; start it with an empty folder")
+        case .removedName:
+            .forbidden("an operator has removed the node of this name: it returns only with a join token")
+        case .unknownSecret: .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
+        case .endedSecret:
+            .forbidden("the cluster secret ended with a compromised node: give every node a new one")
         case .tooOld:
             .conflict("this node's program is too old for the cluster's state version: install the members' version")
         case .nameTaken: .conflict("a member has that name")

@@ -64,6 +64,15 @@ enum Founding {
             }
             if configuration.join.isEmpty {
                 try found(configuration, folder, log)
+            } else if let secret = configuration.clusterSecret, configuration.joinToken == nil {
+                let assembly = Assembly(
+                    configuration: configuration, secret: secret, node: NodeID(rawValue: .random(in: 1 ... .max)),
+                    key: try NodeCertificate.newKey(), logger: logger)
+                switch try await assembly.run(in: folder) {
+                case .found: try found(configuration, folder, log)
+                case .admitted(let welcome):
+                    try JoiningFolder.store(welcome, node: assembly.node, key: assembly.key, folder, log)
+                }
             } else {
                 try await JoiningFolder.found(configuration, folder, log, logger: logger)
             }
@@ -78,7 +87,9 @@ enum Founding {
         let keys = ClusterKeys.make()
         let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max))
-        try PrivateFile.write(OperatorToken(for: operatorName).line, to: folder.operatorToken)
+        if configuration.operatorToken == nil {
+            try PrivateFile.write(OperatorToken(for: operatorName).line, to: folder.operatorToken)
+        }
         let voters = Configuration(voters: [Layout.firstReplica]).encoded()
         let groups = (0...configuration.shards).map { number in
             StoredGroup(
@@ -136,20 +147,23 @@ enum Founding {
         return StoredNodeState(
             identity: identity, node: node, replicas: replicas,
             keys: ClusterKeys(placement: placement, tombstone: tombstone),
-            operators: registry == nil ? [try foundingOperator(of: node, in: folder)] : [], groups: groups,
+            operators: registry == nil ? [try foundingOperator(of: node, configuration, in: folder)] : [],
+            groups: groups,
             records: try groups.map { try records(of: $0, in: log) }, registry: registry)
     }
 
-    /// Reads the founding operator from the token file, which founding writes first.
-    private static func foundingOperator(of node: NodeID, in folder: DataFolder) throws -> Registry.Operator {
+    /// The operator of `--operator-token-file`, or of the token that founding has written. Only that one goes with the node.
+    private static func foundingOperator(of node: NodeID, _ configuration: NodeConfiguration, in folder: DataFolder)
+        throws -> Registry.Operator
+    {
+        if let given = configuration.operatorToken.flatMap({ Registry.Operator(token: $0, node: nil) }) { return given }
         let token = (try PrivateFile.read(folder.operatorToken) ?? []).prefix { $0 > 0x20 }
-        let caller = Caller(authorization: "Bearer " + String(decoding: token, as: UTF8.self))
-        guard case .operator(let name, let secret) = caller else {
+        guard let found = Registry.Operator(token: String(decoding: token, as: UTF8.self), node: node) else {
             throw StartError(
                 "\(folder.operatorToken) is missing or damaged, and this node has not served yet",
                 remedy: "start it with an empty folder")
         }
-        return Registry.Operator(name: name, secret: secret, node: node)
+        return found
     }
 
     /// Increments and returns the start counter. It must always grow, because peers reject datagrams sealed with an
@@ -177,6 +191,14 @@ enum Founding {
     }
 }
 
+extension Registry.Operator {
+    /// `nil` if it is not an operator's token.
+    init?(token: String, node: NodeID?) {
+        guard case .operator(let name, let secret) = Caller(authorization: "Bearer " + token) else { return nil }
+        self.init(name: name, secret: secret, node: node)
+    }
+}
+
 /// Builds the coordinator's initial state from the logs and each shard's applied index.
 enum Restoring {
     static func node(
@@ -195,6 +217,7 @@ enum Restoring {
             inviteDigest: { SHA256.hash(Array($0.utf8)) },
             foundingOperators: found.operators)
         identity.key = key
+        identity.secretDigest = configuration.clusterSecret?.digest ?? []
         identity.programVersion = ProgramVersion.text
         identity.digest = { SHA256.hash($0) }
         identity.nextAuthority = ClusterSecrets.Authority.next
@@ -239,103 +262,5 @@ enum Restoring {
                 hardState: hardState, base: LogMark(index: LogIndex(stored.baseIndex), term: Term(stored.baseTerm)),
                 configuration: configuration, entries: entries, applied: LogIndex(applied)),
             generation: stored.generation)
-    }
-}
-
-/// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
-/// cluster, which is authenticated by the fingerprint in the join token.
-package enum JoiningFolder {
-    static func found(
-        _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
-    ) async throws {
-        guard let text = configuration.joinToken,
-            let token = JoinToken(text.trimmingCharacters(in: .whitespacesAndNewlines))
-        else {
-            throw StartError(
-                "--join needs a join token, but it is missing or invalid",
-                remedy: "make one with dmcheck join-token create and give it with --join-token-file")
-        }
-        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
-        let key = try NodeCertificate.newKey()
-        let answer = try await ask(
-            JoinRequest(configuration, node: node, token: token), token, configuration,
-            certificate: NodeCertificate.proof(of: key, now: Date()), logger: logger)
-        guard answer.refusal != JoinRefusal.malformed.description else {
-            throw StartError(
-                "the cluster cannot read this node's request", remedy: "if it runs release b5d8cf4, upgrade it first")
-        }
-        guard let welcome = try answer.welcome() else {
-            throw StartError(
-                "the cluster refused this node: \(answer.refusal ?? "no reason given")",
-                remedy: "make a new token with dmcheck join-token create, or choose another --name")
-        }
-        let registry = welcome.registry
-        guard let replica = registry.replica(of: .registry, on: node) else {
-            throw StartError("the cluster's answer lacks this node", remedy: "try again with a new token")
-        }
-        try CertificateFolder(path: folder.certificates).store(
-            CertificateFolder.Contents(
-                authority: Certificate(der: registry.secrets.authorityCertificate),
-                node: NodeCertificate(certificate: welcome.certificate, key: key)))
-        try log.found(
-            values: Founding.facts(
-                node: node, cluster: registry.cluster, shards: registry.shardCount,
-                replicas: registry.replicationFactor, placement: registry.secrets.placement,
-                tombstone: registry.secrets.tombstone),
-            groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
-        // The node uses this image until its own registry replica has caught up.
-        try log.write([
-            LogWrite(
-                group: LogCodec.group(.registry),
-                registryState: LogWrite.RegistryState(applied: 0, bytes: welcome.image))
-        ])
-    }
-
-    /// Delays between join attempts, half a minute in total. A join fails temporarily during an election, or when many
-    /// nodes join at once.
-    package static let pauses: [Duration] = [.milliseconds(500)] + [1, 2, 4, 8, 8, 8].map { .seconds($0) }
-
-    /// Sends the request to the `--join` addresses. Retries after each pause until there is a final answer.
-    ///
-    /// - Parameter certificate: a certificate for the node's key.
-    package static func ask(
-        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, certificate: NodeCertificate,
-        pauses: [Duration] = pauses, logger: Logger
-    ) async throws -> JoinAnswer {
-        do {
-            for (attempt, pause) in pauses.enumerated() {
-                let reason: String
-                do {
-                    let answer = try await askOnce(request, token, configuration, certificate)
-                    guard answer.isTemporary == true else { return answer }
-                    reason = answer.refusal ?? "none"
-                } catch JoinError.noAnswer {
-                    reason = "\(JoinError.noAnswer)"
-                }
-                if attempt == 0 {
-                    logger.notice(
-                        "cannot join the cluster yet; retrying",
-                        metadata: ["reason": "\(reason)"])
-                }
-                try await Task.sleep(for: pause)
-            }
-            return try await askOnce(request, token, configuration, certificate)
-        } catch let error as JoinError {
-            throw StartError(
-                "cannot join through \(configuration.join.map(\.description).joined(separator: ", ")): \(error)",
-                remedy: "give --join the peer address (--peer) of a member that runs, and a token of that cluster")
-        }
-    }
-
-    private static func askOnce(
-        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, _ certificate: NodeCertificate
-    ) async throws -> JoinAnswer {
-        let bytes = try await Joining.ask(
-            addresses: configuration.join, authorityFingerprint: token.authorityFingerprint,
-            certificate: certificate, request: try request.encoded())
-        guard let answer = JoinAnswer(encoded: bytes) else {
-            throw StartError("the cluster's answer cannot be read", remedy: "start the same version as its members")
-        }
-        return answer
     }
 }

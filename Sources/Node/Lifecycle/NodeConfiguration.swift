@@ -32,6 +32,12 @@ package struct NodeConfiguration: Sendable {
     package var join: [HostPort]
     /// The join token. Needed to join, and to reconnect a member that knows none of the current members.
     package var joinToken: String?
+    /// Admits nodes that have it too. An empty folder without a join token joins by it.
+    package var clusterSecret: ClusterSecret?
+    /// How many nodes found a cluster together (`--expect`); `nil` if this one only joins.
+    package var expected: Int?
+    /// The first operator's token in a cluster that this node founds; `nil`: it makes one.
+    package var operatorToken: String?
     /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
     package var publicCertificate: PublicCertificate.Files?
     /// The proxies that are trusted to report a client's address (`--trusted-proxy`).
@@ -92,6 +98,20 @@ extension NodeConfiguration {
 
     /// Whether a node has run in the data folder before.
     package var hasDataFolder: Bool { (try? IdentityFile.read(DataFolder(path: dataFolder).identity)) != nil }
+
+    /// Whether `text` is an operator's token.
+    package static func isOperatorToken(_ text: String) -> Bool { Registry.Operator(token: text, node: nil) != nil }
+
+    /// Whether its options keep other machines from reaching it.
+    var isLocalOnly: Bool { peer.isLoopback || advertisedPeer.isLoopback || ["0.0.0.0", "::"].contains(advertise) }
+
+    func outOfReach(from member: String) -> StartError {
+        let fault: String =
+            advertisedPeer.isLoopback || !peer.isLoopback ? "advertises \(advertise)" : "listens for peers on \(peer)"
+        return StartError(
+            "this node \(fault), where \(member) on another machine cannot reach it",
+            remedy: "give --advertise this machine's name or address, and --peer 0.0.0.0:\(peer.port)")
+    }
 
     /// The address advertised to clients.
     var advertisedHTTP: HostPort { HostPort(host: advertise, port: http.port) }

@@ -64,7 +64,9 @@ package final class RunningNode: Sendable {
         try ListeningPort.check(configuration.http, option: "--http")
         try ListeningPort.check(configuration.peer, option: "--peer")
         try firstRelease?.convert(logger: logger)
-        let found = try await Founding.open(configuration, in: folder, logger: logger)
+        let found = try await StopSignal.exitingAtOnce(if: handlesSignals && wanted.clusterSecret != nil) {
+            try await Founding.open(wanted, in: folder, logger: logger)
+        }
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
             mayFound: found.registry == nil, now: Date())
@@ -146,7 +148,10 @@ package final class RunningNode: Sendable {
                 try await group.run()
             } catch {
                 // The node's own fault is more informative than the service group's error.
-                throw services.observer.firstFault ?? error
+                guard let end = services.observer.firstFault as? Retirement else {
+                    throw services.observer.firstFault ?? error
+                }
+                logger.notice("\(end)")
             }
             withExtendedLifetime(lock) {}
         }

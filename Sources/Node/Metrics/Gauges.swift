@@ -118,6 +118,10 @@ struct ClusterGauges: Sendable {
         clockOffset.record(Double(own.clockOffsetMilliseconds) / 1000)
     }
 
+    func show(lastBackup: Timestamp) {
+        registry.gauge("dmcheck_last_backup_timestamp_seconds").record(lastBackup.milliseconds / 1000)
+    }
+
     /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.
     func show(_ figures: NodeFigures) {
         for (party, end) in figures.certificateEnds {

@@ -1,6 +1,7 @@
 import Coding
 import Consensus
 import Coordinator
+import Cryptography
 import HTTPServer
 import HashRing
 import Logging
@@ -35,8 +36,11 @@ final class ClusterNetwork: PeerEvents, Sendable {
         var fail: (@Sendable (any Error) -> Void)?
         /// Whether any member has accepted a link from this process.
         var wasAdmitted = false
+        /// The members that have accepted a link that is still up.
+        var linked: Set<NodeID> = []
         /// The members that say that this node was removed.
         var removedBy: Set<NodeID> = []
+        var isJudgingRemoval: Bool = false
         var isClosed = false
     }
 
@@ -47,6 +51,8 @@ final class ClusterNetwork: PeerEvents, Sendable {
     private let authorityChange: AsyncStream<Void>.Continuation
     /// The `--join` addresses.
     private let named: [HostPort]
+    /// The cluster secret, and the fingerprint of this node's key.
+    private let proof: (secret: ClusterSecret, key: [UInt8])?
     private let identity: NodeID
     private let cluster: String
     private let boot: UInt64
@@ -56,8 +62,9 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     init(
         peers: PeerNetwork, identity: NodeID, cluster: String, boot: UInt64, registry: Registry?, join: [HostPort],
-        logger: Logger, metrics: any MetricsFactory
+        proof: (secret: ClusterSecret, key: [UInt8])?, logger: Logger, metrics: any MetricsFactory
     ) {
+        self.proof = proof
         self.peers = peers
         self.identity = identity
         self.cluster = cluster
@@ -196,11 +203,16 @@ final class ClusterNetwork: PeerEvents, Sendable {
     // MARK: Receiving
 
     func connected(to node: NodeID) {
-        state.withLock { $0.wasAdmitted = true }
+        state.withLock { state in
+            state.wasAdmitted = true
+            state.linked.insert(node)
+            state.removedBy.remove(node)
+        }
         post(.connected(node))
     }
 
     func disconnected(from node: NodeID) {
+        state.withLock { _ = $0.linked.remove(node) }
         calls.lose(at: node.description)
         post(.disconnected(node))
     }
@@ -276,20 +288,27 @@ final class ClusterNetwork: PeerEvents, Sendable {
     /// have been removed while this node was offline.
     private static let removalGracePeriod = Duration.seconds(2)
 
-    /// Stops a node that was removed while it was offline. A node that has had a link only logs the notice; its
-    /// operator stops it.
+    /// Stops the node, unless as many members accept its links as say that it was removed. The notice comes again with each dial.
     func wasRemoved(by node: NodeID) {
-        guard state.withLock({ $0.removedBy.insert(node).inserted }) else { return }
+        let isFirst: Bool = state.withLock { state in
+            state.removedBy.insert(node)
+            return !exchange(&state.isJudgingRemoval, with: true)
+        }
+        guard isFirst else { return }
         let name = state.withLock { state in state.registry?.member(node)?.name ?? node.description }
         Task {
             try? await Task.sleep(for: Self.removalGracePeriod)
-            guard let fail = state.withLock({ state in state.wasAdmitted ? nil : state.fail }) else {
+            let (fail, hasServed) = state.withLock { state in
+                state.isJudgingRemoval = false
+                return (state.removedBy.count > state.linked.count ? state.fail : nil, state.wasAdmitted)
+            }
+            guard let fail else {
                 return logger.error("a member says that this node was removed", metadata: ["reportedBy": "\(name)"])
             }
-            fail(
-                StartError(
-                    "this node was removed from the cluster, says \(name)",
-                    remedy: "to bring the machine back, start it with another, empty --data folder and a join token"))
+            let notice = StartError(
+                "this node was removed from the cluster, says \(name)",
+                remedy: "to bring the machine back, start it with another, empty --data folder and a join token")
+            fail(hasServed ? Retirement(description: notice.description) : notice)
         }
     }
 
@@ -304,13 +323,25 @@ final class ClusterNetwork: PeerEvents, Sendable {
     }
 
     func join(_ request: [UInt8], key: [UInt8]?) async -> [UInt8] {
-        await JoinHandler(performer: performer).answer(request, key: key)
+        let handler = JoinHandler(performer: performer)
+        guard let proof, ClusterSecret.isSealed(request) else { return await handler.answer(request, key: key) }
+        return await proof.secret.answer(request, from: key, at: proof.key) { request in
+            let authority: Certificate? = try? registry.map { try Certificate(der: $0.secrets.authorityCertificate) }
+            var answer = SecretAnswer(standing: .member, authority: authority?.pem)
+            if let join = request.join { answer.join = await handler.answer(join, key: key, secret: proof.secret) }
+            return answer
+        }
     }
 
     /// This node's current registry.
     var registry: Registry? { state.withLock { $0.registry } }
 
     private func refuse(_ what: String) { refused[what]?.increment() }
+}
+
+/// Ends a node that is removed while it runs. That is no failure, so a supervisor does not start it again.
+struct Retirement: Error, CustomStringConvertible {
+    let description: String
 }
 
 extension HostPort {

@@ -14,20 +14,31 @@ package struct JoinHandler: Sendable {
 
     /// - Parameter key: the public key proved in the TLS handshake, as `SubjectPublicKeyInfo`.
     package func answer(_ bytes: [UInt8], key: [UInt8]?) async -> [UInt8] {
-        let answer: JoinAnswer
-        do { answer = try await admit(bytes, key) } catch {
-            answer = JoinAnswer(refusal: "\(error)", isTemporary: (error as? JoinRefusal)?.isTemporary)
+        guard let request = try? JoinRequest(encoded: bytes) else {
+            return (try? JoinAnswer(refusal: JoinRefusal.malformed.description).encoded()) ?? []
         }
-        return (try? answer.encoded()) ?? []
+        return (try? await answer(request, key: key, secret: nil).encoded()) ?? []
     }
 
-    private func admit(_ bytes: [UInt8], _ shown: [UInt8]?) async throws -> JoinAnswer {
-        let request = try JoinRequest(encoded: bytes)
+    /// - Parameter secret: the cluster secret, if the node has proved it.
+    func answer(_ request: JoinRequest, key: [UInt8]?, secret: ClusterSecret?) async -> JoinAnswer {
+        do {
+            return try await admit(request, key, secret)
+        } catch {
+            return JoinAnswer(refusal: "\(error)", isTemporary: (error as? JoinRefusal)?.isTemporary)
+        }
+    }
+
+    private func admit(_ request: JoinRequest, _ shown: [UInt8]?, _ secret: ClusterSecret?) async throws -> JoinAnswer {
         // Parse the key before spending the token, so that every admitted node can get a certificate.
         guard let key = try? shown.map({ try PublicKey(der: $0) }) else { throw JoinRefusal.keyless }
+        var newcomer: JoiningNode = try request.newcomer(with: key.fingerprint)
+        if let secret { (newcomer.tokenDigest, newcomer.isBySecret) = (secret.digest, true) }
         let image: [UInt8]
-        switch try await join(request.newcomer(with: key.fingerprint)) {
+        switch try await join(newcomer) {
         case .success(let registry): image = registry
+        // The member that it is to replace may not count as dead yet.
+        case .failure(.conflict(let reason)) where secret != nil: throw JoinRefusal(reason, isTemporary: true)
         case .failure(let refusal): throw JoinRefusal(refusal)
         }
         let registry = try Registry(encoded: image)

@@ -17,7 +17,7 @@ package struct JoinRequest: Codable, Hashable, Sendable {
     package var weight: Int
     /// Names and addresses for its certificate.
     package var hosts: [String]
-    /// The secret of its token, base64url.
+    /// The secret of its token, base64url. Under the cluster secret it is not used.
     package var secret: String
     /// The newest command version that the node can apply. Old programs omit it, which means 1.
     package var stateVersion: UInt32?
@@ -25,11 +25,11 @@ package struct JoinRequest: Codable, Hashable, Sendable {
 
 extension JoinRequest {
     /// Builds the request from the node's configuration.
-    init(_ configuration: NodeConfiguration, node: NodeID, token: JoinToken) {
+    init(_ configuration: NodeConfiguration, node: NodeID, token: JoinToken?) {
         self.init(
             node: node.description, name: configuration.name, http: configuration.advertisedHTTP.description,
             peer: configuration.advertisedPeer.description, zone: configuration.zone, weight: configuration.weight,
-            hosts: [configuration.advertise], secret: Base64URL.encode(token.secret),
+            hosts: [configuration.advertise], secret: Base64URL.encode(token?.secret ?? [0]),
             stateVersion: StateVersion.newest)
     }
 

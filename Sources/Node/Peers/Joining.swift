@@ -16,19 +16,20 @@ package enum Joining {
     ///   - authorityFingerprint: SHA-256 of the authority certificate that must have issued the server's.
     ///   - certificate: a certificate for this node's key, with any signer.
     ///   - request: up to ``PeerLimits/joinRequestBytes``; sent only after the server is verified.
+    ///   - isLocalOnly: whether other machines cannot reach this node. It then asks none.
     /// - Throws: the most informative ``JoinError`` of all addresses.
     package static func ask(
         addresses: [HostPort], authorityFingerprint: [UInt8], certificate: NodeCertificate, request: [UInt8],
-        limits: PeerLimits = PeerLimits(),
+        isLocalOnly: Bool = false, limits: PeerLimits = PeerLimits(),
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) async throws(JoinError) -> [UInt8] {
         var worst = JoinError.noAddress
         for address in addresses {
-            let link = Link(
-                address: address, authority: authorityFingerprint, certificate: certificate, limits: limits,
-                group: eventLoopGroup)
+            let link = JoinConnection(
+                address: address, authority: authorityFingerprint, certificate: certificate, isLocalOnly: isLocalOnly,
+                limits: limits, group: eventLoopGroup)
             do {
-                return try await link.ask(request)
+                return try await link.ask { _ in request }.answer
             } catch {
                 if error.weight >= worst.weight { worst = error }
             }
@@ -45,20 +46,26 @@ extension JoinError {
         case .unreachable: 1
         case .noAnswer: 2
         case .otherAuthority: 3
+        case .otherMachine: 4
         }
     }
 }
 
 /// One attempt at one address.
-private struct Link {
+struct JoinConnection {
     let address: HostPort
-    let authority: [UInt8]
+    /// `nil` accepts any server. The caller must then have it prove the cluster secret.
+    let authority: [UInt8]?
     let certificate: NodeCertificate
-    let limits: PeerLimits
-    let group: any EventLoopGroup
+    let isLocalOnly: Bool
+    var limits = PeerLimits()
+    var group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
 
-    func ask(_ request: [UInt8]) async throws(JoinError) -> [UInt8] {
-        let verdict = group.any().makePromise(of: Void.self)
+    /// - Parameter request: makes the request for the fingerprint of the server's key.
+    func ask(_ request: (_ serverKey: [UInt8]) -> [UInt8]) async throws(JoinError) -> (
+        answer: [UInt8], serverKey: [UInt8]
+    ) {
+        let verdict = group.any().makePromise(of: [UInt8].self)
         let channel: NIOAsyncChannel<ByteBuffer, ByteBuffer>
         do {
             channel = try await connect(verdict)
@@ -67,14 +74,15 @@ private struct Link {
             throw .unreachable("\(address): \(Self.reason(error))")
         }
         let answer = try? await channel.executeThenClose { inbound, outbound in
-            try await verdict.futureResult.get()
-            try await outbound.write(.frame(request))
+            let serverKey: [UInt8] = try await verdict.futureResult.get()
+            try await outbound.write(.frame(request(serverKey)))
             for try await answer in inbound { return Array(answer.readableBytesView) }
             return [UInt8]?.none
         }
         // The promise is complete by now, because closing the connection fails it.
+        let serverKey: [UInt8]
         do {
-            try await verdict.futureResult.get()
+            serverKey = try await verdict.futureResult.get()
         } catch let error as JoinError {
             throw error
         } catch ChannelError.eof {
@@ -83,7 +91,7 @@ private struct Link {
             throw .unreachable("\(address): \(Self.reason(error))")
         }
         guard let answer = answer ?? nil else { throw .noAnswer }
-        return answer
+        return (answer, serverKey)
     }
 
     /// A readable description of a connection error.
@@ -97,7 +105,7 @@ private struct Link {
         }
     }
 
-    private func connect(_ verdict: EventLoopPromise<Void>) async throws -> NIOAsyncChannel<ByteBuffer, ByteBuffer> {
+    private func connect(_ verdict: EventLoopPromise<[UInt8]>) async throws -> NIOAsyncChannel<ByteBuffer, ByteBuffer> {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv13
         tls.applicationProtocols = [PeerCertificates.Use.join.rawValue]
@@ -106,7 +114,7 @@ private struct Link {
         tls.certificateChain = [.certificate(own)]
         tls.privateKey = .privateKey(key)
         let context = try NIOSSLContext(configuration: tls)
-        let authority = authority
+        let (authority, isLocalOnly) = (authority, isLocalOnly)
         let limits = limits
         return try await ClientBootstrap(group: group)
             .connectTimeout(limits.dialing)
@@ -124,13 +132,17 @@ private struct Link {
                         context: context, serverHostname: PeerCertificates.joinServerName
                     ) {
                         chain, promise in
-                        if PresentedChain(chain).leads(to: authority) {
-                            verdict.succeed()
-                            promise.succeed(.certificateVerified)
-                        } else {
+                        let shown = PresentedChain(chain)
+                        guard let key = shown.key, authority.map(shown.leads) ?? true else {
                             verdict.fail(JoinError.otherAuthority)
-                            promise.succeed(.failed)
+                            return promise.succeed(.failed)
                         }
+                        guard !isLocalOnly || channel.staysOnThisMachine else {
+                            verdict.fail(JoinError.otherMachine)
+                            return promise.succeed(.failed)
+                        }
+                        verdict.succeed(key)
+                        promise.succeed(.certificateVerified)
                     }
                     try channel.pipeline.syncOperations.addHandlers([
                         handler, ByteToMessageHandler(FrameDecoder(limit: PeerLimits.frameBytes)),
@@ -138,6 +150,13 @@ private struct Link {
                     return try NIOAsyncChannel(wrappingChannelSynchronously: channel)
                 }
             }
+    }
+}
+
+extension Channel {
+    fileprivate var staysOnThisMachine: Bool {
+        guard let remote = remoteAddress?.ipAddress else { return true }
+        return remote == localAddress?.ipAddress || InternetAddress.isLoopback(host: remote[...])
     }
 }
 
@@ -151,6 +170,8 @@ package enum JoinError: Error, Equatable, CustomStringConvertible {
     case otherAuthority
     /// The node closed the connection without an answer: it is busy or shutting down. Worth another attempt.
     case noAnswer
+    /// The node is on another machine, from which this one could not be reached.
+    case otherMachine
 
     package var description: String {
         switch self {
@@ -159,6 +180,7 @@ package enum JoinError: Error, Equatable, CustomStringConvertible {
         case .otherAuthority:
             "the node that answered does not belong to the token's cluster, or a node was removed since the token was made"
         case .noAnswer: "the node gave no answer: it is busy, or this is not its peer port"
+        case .otherMachine: "it is on another machine"
         }
     }
 }
@@ -167,13 +189,13 @@ package enum JoinError: Error, Equatable, CustomStringConvertible {
 struct PresentedChain: Sendable {
     private let certificates: [Certificate]
 
-    /// Skips certificates that cannot be parsed.
+    /// Empty if any cannot be parsed: the next one would pass for the leaf, whose key the server has proved.
     init(_ chain: [NIOSSLCertificate]) {
-        certificates = chain.compactMap { shown in
-            guard let bytes = try? shown.toDERBytes() else { return nil }
-            return try? Certificate(der: bytes)
-        }
+        certificates = (try? chain.map { try Certificate(der: $0.toDERBytes()) }) ?? []
     }
+
+    /// The fingerprint of the leaf's key.
+    var key: [UInt8]? { certificates.first?.publicKey.fingerprint }
 
     /// Whether the chain contains the authority with this fingerprint, and that authority issued a currently valid
     /// leaf. The fingerprint serves as the trust anchor.

@@ -43,7 +43,9 @@ struct NodeNetwork {
             eventLoopGroup: NodeThreads.coordinator, logger: logger, metrics: metrics, limits: limits)
         let network = ClusterNetwork(
             peers: peers, identity: found.node, cluster: found.identity.cluster, boot: found.identity.starts ?? 1,
-            registry: registry, join: configuration.join, logger: logger, metrics: metrics)
+            registry: registry, join: configuration.join,
+            proof: configuration.clusterSecret.map { ($0, certificates.node.key.publicKey.fingerprint) },
+            logger: logger, metrics: metrics)
         // The number of this start must be on disk before anything is sealed with it.
         try found.identity.write(to: folder.identity)
         let port: Int

@@ -24,6 +24,10 @@ extension Endpoints {
                     $0.registry = Base64URL.encode(found.image)
                 }
             },
+            Route(NoteBackup.self) { _, call in
+                try await call.run(RegistryCall(.noteBackup))
+                return Done()
+            },
             Route(TakeSnapshot.self, at: .shard, timeout: .longer(seconds: BackupProvider.longestCopySeconds)) {
                 operation, call in
                 let (snapshot, backups) = try await snapshot(of: operation.id, call)

@@ -74,7 +74,12 @@ extension Cluster {
         id = view.id
         version = Int(clamping: view.registryVersion)
         stateVersion = view.stateVersion
-        members = view.members.map(Member.init)
+        members = view.members.map { member in
+            var shown = Member(member)
+            shown.noUDPFrom = member.unheard.isEmpty ? nil : member.unheard.compactMap { names[$0] }
+            return shown
+        }
+        minority = view.isMinority ? true : nil
         shards = view.shards.map { Shard($0) { names[$0] ?? "\($0)" } }
         ring = .with { $0.version = Int(clamping: view.ringVersion) }
         balanced = view.balanced

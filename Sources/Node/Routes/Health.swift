@@ -25,6 +25,8 @@ extension Endpoints {
                 }
                 return .with {
                     $0.certificate = certificate.pem
+                    let earlier: [Certificate] = registry.secrets.succession.compactMap { try? Certificate(der: $0) }
+                    $0.succession = earlier.isEmpty ? nil : earlier.map(\.pem).joined()
                     $0.members = registry.members.map { member in
                         .with { ($0.http, $0.key) = (member.http, member.key.hex) }
                     }

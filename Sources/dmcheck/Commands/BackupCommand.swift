@@ -11,26 +11,38 @@ struct BackupCommand: AsyncParsableCommand {
             is enough. The file is verified before it gets its final name. In a pipe, check the exit status: after a \
             failure, what was written is no backup.
 
+            In a folder, the file is named after the cluster and the time. With --keep, older files of that cluster \
+            are deleted once the new one is verified.
+
             Keep it private (it has mode 0600): it contains all users, their results and the cluster's hash keys. It \
             does not contain the cluster's authority or operator tokens.
             """)
 
     @Option(
-        help: ArgumentHelp("The file, which must not exist; - for standard output.", valueName: "file"),
+        help: ArgumentHelp("The file, which must not exist; a folder; or - for standard output.", valueName: "file"),
         completion: .file())
     var out: String
+
+    @Option(help: ArgumentHelp("Keep this many backups in the folder --out, which is made if missing.", valueName: "n"))
+    var keep: Int?
 
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
+        guard keep ?? 1 > 0 else { throw ValidationError("--keep is at least 1.") }
+        guard keep == nil || out != "-" && !out.hasSuffix(BackupFolder.ending) else {
+            throw ValidationError("With --keep, --out is a folder.")
+        }
         guard out != "-" || isatty(STDOUT_FILENO) == 0 else {
             throw ValidationError("A backup is not text. Send it into a pipe, or give --out the name of a file.")
         }
     }
 
     func run() async throws {
+        let folder: BackupFolder? = try BackupFolder(out, isDemanded: keep != nil)
         try await cluster.connected { client in
             let manifest = try await client.send(CheckClient.Call<Backup>.backup)
+            let out: String = folder?.file(ofCluster: manifest.cluster, at: manifest.takenAt) ?? out
             let writer = try BackupWriter(path: out, manifest: manifest)
             let source = ShardSource(client: client)
             for shard in 1...max(1, manifest.shards) {
@@ -39,11 +51,23 @@ struct BackupCommand: AsyncParsableCommand {
             }
             let bytes = try writer.finish()
             Terminal.endProgress()
-            report(manifest, bytes)
+            report(manifest, bytes, in: out)
+            if let keep { try folder?.keep(keep, upTo: out) }
+            await note(at: client)
         }
     }
 
-    private func report(_ manifest: Backup, _ bytes: Int) {
+    private func note(at client: ClusterClient) async {
+        do {
+            _ = try await client.send(.noteBackup)
+        } catch {
+            // A cluster of an earlier release has no such metric.
+            if case .refused(let problem) = error, [404, 405, 409].contains(problem.status) { return }
+            Terminal.printError("dmcheck: warning: the backup is whole, but its metric is not updated: \(error)")
+        }
+    }
+
+    private func report(_ manifest: Backup, _ bytes: Int, in out: String) {
         func say(_ line: String) { if out == "-" { Terminal.printError(line) } else { Terminal.output(line) } }
         guard cluster.json else {
             let (name, how) = out == "-" ? ("standard output", "verified") : (out, "written and read back")

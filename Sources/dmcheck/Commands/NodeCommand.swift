@@ -11,13 +11,17 @@ struct NodeCommand: AsyncParsableCommand {
             abstract: "List the nodes with their state and health.",
             discussion: """
                 STATE is the membership state: joining, active, draining or lost. HEALTH comes from the failure \
-                detector: alive, suspect or dead; a node whose disk hangs is suspect. ARRIVING and LEAVING count the \
+                detector: alive, suspect or dead; a node whose disk hangs is suspect. A node in a minority calls the \
+                others unreachable. ARRIVING and LEAVING count the \
                 shards that are moving to and from the node.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.show(.cluster()) { ClusterReport($0).nodes } }
+        func run() async throws {
+            let answer: Verbatim<Cluster> = try await cluster.connected { try await $0.view() }
+            Terminal.output(cluster.json ? try answer.json.line : ClusterReport(answer.value).nodes)
+        }
     }
 
     struct Wait: AsyncParsableCommand {
@@ -94,13 +98,13 @@ struct NodeCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Drain a node and remove it from the cluster. Also works for a dead node.",
             discussion: """
-                A removed node can only join again with an empty folder and a new token. Removing the founding node \
+                A removed node ends. It can only join again with an empty folder and a new token. Removing the founding node \
                 also revokes the operator whose token is in its folder. The command is refused if data would be lost \
                 or no operator would be left.
 
                 The cluster gets a new authority. The old certs/ca.pem works for one more day, so hand out the new \
                 one. With --compromised it stops working at once, because the removed disk could be used to \
-                impersonate a node.
+                impersonate a node. So do the invites and the cluster secret.
                 """)
 
         @Argument(help: "The node's name.")
@@ -116,13 +120,7 @@ struct NodeCommand: AsyncParsableCommand {
             try await waiting.perform(
                 .removeNode(name, isCompromised: compromised), cluster,
                 begun: "\(name) is being removed; for the progress see \(cluster.advice("node list"))",
-                done: "\(name) is removed",
-                endsCaller: { [name] client in
-                    for try await found in client.items(of: Call<Page<Operator>>.operators) where found.node == name {
-                        return client.credential?.id == "op-\(found.name)"
-                    }
-                    return false
-                }
+                done: "\(name) is removed", leaving: name
             ) { [name] answer in
                 guard answer.members.contains(where: { $0.name == name }) else { return nil }
                 return ClusterReport(answer).holdings(of: name) ?? "\(name) is still a member"

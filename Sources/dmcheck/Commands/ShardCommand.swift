@@ -24,7 +24,7 @@ struct ShardCommand: AsyncParsableCommand {
         func run() async throws {
             let answer: Verbatim<Cluster> = try await cluster.connected { client in
                 let call: CheckClient.Call<Verbatim<Cluster>> = Call.cluster(digest: digest).verbatim
-                let first: Verbatim<Cluster> = try await client.send(call)
+                let first: Verbatim<Cluster> = try await client.view(digest: digest)
                 guard ClusterReport(first.value).pendingDigests != nil else { return first }
                 return try await client.poll(
                     call.asking("consistency", "stale"), within: .day,

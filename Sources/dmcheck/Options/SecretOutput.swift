@@ -29,6 +29,15 @@ struct SecretOutput: ParsableArguments {
             asJSON ? try JSONValue.object(["file": .string(path)]).line : "written to \(path); keep it private")
     }
 
+    /// The text of a secret's file, without white space around it.
+    static func read(_ path: String, _ what: String) throws(CommandFailure) -> String {
+        guard let contents = FileManager.default.contents(atPath: path) else {
+            throw CommandFailure("cannot read \(what) from \(path); check its name and permissions")
+        }
+        warnIfExposed(path)
+        return String(decoding: contents, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+
     /// Warns about a token's file that others can read.
     static func warnIfExposed(_ path: String) {
         var status = stat()

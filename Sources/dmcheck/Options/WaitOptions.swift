@@ -11,11 +11,11 @@ struct WaitOptions: ParsableArguments {
 
     /// Makes a call. With `--wait`, polls the cluster and shows progress until `remaining` returns `nil`.
     ///
-    /// - Parameter endsCaller: Whether completing the operation revokes the caller's own token.
+    /// - Parameter leaving: The node that the operation removes. The caller's token or its only address may go with it.
     /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
     func perform(
         _ call: Call<Done>, _ cluster: ClusterOptions, begun: String, done: String,
-        endsCaller: @escaping @Sendable (ClusterClient) async throws -> Bool = { _ in false },
+        leaving: String? = nil,
         until remaining: @escaping @Sendable (Cluster) -> String?
     ) async throws {
         func begin(with client: ClusterClient) async throws -> JSONValue {
@@ -30,16 +30,47 @@ struct WaitOptions: ParsableArguments {
             return Terminal.output(cluster.json ? try answer.line : begun)
         }
         try await cluster.connected { client in
-            let endsCaller = try await endsCaller(client)
+            let departure: Departure? = if let leaving { try await Departure(of: leaving, from: client) } else { nil }
             _ = try await begin(with: client)
             do {
-                _ = try await client.cluster(
-                    within: timeout, statusCommand: cluster.advice("shard list"), until: remaining)
-            } catch let error as ClientError where endsCaller && error.kind == .unauthenticated {
+                _ = try await client.poll(within: timeout, statusCommand: cluster.advice("shard list"), until: { $0 }) {
+                    () throws(ClientError) -> String? in
+                    do throws(ClientError) {
+                        let view: Cluster = try await client.view().value
+                        let isDone: Bool = view.minority == true ? await departure?.isOver(client) == true : false
+                        return isDone ? nil : remaining(view)
+                    } catch {
+                        guard error.isTransient, await departure?.isOver(client) == true else { throw error }
+                        return nil
+                    }
+                }
+            } catch let error as ClientError where departure?.endsCaller == true && error.kind == .unauthenticated {
                 // The token was revoked, so the operation is complete.
             }
         }
         Terminal.output(cluster.json ? "{}" : done)
+    }
+}
+
+/// How the end of a removal shows to a command that can no longer ask for it.
+private struct Departure {
+    /// Whether the removal revokes the caller's own token.
+    private(set) var endsCaller: Bool = false
+    private let members: [MemberKey]
+    private let member: MemberKey?
+
+    init(of name: String, from client: ClusterClient) async throws {
+        let view: Cluster = try await client.view().value
+        members = (try? await client.send(.authority).members) ?? []
+        // Both lists are in the order of the members' ids. A dead member's address may be another's by now.
+        member = zip(view.members, members).first { $0.name == name && $0.http == $1.http }?.1
+        for try await found in client.items(of: Call<Page<Operator>>.operators) where found.node == name {
+            endsCaller = client.credential?.id == "op-\(found.name)"
+        }
+    }
+
+    func isOver(_ client: ClusterClient) async -> Bool {
+        if let member { await client.isGone(member, accordingTo: members) } else { false }
     }
 }
 
@@ -55,12 +86,23 @@ extension ClusterClient {
     func cluster(within timeout: LengthOfTime, statusCommand: String, until remaining: (Cluster) -> String?)
         async throws -> Cluster
     {
-        try await poll(.cluster(), within: timeout, statusCommand: statusCommand, until: remaining)
+        try await poll(within: timeout, statusCommand: statusCommand, until: remaining) { () throws(ClientError) in
+            try await view().value
+        }
     }
 
     /// Repeats a call and shows progress until `remaining` returns `nil`. Returns the last answer.
     func poll<Answer>(
         _ call: Call<Answer>, within timeout: LengthOfTime, statusCommand: String, until remaining: (Answer) -> String?
+    ) async throws -> Answer {
+        try await poll(within: timeout, statusCommand: statusCommand, until: remaining) { () throws(ClientError) in
+            try await send(call)
+        }
+    }
+
+    fileprivate func poll<Answer>(
+        within timeout: LengthOfTime, statusCommand: String, until remaining: (Answer) -> String?,
+        ask: () async throws(ClientError) -> Answer
     ) async throws -> Answer {
         let clock = ContinuousClock()
         let deadline = clock.now + .seconds(timeout.seconds)
@@ -69,7 +111,7 @@ extension ClusterClient {
         while true {
             let left: String
             do throws(ClientError) {
-                let answer = try await send(call)
+                let answer = try await ask()
                 guard let rest = remaining(answer) else { return answer }
                 left = rest
             } catch {

@@ -12,7 +12,11 @@ package struct ClusterReport: Sendable {
 
     package init(_ cluster: Cluster) {
         self.cluster = cluster
-        members = cluster.members.sorted { Self.precedes($0.name, $1.name) }
+        members = cluster.members.sorted { Self.precedes($0.name, $1.name) }.map { member in
+            var shown: Cluster.Member = member
+            if cluster.minority == true, member.health == "dead" { shown.health = "unreachable" }
+            return shown
+        }
         health = Dictionary(members.map { ($0.name, $0.health) }) { first, _ in first }
     }
 
@@ -51,6 +55,10 @@ package struct ClusterReport: Sendable {
     /// The cluster's status in sentences, problems first.
     package var summary: [String] {
         var lines: [String] = []
+        if cluster.minority == true {
+            lines.append(
+                "the node that answers is in a minority: the others may be serving; ask one of them with --url")
+        }
         let orphans = cluster.shards.filter { $0.leader == nil }.map(\.id)
         if !cluster.healthy {
             lines.append(orphans.isEmpty ? "not healthy" : "not healthy: no leader for \(Wording.shards(orphans))")
@@ -60,6 +68,14 @@ package struct ClusterReport: Sendable {
             lines.append("\(member.name) is \(member.health)" + (member.state == "lost" ? ", and replaced" : reason))
         }
         for member in members {
+            if member.state == "joining", member.health == "dead" {
+                lines.append("\(member.name) is not reached at \(member.peer): check its --advertise and its firewall")
+            }
+            if let senders = member.noUDPFrom {
+                lines.append(
+                    "\(member.name) gets no UDP from \(senders.joined(separator: ", ")), although TCP works: open UDP for "
+                        + "\(member.peer) and the other peer ports")
+            }
             if let offset = member.clockOffsetSeconds, abs(offset) > Self.safeClockOffsetSeconds {
                 lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it cannot lead")
             }

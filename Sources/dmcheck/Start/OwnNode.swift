@@ -1,9 +1,15 @@
 import CheckClient
 import Foundation
+import Node
 
 /// How `dmcheck start` calls the node that it runs: by what the data folder says, whatever the environment names.
 struct OwnNode: Sendable {
-    let folder: String
+    private let folder: String
+    private let givenToken: String?
+
+    init(_ configuration: NodeConfiguration) {
+        (folder, givenToken) = (configuration.dataFolder, configuration.operatorToken)
+    }
 
     private var location: ClusterLocation {
         ClusterLocation(urls: [], authority: nil, tokenFile: nil, environment: [:], folder: folder) {
@@ -21,6 +27,7 @@ struct OwnNode: Sendable {
 
     func operatorsClient() throws -> ClusterClient {
         guard let token = location.tokenFile.flatMap({ FileManager.default.contents(atPath: $0) }) else {
+            if let givenToken { return try client(Credential(token: givenToken)) }
             throw CommandFailure("--work and --open need an operator's token in \(folder)/operator.token")
         }
         return try client(Credential(token: String(decoding: token, as: UTF8.self)))

@@ -19,7 +19,7 @@ struct OwnVolunteer: Sendable {
 
     /// - Throws: if the environment has a wrong value.
     init(for configuration: NodeConfiguration, logger: Logger) throws {
-        node = OwnNode(folder: configuration.dataFolder)
+        node = OwnNode(configuration)
         profilePath = "\(configuration.dataFolder)/volunteer.json"
         environment = ProcessInfo.processInfo.environment.merging(["DMCHECK_BLUESKY_URL": configuration.bluesky.base]) {
             $1

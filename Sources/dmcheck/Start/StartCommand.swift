@@ -16,6 +16,10 @@ struct StartCommand: AsyncParsableCommand {
             restart it continues from its folder. It then needs --join only if all other members have new addresses, \
             and a token only if all were replaced.
 
+            Nodes can also start together, all with the same --expect 3 --join A,B,C --cluster-secret-file FILE, in any \
+            order. They found one cluster when all are there and empty. Later a node with an empty folder joins it, \
+            and replaces a dead member of its name.
+
             Every option can also be given in the environment (DMCHECK_HTTP for --http, and so on) or in the JSON file \
             of --config ({"http": "...", "insecureHTTP": true}); the command line comes first, then the environment.
             """)
@@ -62,7 +66,7 @@ struct StartCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A member's peer address, for a node that is new or finds no other member; may be repeated.",
+            "A member's peer address, for a node that is new or finds no other member; several with commas.",
             valueName: "host:port"))
     var join: [String] = []
 
@@ -70,6 +74,17 @@ struct StartCommand: AsyncParsableCommand {
         help: ArgumentHelp("The file with the join token (dmcheck join-token create).", valueName: "file"),
         completion: .file())
     var joinTokenFile: String?
+
+    @Option(help: ArgumentHelp("The number of nodes in --join, which found a cluster together.", valueName: "n"))
+    var expect: Int?
+
+    @Option(
+        help: ArgumentHelp("The secret that admits nodes (dmcheck cluster-secret create).", valueName: "file"),
+        completion: .file())
+    var clusterSecretFile: String?
+
+    @Option(help: ArgumentHelp("The first operator's token of a new cluster.", valueName: "file"), completion: .file())
+    var operatorTokenFile: String?
 
     @Option(
         name: .customLong("trusted-proxy"),
@@ -113,10 +128,13 @@ struct StartCommand: AsyncParsableCommand {
         let texts = [
             "data": data, "name": name, "http": http, "peer": peer, "advertise": advertise, "zone": zone,
             "joinTokenFile": joinTokenFile, "httpCertificate": httpCertificate, "httpKey": httpKey,
-            "publicURL": publicURL,
+            "publicURL": publicURL, "clusterSecretFile": clusterSecretFile, "operatorTokenFile": operatorTokenFile,
         ]
         for (name, text) in texts { flags[name] = text.map(StartFlag.text) }
-        for (name, number) in ["weight": weight, "shards": shards, "replicas": replicas, "memory": memory] {
+        let numbers: [String: Int?] = [
+            "weight": weight, "shards": shards, "replicas": replicas, "memory": memory, "expect": expect,
+        ]
+        for (name, number) in numbers {
             flags[name] = number.map(StartFlag.number)
         }
         if !join.isEmpty { flags["join"] = .texts(join) }
@@ -126,7 +144,11 @@ struct StartCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        for (option, value) in [("--http", http), ("--peer", peer)] + join.map({ ("--join", $0) }) {
+        // Under a cluster secret, a host alone is enough.
+        let members: [String] = StartSettings.addresses(in: join).filter {
+            clusterSecretFile == nil || $0.contains(":")
+        }
+        for (option, value) in [("--http", http), ("--peer", peer)] + members.map({ ("--join", $0) }) {
             if let value, HostPort(value) == nil { throw ValidationError("\(option) takes HOST:PORT, not '\(value)'.") }
         }
         if let wrong = trustedProxies.first(where: { TrustedProxies([$0]) == nil }) {
@@ -143,6 +165,7 @@ struct StartCommand: AsyncParsableCommand {
         for (option, value, range) in [
             ("--weight", weight, CommonLimits.weights), ("--shards", shards, CommonLimits.shardCounts),
             ("--replicas", replicas, CommonLimits.replicaCounts), ("--memory", memory, CommonLimits.memoryBudgets),
+            ("--expect", expect, StartSettings.expectable),
         ] {
             if let value, !range.contains(value) {
                 throw ValidationError("\(option) is \(range.lowerBound) to \(range.upperBound).")
@@ -172,7 +195,7 @@ struct StartCommand: AsyncParsableCommand {
         defer { working?.cancel() }
         try await NodeProgram.run(configuration, logger: logger) { node in
             if open {
-                try await Self.openConsole(of: OwnNode(folder: configuration.dataFolder), requiringInvites: isNew)
+                try await Self.openConsole(of: OwnNode(configuration), requiringInvites: isNew)
             }
             working = volunteer.map { volunteer in Task { await volunteer.work() } }
             guard Terminal.isWatched else { return }

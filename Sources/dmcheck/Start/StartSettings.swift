@@ -29,6 +29,10 @@ package struct StartSettings: Hashable, Sendable {
     package var join: [String]
     /// The file with the join token.
     package var joinTokenFile: String?
+    /// How many nodes found a cluster together.
+    var expect: Int?
+    var clusterSecretFile: String?
+    var operatorTokenFile: String?
     /// Addresses or ranges of proxies that are trusted to report a client's address.
     package var trustedProxies: [String]
     package var protectPages: Bool
@@ -38,7 +42,7 @@ package struct StartSettings: Hashable, Sendable {
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
         "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey", "memory",
-        "publicURL", "work",
+        "publicURL", "work", "expect", "clusterSecretFile", "operatorTokenFile",
     ]
 
     /// Merges and validates the settings.
@@ -75,7 +79,10 @@ package struct StartSettings: Hashable, Sendable {
         memory = try await reader.number("memory", in: CommonLimits.memoryBudgets) ?? CommonLimits.usualMemoryBudget
         blueskyURL = try await reader.text("blueskyURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false
-        join = try await reader.texts("join") ?? []
+        join = Self.addresses(in: try await reader.texts("join") ?? [])
+        expect = try await reader.number("expect", in: Self.expectable)
+        clusterSecretFile = try await reader.text("clusterSecretFile")
+        operatorTokenFile = try await reader.text("operatorTokenFile")
         joinTokenFile = try await reader.text("joinTokenFile")
         trustedProxies = try await reader.texts("trustedProxy") ?? []
         protectPages = try await reader.flag("protectPages") ?? false
@@ -167,6 +174,18 @@ extension StartSettings {
     /// Whether `text` is a valid zone. An empty zone is allowed.
     static func isZone(_ text: String) -> Bool { text.isEmpty || isLabel(text) }
 
+    /// Every node asks every other, so a large cluster is founded small and then grows.
+    static let expectable: ClosedRange<Int> = 1...15
+
+    static func addresses(in lists: [String]) -> [String] {
+        lists.flatMap { $0.split(separator: ",") }.map { $0.trimmingCharacters(in: .whitespaces) }
+    }
+
+    /// A host alone has `port`.
+    static func member(_ text: String, port: Int) throws -> HostPort {
+        try HostPort(text) ?? address(text.contains(":") ? text : "\(text):\(port)", "join")
+    }
+
     static let labelRule = NodeConfiguration.nameRule
 
     static let publicRule: String = "https://HOST[:PORT], without a path"
@@ -184,10 +203,15 @@ extension StartSettings {
     /// - Throws: ``CommandFailure`` for an invalid address, or for incomplete join options, which could otherwise found
     ///   a cluster by mistake.
     package func configuration() throws -> NodeConfiguration {
+        let peer: HostPort = try Self.address(peer, "peer")
+        let members: [HostPort] = try join.map {
+            try clusterSecretFile == nil ? Self.address($0, "join") : Self.member($0, port: peer.port)
+        }
         var configuration = NodeConfiguration(
-            dataFolder: data, name: name, http: try Self.address(http, "http"), peer: try Self.address(peer, "peer"),
+            dataFolder: data, name: name, http: try Self.address(http, "http"), peer: peer,
             advertise: advertise, zone: zone, weight: weight, shards: shards, replicas: replicas,
-            insecureHTTP: insecureHTTP, join: try join.map { try Self.address($0, "join") }, joinToken: try joinToken())
+            insecureHTTP: insecureHTTP, join: members, joinToken: try joinToken())
+        try addFounding(to: &configuration)
         configuration.memory = memory
         if let blueskyURL, !blueskyURL.isEmpty {
             guard let address = WebAddress(blueskyURL) else {
@@ -209,6 +233,30 @@ extension StartSettings {
         configuration.trustedProxies = proxies
         configuration.protectPages = protectPages
         return configuration
+    }
+
+    private func addFounding(to configuration: inout NodeConfiguration) throws {
+        if let expect {
+            guard clusterSecretFile != nil else {
+                throw ValidationError("--expect needs --cluster-secret-file; dmcheck cluster-secret create makes one")
+            }
+            guard Set(configuration.join).count >= expect else {
+                throw ValidationError(
+                    "--expect \(expect) needs the addresses of all \(expect) nodes in --join, its own too")
+            }
+        }
+        configuration.expected = expect
+        configuration.clusterSecret = try clusterSecretFile.map(ClusterSecret.read)
+        // Only a founding needs it, so it may be deleted afterwards.
+        guard let operatorTokenFile,
+            !configuration.hasDataFolder || FileManager.default.fileExists(atPath: operatorTokenFile)
+        else { return }
+        let token: String = try SecretOutput.read(operatorTokenFile, "the operator's token")
+        guard NodeConfiguration.isOperatorToken(token) else {
+            throw CommandFailure(
+                "\(operatorTokenFile) has no operator's token; dmcheck cluster-secret create makes one")
+        }
+        configuration.operatorToken = token
     }
 
     private func publicCertificate() throws -> PublicCertificate.Files? {
@@ -245,6 +293,7 @@ extension StartSettings {
             return nil
         }
         let remedy = "make one on a member with dmcheck join-token create and give its file with --join-token-file"
+        if clusterSecretFile != nil, joinTokenFile.map(FileManager.default.fileExists) != true { return nil }
         guard let joinTokenFile else { throw CommandFailure("a new node cannot join without a token; \(remedy)") }
         SecretOutput.warnIfExposed(joinTokenFile)
         guard let contents = FileManager.default.contents(atPath: joinTokenFile) else {

@@ -12,6 +12,8 @@ package struct ClusterDesign: Sendable {
     package var operators: [(name: String, secret: SecretHash)] = []
     /// Whether the founding operators are revoked when the founding node is removed, as the real first operator is.
     package var operatorsGoWithFounder = false
+    /// Whether the nodes are started with a cluster secret.
+    package var hasSecret = false
     /// The rules of every node, unless a fault is planted.
     package var rules: any NodeRules = StandardNodeRules()
 
@@ -45,6 +47,7 @@ package struct ClusterDesign: Sendable {
         }
         identity.secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: [UInt8](repeating: 1, count: 32))]
         identity.stateVersion = stateVersion
+        identity.secretDigest = hasSecret ? digest([7]) : []
         return identity
     }
 }

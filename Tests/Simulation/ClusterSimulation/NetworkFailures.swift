@@ -25,7 +25,7 @@ extension SimulatedCluster {
     }
 
     /// Drops one in `times` datagrams, or none if `times` is 0.
-    func loseDatagrams(oneIn times: Int) { network.lossOneIn = times }
+    package func loseDatagrams(oneIn times: Int) { network.lossOneIn = times }
 
     // MARK: Delays
 

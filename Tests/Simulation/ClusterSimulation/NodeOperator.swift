@@ -11,6 +11,8 @@ package final class NodeOperator: SimulatedActor {
         case remove
         /// Wipes the disk of a random node, adds a new node and removes the wiped one.
         case replace
+        /// Wipes the disk of a random node, which returns under its name by the cluster secret.
+        case wipe
         /// Drains a random node (SIGTERM) and starts it again.
         case restart
         /// Restarts all running nodes, one at a time.
@@ -32,6 +34,7 @@ package final class NodeOperator: SimulatedActor {
         case returning(SimulatedNode, secret: [UInt8])
         case makingToken(NewNode)
         case joining(NewNode, secret: [UInt8])
+        case rejoining(NewNode)
         case removing(SimulatedNode)
         case awaitingRemoval(SimulatedNode)
         case awaitingBalance
@@ -77,7 +80,8 @@ package final class NodeOperator: SimulatedActor {
         switch step {
         case .idle: startNextTask(in: cluster)
         case .draining(let node, let end): finishRestart(of: node, by: end, in: cluster)
-        case .makingTokenToReturn, .returning, .makingToken, .joining, .removing, .awaitingRemoval, .awaitingBalance:
+        case .makingTokenToReturn, .returning, .makingToken, .joining, .rejoining, .removing, .awaitingRemoval,
+            .awaitingBalance:
             break
         }
         guard let request = request else { return }
@@ -88,7 +92,7 @@ package final class NodeOperator: SimulatedActor {
     private func entryNode(in cluster: SimulatedCluster) -> SimulatedNode? {
         let candidates = cluster.endpoints.filter { node in
             switch step {
-            case .makingToken(let new), .joining(let new, _): node !== new.node
+            case .makingToken(let new), .joining(let new, _), .rejoining(let new): node !== new.node
             case .makingTokenToReturn(let other), .returning(let other, _): node !== other
             case .removing(let other), .awaitingRemoval(let other): node !== other
             case .idle, .awaitingBalance, .draining: true
@@ -105,6 +109,7 @@ package final class NodeOperator: SimulatedActor {
             JoinCall(node.newcomer(tokenDigest: node.identity.digest(secret))).by(.nobody)
         case .joining(let new, let secret):
             JoinCall(new.node.newcomer(tokenDigest: new.node.identity.digest(secret))).by(.nobody)
+        case .rejoining(let new): JoinCall(new.node.newcomerBySecret).by(.nobody)
         case .removing(let node): MemberCall.remove(node.identity.name).by(caller)
         case .awaitingRemoval, .awaitingBalance: ClusterCall().by(caller)
         }
@@ -129,6 +134,11 @@ package final class NodeOperator: SimulatedActor {
         case .replace:
             guard candidates.count > 2, let node = candidates.randomElement(using: &cluster.random) else { return }
             replace(node, in: cluster)
+        case .wipe:
+            guard candidates.count > 2, let node = candidates.randomElement(using: &cluster.random) else { return }
+            wipe(node)
+            let new = cluster.addNode(name: node.identity.name) { _ in SimulatedDisk() }
+            step = .rejoining(NewNode(node: new, replaces: node))
         case .removeOldest:
             if let node = candidates.first { step = .removing(node) }
         case .switchOff:
@@ -163,10 +173,14 @@ package final class NodeOperator: SimulatedActor {
 
     /// Follows the runbook for a lost or damaged disk: adds a node under a new name, then removes the old one.
     private func replace(_ node: SimulatedNode, in cluster: SimulatedCluster) {
+        wipe(node)
+        step = .makingToken(NewNode(node: newNode(in: cluster), replaces: node))
+    }
+
+    private func wipe(_ node: SimulatedNode) {
         node.crash(losingPower: true)
         node.isRetired = true
         node.disk = SimulatedDisk()
-        step = .makingToken(NewNode(node: newNode(in: cluster), replaces: node))
     }
 
     private func newNode(in cluster: SimulatedCluster) -> SimulatedNode {
@@ -199,7 +213,7 @@ package final class NodeOperator: SimulatedActor {
     private func handle(_ refusal: Refusal) {
         switch (step, refusal) {
         // The conflict is temporary, so the request is retried.
-        case (.removing, .conflict): break
+        case (.removing, .conflict), (.rejoining, .conflict): break
         // An earlier attempt succeeded, but its answer was lost.
         case (.removing(let node), .notFound): step = .awaitingRemoval(node)
         default: findings.report("the node operator was refused: \(refusal) at \(step)")
@@ -210,6 +224,9 @@ package final class NodeOperator: SimulatedActor {
         switch (step, response) {
         case (.makingToken(let new), let token as IssuedToken<[UInt8]>): step = .joining(new, secret: token.secret)
         case (.joining(let new, _), let image as [UInt8]): start(new, with: image, in: cluster)
+        case (.rejoining(let new), let image as [UInt8]):
+            start(new, with: image, in: cluster)
+            if case .removing(let old) = step { step = .awaitingRemoval(old) }
         case (.makingTokenToReturn(let node), let token as IssuedToken<[UInt8]>):
             step = .returning(node, secret: token.secret)
         case (.returning(let node, _), let image as [UInt8]):
@@ -269,6 +286,12 @@ extension ClusterView {
 }
 
 extension SimulatedNode {
+    fileprivate var newcomerBySecret: JoiningNode {
+        var node = newcomer(tokenDigest: identity.secretDigest)
+        node.isBySecret = true
+        return node
+    }
+
     fileprivate func newcomer(tokenDigest: [UInt8]) -> JoiningNode {
         JoiningNode(
             node: identity.node, key: identity.key, name: identity.name, http: identity.http, peer: identity.peer,

@@ -35,6 +35,27 @@ struct MinorityTests {
         #expect(three.cluster.time - cut < .seconds(1), "seed \(seed): \(three.cluster.time - cut)")
     }
 
+    @Test("it says that it is a minority, and the majority does not")
+    func saysSo() throws {
+        let three = try ThreeNodes(seed: 54)
+        let (alone, other) = (try three.node("n1"), try three.node("n2"))
+        three.cluster.partition([alone])
+        try three.cluster.run(for: .seconds(15))
+        #expect(try three.view(at: alone).isMinority && !three.view(at: other).isMinority)
+        let reasons = try three.answer(to: ReadinessCall().by(.nobody), at: alone).get()
+        #expect(reasons.first == "this node is in a minority: it reaches 1 of 3 members")
+    }
+
+    @Test("blocked UDP is named for as long as it lasts")
+    func blockedDatagrams() throws {
+        let three = try ThreeNodes(seed: 55)
+        for (loss, unheard) in [(0, 0), (1, 2), (0, 0)] {
+            three.cluster.loseDatagrams(oneIn: loss)
+            try three.cluster.run(for: .seconds(60))
+            #expect(try three.view(at: three.node("n1")).members.map(\.unheard.count) == [unheard, unheard, unheard])
+        }
+    }
+
     @Test("an unreachable node is not shown as alive, even before gossip detects it")
     func suspected() throws {
         let three = try ThreeNodes(seed: 51)

@@ -144,6 +144,17 @@ struct ScenarioTests {
         }
     }
 
+    @Test("nodes lose their disks and return under their names, among crashes and partitions")
+    func wipedDisks() throws {
+        try Seeds.each(2, from: 8201) { seed in
+            var scenario = Scenario.everything
+            scenario.length = .seconds(30)
+            scenario.changes = [.wipe, .wipe]
+            let result = try run(scenario, seed: seed, atLeast: Floor(grants: 5, reports: 20))
+            #expect(result.counters.joins == 4 && result.counters.removals == 2, "seed \(seed)")
+        }
+    }
+
     @Test("copies take time while nodes crash, join and leave")
     func slowCopies() throws {
         try Seeds.each(1, from: 8101) { seed in

@@ -12,6 +12,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case addNode = "add-node"
     case removeNode = "remove-node"
     case wipeNode = "wipe-node"
+    case wipeAndReturn = "wipe-and-return"
     case cutOneWay = "cut-one-way"
     case cutTwoWays = "cut-two-ways"
     case isolate

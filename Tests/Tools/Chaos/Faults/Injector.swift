@@ -66,6 +66,10 @@ struct Injector {
         case .wipeNode:
             tell("kill -9 \(victim.text), its disk is lost; a new node replaces it")
             ending = try await replace(victim.name)
+        case .wipeAndReturn:
+            tell("kill -9 \(victim.text), its disk is lost; it returns under its name")
+            try await cluster.wipeAndStart(victim.name)
+            ending = await back([victim.name]) + (await settled())
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader:
             let cuts = cuts(step.kind, victim.name, running, &random)
             tell("cut \(cuts.map { "\($0.0) to \($0.1)" }.joined(separator: ", ")) \(length)")
@@ -202,6 +206,7 @@ extension Injector {
     /// - Parameter waits: whether to wait until the cluster has settled. It cannot settle while a member is down.
     func remove(_ name: String, waits: Bool = true) async -> String {
         await cluster.withdraw(name)
+        await cluster.expectExit(name)
         let began = ContinuousClock.now
         let deadline = began + .seconds(Limits.settleSeconds)
         var last = "no answer"

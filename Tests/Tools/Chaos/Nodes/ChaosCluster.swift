@@ -45,6 +45,7 @@ actor ChaosCluster {
 
     /// Starts the first node, which founds the cluster, and waits until it serves.
     func found() async throws -> Operator {
+        try await ChildProcess.run([program, "cluster-secret", "create", "--out", Node.secretFile(in: folder)])
         var node = try await place()
         try checkOpen()
         try node.start(program, ["--shards", String(shards)])
@@ -97,6 +98,20 @@ actor ChaosCluster {
             directory.add(node.endpoint)
         }
         return made.map(\.name)
+    }
+
+    /// Starts a node with an empty folder. It finds its cluster by the secret.
+    func wipeAndStart(_ name: String) throws {
+        try checkOpen()
+        guard let data = nodes[name]?.data else { return }
+        nodes[name]?.kill()
+        nodes[name]?.isSuspect = false
+        // The folder itself may be a mounted disk.
+        for file in try FileManager.default.contentsOfDirectory(atPath: data) {
+            try FileManager.default.removeItem(atPath: "\(data)/\(file)")
+        }
+        let others: [String] = ordered.filter { $0.name != name }.map(\.peer)
+        try nodes[name]?.start(program, ["--join", others.joined(separator: ",")])
     }
 
     func kill(_ name: String) { nodes[name]?.kill() }

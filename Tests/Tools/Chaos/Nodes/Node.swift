@@ -13,6 +13,8 @@ struct Node: Sendable {
     let number: Int
     let process: NodeProcess
     let network: Network
+    /// The cluster secret's file.
+    private let secret: String
     private(set) var child: ChildProcess?
     private(set) var state = State.down
     /// Whether its files were damaged and it has not noticed yet.
@@ -21,10 +23,13 @@ struct Node: Sendable {
     init(_ number: Int, in cluster: String, network: Network) {
         self.number = number
         self.network = network
+        secret = Self.secretFile(in: cluster)
         process = NodeProcess(
             name: "n\(number)", folder: "\(cluster)/n\(number)", host: network.host(number),
             port: network.httpPort(number), peer: "\(network.peerHost(number)):\(network.peerPort(number))")
     }
+
+    static func secretFile(in cluster: String) -> String { "\(cluster)/cluster.secret" }
 
     var name: String { process.name }
     var folder: String { process.folder }
@@ -39,7 +44,8 @@ struct Node: Sendable {
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
         let command = network.entry(number) + through + [program]
-        try process.launch(["--advertise", network.host(number)] + options, command: command)
+        try process.launch(
+            ["--advertise", network.host(number), "--cluster-secret-file", secret] + options, command: command)
         child = process.child
         if let child { network.node(number, is: child.identifier) }
         state = .running

@@ -1,0 +1,115 @@
+import Coordinator
+import Cryptography
+import Foundation
+import HashRing
+import Logging
+import ShardStore
+import Values
+
+/// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
+/// cluster, which is authenticated by the fingerprint in the join token.
+package enum JoiningFolder {
+    static func found(
+        _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
+    ) async throws {
+        guard let text = configuration.joinToken,
+            let token = JoinToken(text.trimmingCharacters(in: .whitespacesAndNewlines))
+        else {
+            throw StartError(
+                "--join needs a join token, but it is missing or invalid",
+                remedy: "make one with dmcheck join-token create and give it with --join-token-file")
+        }
+        let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
+        let key = try NodeCertificate.newKey()
+        let answer = try await ask(
+            JoinRequest(configuration, node: node, token: token), token, configuration,
+            certificate: NodeCertificate.proof(of: key, now: Date()), logger: logger)
+        guard answer.refusal != JoinRefusal.malformed.description else {
+            throw StartError(
+                "the cluster cannot read this node's request", remedy: "if it runs release b5d8cf4, upgrade it first")
+        }
+        guard let welcome = try answer.welcome() else {
+            throw StartError(
+                "the cluster refused this node: \(answer.refusal ?? "no reason given")",
+                remedy: "make a new token with dmcheck join-token create, or choose another --name")
+        }
+        try store(welcome, node: node, key: key, folder, log)
+    }
+
+    static func store(
+        _ welcome: JoinAnswer.Welcome, node: NodeID, key: PrivateKey, _ folder: DataFolder, _ log: NodeLog
+    )
+        throws
+    {
+        let registry = welcome.registry
+        guard let replica = registry.replica(of: .registry, on: node) else {
+            throw StartError("the cluster's answer lacks this node", remedy: "try again with a new token")
+        }
+        try CertificateFolder(path: folder.certificates).store(
+            CertificateFolder.Contents(
+                authority: Certificate(der: registry.secrets.authorityCertificate),
+                node: NodeCertificate(certificate: welcome.certificate, key: key)))
+        try log.found(
+            values: Founding.facts(
+                node: node, cluster: registry.cluster, shards: registry.shardCount,
+                replicas: registry.replicationFactor, placement: registry.secrets.placement,
+                tombstone: registry.secrets.tombstone),
+            groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
+        // The node uses this image until its own registry replica has caught up.
+        try log.write([
+            LogWrite(
+                group: LogCodec.group(.registry),
+                registryState: LogWrite.RegistryState(applied: 0, bytes: welcome.image))
+        ])
+    }
+
+    /// Delays between join attempts, half a minute in total. A join fails temporarily during an election, or when many
+    /// nodes join at once.
+    package static let pauses: [Duration] = [.milliseconds(500)] + [1, 2, 4, 8, 8, 8].map { .seconds($0) }
+
+    /// Sends the request to the `--join` addresses. Retries after each pause until there is a final answer.
+    ///
+    /// - Parameter certificate: a certificate for the node's key.
+    package static func ask(
+        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, certificate: NodeCertificate,
+        pauses: [Duration] = pauses, logger: Logger
+    ) async throws -> JoinAnswer {
+        do {
+            for (attempt, pause) in pauses.enumerated() {
+                let reason: String
+                do {
+                    let answer = try await askOnce(request, token, configuration, certificate)
+                    guard answer.isTemporary == true else { return answer }
+                    reason = answer.refusal ?? "none"
+                } catch JoinError.noAnswer {
+                    reason = "\(JoinError.noAnswer)"
+                }
+                if attempt == 0 {
+                    logger.notice(
+                        "cannot join the cluster yet; retrying",
+                        metadata: ["reason": "\(reason)"])
+                }
+                try await Task.sleep(for: pause)
+            }
+            return try await askOnce(request, token, configuration, certificate)
+        } catch JoinError.otherMachine {
+            throw configuration.outOfReach(from: "the cluster")
+        } catch let error as JoinError {
+            throw StartError(
+                "cannot join through \(configuration.join.map(\.description).joined(separator: ", ")): \(error)",
+                remedy: "give --join the peer address (--peer) of a member that runs, and a token of that cluster")
+        }
+    }
+
+    private static func askOnce(
+        _ request: JoinRequest, _ token: JoinToken, _ configuration: NodeConfiguration, _ certificate: NodeCertificate
+    ) async throws -> JoinAnswer {
+        let bytes = try await Joining.ask(
+            addresses: configuration.join, authorityFingerprint: token.authorityFingerprint,
+            certificate: certificate, request: try request.encoded(), isLocalOnly: configuration.isLocalOnly)
+        guard let answer = JoinAnswer(encoded: bytes) else {
+            throw StartError("the cluster's answer cannot be read", remedy: "start the same version as its members")
+        }
+        return answer
+    }
+}
