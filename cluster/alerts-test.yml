@@ -195,3 +195,20 @@ tests:
             exp_annotations:
               summary: users wait to be checked, and nobody has taken a lease for half an hour
               runbook: nobody-gets-work
+
+  - name: a backup after ten hours, and then none
+    interval: 5m
+    input_series:
+      - series: 'dmcheck_last_backup_timestamp_seconds{job="dmcheck", instance="a"}'
+        values: '0x119 36000x400'
+    alert_rule_test:
+      - eval_time: 35h
+        alertname: DmcheckBackupOld
+        exp_alerts: []
+      - eval_time: 39h
+        alertname: DmcheckBackupOld
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: no backup has been completed for more than a day
+              runbook: backups-do-not-happen

@@ -159,6 +159,15 @@ groups:
           summary: "storing results takes {{ $value }} s at {{ $labels.instance }} (99th percentile)"
           runbook: a-node-is-slow-or-fails-calls
 
+      - alert: DmcheckBackupOld
+        expr: time() - max(dmcheck_last_backup_timestamp_seconds) > 26 * 3600
+        for: 2h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "no backup has been completed for more than a day"
+          runbook: backups-do-not-happen
+
   - name: dmcheck-work
     rules:
       - alert: DmcheckWaitsTooLong

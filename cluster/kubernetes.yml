@@ -1,0 +1,214 @@
+# Three nodes and a daily backup, in any namespace. Put your image in place of localhost/dmcheck:latest, and then:
+#
+#   dmcheck cluster-secret create --out cluster.secret --operator-token-out operator.token
+#   kubectl create secret generic dmcheck --from-file=cluster.secret --from-file=operator.token
+#   kubectl apply -f kubernetes.yml
+#   kubectl exec dmcheck-0 -- dmcheck node list
+#
+# To grow, raise "replicas" and leave --expect as it is. To shrink, run "dmcheck node remove" for the last pod first.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: dmcheck
+data:
+  DMCHECK_JOIN: dmcheck-0.dmcheck-peers:7481,dmcheck-1.dmcheck-peers:7481,dmcheck-2.dmcheck-peers:7481
+  DMCHECK_CLUSTER_SECRET_FILE: /etc/dmcheck/cluster.secret
+  DMCHECK_TOKEN_FILE: /etc/dmcheck/operator.token
+---
+# Gives each pod its name. Pods must find each other before any is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: dmcheck-peers
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: dmcheck}
+  ports:
+    - {name: https, port: 7480}
+    - {name: peer, port: 7481}
+    - {name: gossip, port: 7481, protocol: UDP}
+---
+# The ready nodes, for an ingress. Name that with --public-url and --trusted-proxy.
+apiVersion: v1
+kind: Service
+metadata:
+  name: dmcheck
+spec:
+  selector: {app: dmcheck}
+  ports:
+    - {name: https, port: 7480, appProtocol: https}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dmcheck
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: dmcheck}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: dmcheck
+spec:
+  serviceName: dmcheck-peers
+  replicas: 3
+  # No pod is ready without the others.
+  podManagementPolicy: Parallel
+  # Time to catch up before the next pod is updated.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {app: dmcheck}
+  template:
+    metadata:
+      labels: {app: dmcheck}
+    spec:
+      # The variables of a service named dmcheck would begin with DMCHECK_, like the node's settings.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: dmcheck}
+      containers:
+        - name: node
+          image: localhost/dmcheck:latest
+          imagePullPolicy: IfNotPresent
+          args:
+            - start
+            - --expect=3
+            - --operator-token-file=/etc/dmcheck/operator.token
+            - --name=$(POD)
+            - --advertise=$(POD).dmcheck-peers
+            - --peer=0.0.0.0:7481
+          envFrom:
+            - configMapRef: {name: dmcheck}
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+          ports:
+            - {name: https, containerPort: 7480}
+            - {name: peer, containerPort: 7481}
+            - {name: gossip, containerPort: 7481, protocol: UDP}
+          # A node that waits for the others serves no HTTP. It gets an hour, and a restart does it no harm.
+          startupProbe:
+            httpGet: {path: /healthz, port: https, scheme: HTTPS}
+            periodSeconds: 5
+            failureThreshold: 720
+          livenessProbe:
+            httpGet: {path: /healthz, port: https, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 250m, memory: 512Mi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: secrets, mountPath: /etc/dmcheck, readOnly: true}
+            - {name: scratch, mountPath: /tmp}
+      volumes:
+        - name: secrets
+          secret: {secretName: dmcheck, defaultMode: 0440}
+        - name: scratch
+          emptyDir: {}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: dmcheck-backups
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: {storage: 50Gi}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: dmcheck-backup
+spec:
+  schedule: 0 3 * * *
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      template:
+        spec:
+          restartPolicy: Never
+          enableServiceLinks: false
+          automountServiceAccountToken: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            fsGroup: 65532
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          # The cluster makes its own authority, and a new one with each removal.
+          initContainers:
+            - name: authority
+              image: localhost/dmcheck:latest
+              imagePullPolicy: IfNotPresent
+              args: [cluster-secret, authority, --out=/tmp/ca.pem]
+              envFrom:
+                - configMapRef: {name: dmcheck}
+              securityContext: &confined
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities:
+                  drop: [ALL]
+              volumeMounts:
+                - {name: secrets, mountPath: /etc/dmcheck, readOnly: true}
+                - {name: scratch, mountPath: /tmp}
+          containers:
+            - name: backup
+              image: localhost/dmcheck:latest
+              imagePullPolicy: IfNotPresent
+              args:
+                - backup
+                - --out=/backups
+                - --keep=7
+                - --ca=/tmp/ca.pem
+                - --url=https://dmcheck-0.dmcheck-peers:7480
+                - --url=https://dmcheck-1.dmcheck-peers:7480
+                - --url=https://dmcheck-2.dmcheck-peers:7480
+              envFrom:
+                - configMapRef: {name: dmcheck}
+              securityContext: *confined
+              volumeMounts:
+                - {name: backups, mountPath: /backups}
+                - {name: secrets, mountPath: /etc/dmcheck, readOnly: true}
+                - {name: scratch, mountPath: /tmp}
+          volumes:
+            - name: backups
+              persistentVolumeClaim: {claimName: dmcheck-backups}
+            - name: secrets
+              secret: {secretName: dmcheck, defaultMode: 0440}
+            - name: scratch
+              emptyDir: {}
