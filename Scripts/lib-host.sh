@@ -105,7 +105,10 @@ host_put_aside() {
 host_configure() {
     id dmcheck >/dev/null 2>&1 || { echo "the package is not installed; give --package" >&2; return 1; }
     mkdir -p /etc/dmcheck
-    [[ ! -f /etc/dmcheck/node.json ]] || cp -n /etc/dmcheck/node.json /etc/dmcheck/node.json.before || true
+    if [[ -f /etc/dmcheck/node.json ]]; then
+        cp --backup=numbered /etc/dmcheck/node.json /etc/dmcheck/node.json.before
+        echo "its earlier settings are now in /etc/dmcheck/node.json.before" >&2
+    fi
     printf '%s\n' "$1" >/etc/dmcheck/node.json
     chmod 0644 /etc/dmcheck/node.json
     install -m 0600 -o dmcheck /dev/null /etc/dmcheck/join.token
@@ -221,17 +224,25 @@ remove_host() {
         name=$present
         # A new member may have its name.
         knows "$node" || name=''
-    elif [[ -z $name ]]; then
-        name=$(members | awk -v host="$advertise" '{ sub(/:[0-9]+$/, "", $3); gsub(/[][]/, "", $3) } $3 == host { print $1 }')
+    else
+        local found
+        found=$(members | awk -v host="$advertise" '{ sub(/:[0-9]+$/, "", $3); gsub(/[][]/, "", $3) } $3 == host { print $1 }')
+        [[ -z $name || -z $found ]] || grep -qxF "$name" <<<"$found" || fail "the member at $advertise is $found, not $name"
+        name=${name:-$found}
         [[ $name != *$'\n'* ]] || fail "several members are on $advertise; give the name of one"
-        [[ -n $name || -n $is_reached ]] || fail "no member is at $advertise; if it has another address, give its name"
     fi
     if [[ -n $name ]] && members | cut -d ' ' -f 1 | grep -qxF "$name"; then
         operate node remove "$name" "${removal[@]}" --wait
         say "the cluster has a new authority: copy certs/ca.pem from a member to whoever uses --ca"
+    elif [[ -z $is_reached ]]; then
+        echo "nothing was removed: no member is at $advertise${name:+ or named $name}. The members are:"
+        members
+        # A removal that is repeated looks the same, but must not hide that a stolen machine is still a member.
+        ((${#removal[@]} == 0)) || fail "if the machine is one of them, give its name"
+        return
     fi
     if [[ -z $is_reached ]]; then
-        echo "no node of $host is a member; the host was not reached, and its node ends when it next meets the cluster"
+        echo "$name is out of the cluster; the host was not reached, and its node ends when it next meets the cluster"
         return
     fi
     there host_stop </dev/null || fail "the node is removed, but cannot be stopped on $host"

@@ -20,8 +20,8 @@ x-node: &node
   tmpfs: [/tmp]
   cap_drop: [ALL]
   ulimits: {nofile: 65536}
-  # A node that is removed ends with 0. Docker then leaves it off.
-  restart: on-failure
+  # After "dmcheck node remove", stop that service yourself.
+  restart: unless-stopped
   stop_grace_period: 45s
 services:
   a:

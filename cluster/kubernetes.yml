@@ -5,7 +5,8 @@
 #   kubectl apply -f kubernetes.yml
 #   kubectl exec dmcheck-0 -- dmcheck node list
 #
-# To grow, raise "replicas" and leave --expect as it is. To shrink, run "dmcheck node remove" for the last pod first.
+# To grow, raise "replicas" and add the new pods to DMCHECK_JOIN. To shrink, run "dmcheck node remove" for the last pod first,
+# and then delete its volume claim. That name returns only while the secret has a join.token (dmcheck join-token create).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,6 +14,7 @@ metadata:
 data:
   DMCHECK_JOIN: dmcheck-0.dmcheck-peers:7481,dmcheck-1.dmcheck-peers:7481,dmcheck-2.dmcheck-peers:7481
   DMCHECK_CLUSTER_SECRET_FILE: /etc/dmcheck/cluster.secret
+  DMCHECK_JOIN_TOKEN_FILE: /etc/dmcheck/join.token
   DMCHECK_TOKEN_FILE: /etc/dmcheck/operator.token
 ---
 # Gives each pod its name. Pods must find each other before any is ready.

@@ -41,7 +41,7 @@ package struct AuthorityUpdate: Sendable {
         } catch {
             // That node gave no usable answer. The next call to the cluster reports the reason.
         }
-        learn(believed?.members ?? [], for: client)
+        if known.isEmpty { learn(believed?.members ?? [], for: client) }
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
         // A single node is trusted only at first contact, because a removed node would keep naming the old authority.
         if let believed, isPresent, known.isEmpty {
@@ -68,7 +68,7 @@ package struct AuthorityUpdate: Sendable {
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
-    /// An address needs no confirmation, since the node there must show a trusted certificate.
+    /// Members' addresses say nothing about plain HTTP.
     private func learn(_ members: [MemberKey], for client: ClusterClient) {
         guard client.nodes.allSatisfy({ $0.description.hasPrefix("https:") }) else { return }
         client.learn(members.compactMap(\.address))

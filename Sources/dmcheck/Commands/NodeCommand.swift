@@ -125,6 +125,10 @@ struct NodeCommand: AsyncParsableCommand {
                 guard answer.members.contains(where: { $0.name == name }) else { return nil }
                 return ClusterReport(answer).holdings(of: name) ?? "\(name) is still a member"
             }
+            guard compromised else { return }
+            Terminal.printError(
+                "dmcheck: warning: revoke each operator whose token was on that machine, such as that of "
+                    + "--operator-token-file; see \(cluster.advice("operator list"))")
         }
     }
 }

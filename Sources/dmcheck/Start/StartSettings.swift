@@ -245,6 +245,11 @@ extension StartSettings {
                     "--expect \(expect) needs the addresses of all \(expect) nodes in --join, its own too")
             }
         }
+        guard clusterSecretFile == nil || !join.isEmpty || configuration.hasDataFolder else {
+            throw ValidationError(
+                "with a cluster secret, an empty folder needs --join, or it would found a second cluster; for a new "
+                    + "cluster, also give --expect")
+        }
         configuration.expected = expect
         configuration.clusterSecret = try clusterSecretFile.map(ClusterSecret.read)
         // Only a founding needs it, so it may be deleted afterwards.

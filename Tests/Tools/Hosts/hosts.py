@@ -24,7 +24,7 @@ def ssh():
         if host != "c":
             shutil.copy(ROOT / "Tests/Tools/Hosts/systemctl", f"{host}/usr/local/bin")
         run("sh", "-ec", f"""
-            mount --bind hosts {host}/etc/hosts; mount -t proc none {host}/proc; mkdir -p {host}/run/sshd
+            touch {host}/etc/hosts; mount --bind hosts {host}/etc/hosts; mount -t proc none {host}/proc; mkdir -p {host}/run/sshd
             chroot {host} useradd -m -p '*' ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' >{host}/etc/sudoers.d/ann""")
         start(host, "ip", "netns", "exec", host, "chroot", host, "/usr/sbin/sshd", "-De", "-oAuthorizedKeysFile=/etc/ssh/keys")
 
@@ -85,7 +85,8 @@ def ssh():
     remote = {"TYPE": "s3", "PROVIDER": "Rclone", "ENDPOINT": "http://127.0.0.1:9000", "ACCESS_KEY_ID": "key", "SECRET_ACCESS_KEY": "secret"}
     os.environ.update({f"RCLONE_CONFIG_S3_{key}": value for key, value in remote.items()})
     line = re.search(r"rclone copy [^`\n]*", (ROOT / "Sources/dmcheck/Manual/Operating.md").read_text())[0]
-    run("sh", "-c", line.replace("/var/lib", "a/var/lib").replace("BUCKET", "bucket"))
+    line = line.replace("/var/lib", "a/var/lib").replace("BUCKET", "bucket")
+    expect("the manual's line copies the backup to S3", lambda: run("sh", "-c", line, check=False).returncode == 0, 20)
     dmcheck("restore", *Path("s3/bucket").glob("*.backup"), "--data", "restored")
     restored = start("restored", PROGRAM, "start", "--data", "restored")
     access = ["--url", "https://127.0.0.1:7480", "--ca", "restored/certs/ca.pem", "--token-file", "restored/operator.token"]
@@ -99,7 +100,9 @@ def ssh():
     expect("the volunteer, whose link names only the founder, goes on", people.are_answered, 120)
     script("add-node", "a")
     firewall("c", "iif eth0")
-    script("remove-node", "c")
+    expect("a wrong name is refused", lambda: "is c, not b" in script("remove-node", "c", "b", check=False).stderr)
+    for _ in range(2):
+        script("remove-node", "c")
     expect("a dead host is removed", lambda: sorted(members()) == ["a", "b"], 60)
 
 
@@ -217,6 +220,7 @@ def kubernetes():
     expect("the CronJob keeps seven backups", lambda: len(os.listdir("job-backups")) == 7)
 
     dmcheck("node", "remove", pods[2], "--compromised", "--wait", "--timeout", "2m")
+    expect("the removed node ends with 0", lambda: processes[pods[2]].poll() == 0, 20)
     newcomer = container("job", described).run(check=False)
     expect("--compromised ends the secret", lambda: newcomer.returncode == 1 and "secret ended" in newcomer.stderr)
     late = dmcheck("work", link, "--profile", "late.json", check=False)

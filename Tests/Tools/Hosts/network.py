@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = os.environ["DMCHECK_BIN"]
-for variable in [name for name in os.environ if name.startswith("DMCHECK_") or name.lower().endswith("_proxy")]:
+for variable in [name for name in os.environ if name.startswith(("DMCHECK_", "AWS_")) or name.lower().endswith("_proxy")]:
     del os.environ[variable]
 STAND_IN = "http://127.0.0.1:25900"
 os.environ.update(DMCHECK_BIN=PROGRAM, DMCHECK_BLUESKY_URL=STAND_IN, DMCHECK_X_URL=STAND_IN, XDG_STATE_HOME=os.getcwd())
@@ -34,7 +34,7 @@ def log(name):
 
 def fail(reason):
     for file in sorted(Path().glob("*.log")):
-        print(f"-- {file}", *file.read_text(encoding="utf-8").splitlines()[-6:], sep="\n")
+        print(f"-- {file}", *(line[:200] for line in file.read_text(encoding="utf-8").splitlines()[-6:]), sep="\n")
     sys.exit(f"FAILED: {reason}")
 
 

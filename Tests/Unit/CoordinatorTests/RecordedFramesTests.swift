@@ -56,8 +56,8 @@ struct RecordedFramesTests {
         }
         var registry = Registry()
         try registry.replay(history().map { RegistryEntry(stamp: now, command: $0).encoded() })
-        // The recorded program has no tickets.
-        for field in Mirror(reflecting: registry).children where field.label != "spentTickets" {
+        let laterThanTheRecording: [String?] = ["spentTickets", "removedNames", "endedSecrets"]
+        for field in Mirror(reflecting: registry).children where !laterThanTheRecording.contains(field.label) {
             #expect("\(field.value)" != "[]", "\(field)")
         }
         var lines = try (history() + extremes + [.found(registry), .found(Registry())]).map(entry)

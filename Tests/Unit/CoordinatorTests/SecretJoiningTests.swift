@@ -64,6 +64,7 @@ struct SecretJoiningTests {
     mutating func compromise(isCompromised: Bool) throws {
         try registry.apply(.createInvite(digest: Array(0..<32), uses: 1, expiresAt: Timestamp(milliseconds: .max)))
         try remove(2, isCompromised: isCompromised)
+        #expect(try Registry(encoded: registry.encoded()) == registry)
         #expect(try joins(Self.node(4)) != isCompromised)
         #expect(registry.invites.map(\.isRevoked) == [isCompromised])
         #expect(registry.secrets.succession == (isCompromised ? [] : [[1], [8]]))

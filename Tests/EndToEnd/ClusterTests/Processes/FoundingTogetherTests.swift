@@ -52,6 +52,9 @@ extension RealNodes {
             #expect(try await run("\(create)secret").errorOutput.contains("exists"))
             #expect(try await run("\(create)wrong").status == 0)
 
+            let alone = try await run("start --data \(folder)/alone --cluster-secret-file \(folder)/secret")
+            #expect(alone.status == 2 && alone.errorOutput.contains("second cluster"))
+
             try launch(nodes[2], secret: "wrong")
             for node in nodes.prefix(2) { try launch(node) }
             try await log(of: nodes[0], has: "\(nodes[2].peer) does not have this cluster secret")

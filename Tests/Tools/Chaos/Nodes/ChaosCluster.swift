@@ -48,7 +48,7 @@ actor ChaosCluster {
         try await ChildProcess.run([program, "cluster-secret", "create", "--out", Node.secretFile(in: folder)])
         var node = try await place()
         try checkOpen()
-        try node.start(program, ["--shards", String(shards)])
+        try node.start(program, ["--shards", String(shards), "--expect", "1", "--join", node.peer])
         nodes[node.name] = node
         directory.add(node.endpoint)
         let tokenFile = "\(folder)/operator.token"
