@@ -320,6 +320,7 @@ extension Volunteer {
             guard !lease.rows.isEmpty || release else { continue }
             leases[place].reporting = Array(lease.rows.prefix(count))
             leases[place].rows.removeFirst(count)
+            if lease.hasLists, concurrentPlatform != nil { isWorkSaved = false }
             leases[place].report.begin()
             call(.report(lease: lease.id, Report(results: leases[place].reportedResults, release: release)))
         }

@@ -179,7 +179,7 @@ extension Volunteer {
         if leases[place].beingChecked.removeValue(forKey: user.screenName.lowercased()) != nil {
             leases[place].waiting = ([user] + Array(leases[place].waiting))[...]
         }
-        isWorkSaved = false
+        noteRequest()
     }
 
     /// Decides whether the pages are worth reading.
@@ -239,6 +239,7 @@ extension Volunteer {
             second.position?.notBefore = now + Double(cache + 1)
         }
         leases[place].lists[user.screenName] = second
+        isWorkSaved = false
     }
 }
 

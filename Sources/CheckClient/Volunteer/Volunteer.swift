@@ -183,7 +183,8 @@ package struct Volunteer: Sendable {
         }
     }
 
-    /// Has the work saved if a request counts toward a limit. Saving takes more time than anything else that a page needs.
+    /// Has the work saved if a request counts toward a limit. Free pages are saved only before they are reported, since
+    /// saving takes more time than anything else that a page needs.
     mutating func noteRequest() {
         if concurrentPlatform == nil || isPaying || configuration.limitPerDay != nil { isWorkSaved = false }
     }
