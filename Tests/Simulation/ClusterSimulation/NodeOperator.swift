@@ -135,7 +135,9 @@ package final class NodeOperator: SimulatedActor {
             guard candidates.count > 2, let node = candidates.randomElement(using: &cluster.random) else { return }
             replace(node, in: cluster)
         case .wipe:
-            guard candidates.count > 2, let node = candidates.randomElement(using: &cluster.random) else { return }
+            guard candidates.count > 2, let node = candidates.randomElement(using: &cluster.random) else {
+                return tasks.insert(task, at: 0)
+            }
             wipe(node)
             let new = cluster.addNode(name: node.identity.name) { _ in SimulatedDisk() }
             step = .rejoining(NewNode(node: new, replaces: node))
