@@ -233,7 +233,7 @@ remove_host() {
     fi
     if [[ -n $name ]] && members | cut -d ' ' -f 1 | grep -qxF "$name"; then
         operate node remove "$name" "${removal[@]}" --wait
-        say "the cluster has a new authority: copy certs/ca.pem from a member to whoever uses --ca"
+        say "the cluster has a new authority: copy certs/ca.pem from a member to every client that uses --ca"
     elif [[ -z $is_reached ]]; then
         echo "nothing was removed: no member is at $advertise${name:+ or named $name}. The members are:"
         members

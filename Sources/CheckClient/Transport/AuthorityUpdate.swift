@@ -226,7 +226,7 @@ extension Authority {
         var trusted: PublicKey?
         for place in stride(from: 0, to: chain.count - 1, by: 2) {
             if chain[place].fingerprint.hex == fingerprint { trusted = chain[place].publicKey }
-            // A cross-certificate ends after a day, but stays a proof of who followed whom.
+            // A cross-certificate expires after a day, but its signature still proves the succession.
             let next: Certificate = chain[place + 1]
             trusted = trusted.flatMap { next.isAuthority && next.isSigned(by: $0) ? next.publicKey : nil }
         }

@@ -7,7 +7,7 @@ import Values
 /// The secret of `--cluster-secret-file`. Nodes prove it to each other and never send it.
 ///
 /// A message carries an HMAC over itself and the keys that both ends have proved in the TLS handshake. So it is of no use on
-/// another connection, and whoever stands in the middle has other keys.
+/// another connection, and a relay cannot pass it on.
 package struct ClusterSecret: Sendable, CustomStringConvertible {
     /// The fingerprints of the keys of a connection.
     package struct Ends: Sendable {

@@ -13,7 +13,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a cluster secret and an operator's token, before there is a cluster.",
             discussion: """
-                Give the files to dmcheck start with --cluster-secret-file and --operator-token-file. Whoever has the \
+                Give the files to dmcheck start with --cluster-secret-file and --operator-token-file. Anyone with the \
                 secret can become a node. An existing file is never replaced.
                 """)
 
