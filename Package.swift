@@ -93,7 +93,7 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Tables", dependencies: ["CExpat", "Checks", "CUchardet", "CZip", "CZlib", "Files", "Values"],
+            name: "Tables", dependencies: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"],
             swiftSettings: strict),
         .target(
             name: "Coordinator",

@@ -20,6 +20,7 @@ package struct AddDataset: APIOperation {
     package var maxConnections: Int? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
+    @QueryItem(note: ChangeDataset.detailsNote) package var details: Bool = false
 
     package init(name: String = "") { self.name = name }
 }
@@ -29,6 +30,7 @@ package struct ChangeDataset: APIOperation {
         "longer lists are skipped; by default \(CommonLimits.datasetMaxConnections) on Bluesky, and the service's on X or if it was changed"
     static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and none on X"
     static let everyNote: String = "the cluster rechecks it once in each such period; 0, the default, is never"
+    static let detailsNote: String = "keep each account's displayName, bio, counts and createdAt; false erases them"
 
     package static let endpoint: Endpoint<Dataset> = Endpoint(
         Self(), .PATCH, "/v1/datasets/{name}", "Change a dataset's terms, and queue what they want",
@@ -39,6 +41,7 @@ package struct ChangeDataset: APIOperation {
     package var maxConnections: Int? = nil
     @Field(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
     @Field(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
+    @Field(note: ChangeDataset.detailsNote) package var details: Bool? = nil
 }
 
 package struct ExportDatasetChanges: APIOperation {
@@ -170,13 +173,14 @@ extension Call {
     ///   - maxConnections: Longer lists are skipped. Raising it queues the lists that were.
     ///   - maxAgeSeconds: Older answers are asked again.
     ///   - everySeconds: The cluster rechecks the dataset once in each such period. 0 is never.
+    ///   - details: Whether to keep each account's name, bio and counts. `false` erases them.
     public static func setDataset(
         _ name: String, ask: [String]? = nil, maxConnections: Int? = nil, maxAgeSeconds: Int? = nil,
-        everySeconds: Int? = nil
+        everySeconds: Int? = nil, details: Bool? = nil
     ) -> Self where Answer == Dataset {
         let change = ChangeDataset(
             ask: ask?.joined(separator: ","), maxConnections: maxConnections, maxAgeSeconds: maxAgeSeconds,
-            everySeconds: everySeconds)
+            everySeconds: everySeconds, details: details)
         var call = Self(change, waitSeconds: secondsForAllRows) { $0.$name = name }
         call.body = call.body ?? [String: Int]()
         return call
@@ -246,6 +250,10 @@ public struct Dataset: Model {
     public var maxAgeSeconds: Int?
     /// The cluster rechecks the dataset once in each such period; 0 is never.
     @Always public var everySeconds: Int? = nil
+    /// Whether its table has each account's name, bio and counts.
+    @Always public var details: Bool? = nil
+    /// Accounts whose details are missing, because their volunteer's program sends none.
+    public var withoutDetails: Int?
     /// When the next of these rechecks begins.
     public var nextRecheckAt: Date?
     /// When the last recheck began, by order or by schedule.

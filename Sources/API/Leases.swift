@@ -112,6 +112,8 @@ public struct Lease: Model {
         public var accountID: String?
         /// The number of the next part, if the user's list is partly reported.
         public var nextPart: UInt32?
+        /// Set if its result should carry ``CheckResult/profile``.
+        public var wantsProfile: Bool?
 
         package static let schemaName = "UserReference"
         package init() {}
@@ -155,7 +157,8 @@ public struct Lease: Model {
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
         + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
         + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name; "
-        + "takesCounts: also listSize and hidden on the row that completes a list"
+        + "takesCounts: also listSize and hidden on the row that completes a list; "
+        + "wantsProfile: the user's result should carry a profile"
     package init() {}
 }
 

@@ -51,6 +51,9 @@ public struct CheckResult: Hashable, Sendable {
     /// What else the checker found: `followingOnly`, `demo`, `conditional`, `optedOut` or `listShort`. A node ignores other
     /// words. Send flags only under a lease with ``Lease/takesFlags``, because an older node rejects the row.
     public var flags: [String] = []
+    /// What the account says about itself. Send it only for a user with ``Lease/User/wantsProfile``.
+    @Field(note: "only for a user with wantsProfile; in a list on the row that completes it")
+    public var profile: AccountProfile? = nil
     /// Set for the schema `users`. It has users only if the outcome is ``Verdict/listed``.
     public var list: ListPart?
     /// Further optional fields by name. In JSON they are members of the row itself.
@@ -111,6 +114,13 @@ public struct CheckResult: Hashable, Sendable {
         return row
     }
 
+    /// The same row with this ``profile``.
+    package func described(by profile: AccountProfile?) -> CheckResult {
+        var row: CheckResult = self
+        row.profile = profile
+        return row
+    }
+
     /// Whether no further row follows for this user.
     package var isFinal: Bool { list?.isLast ?? true }
 
@@ -121,7 +131,7 @@ public struct CheckResult: Hashable, Sendable {
 extension CheckResult: Codable {
     private enum CodingKeys: String, CodingKey {
         case screenName, accountID, verdict, followsChecker, checkedAt, note, outcome, related, part, complete, flags
-        case currentName
+        case currentName, profile
     }
 
     /// Reads a row of either schema. A bare name is an error, because an empty list would close all its relations.
@@ -149,6 +159,7 @@ extension CheckResult: Codable {
             flags = try row.decodeIfPresent([String].self, forKey: .flags) ?? []
         }
         currentName = try row.decodeIfPresent(String.self, forKey: .currentName)
+        profile = try row.decodeIfPresent(AccountProfile.self, forKey: .profile)
         details = try [String: JSONValue](Self.detailFields, from: decoder)
     }
 
@@ -158,6 +169,7 @@ extension CheckResult: Codable {
         try row.encode(screenName, forKey: .screenName)
         try row.encodeIfPresent(accountID, forKey: .accountID)
         try row.encodeIfPresent(currentName, forKey: .currentName)
+        try row.encodeIfPresent(profile, forKey: .profile)
         if !flags.isEmpty { try row.encode(flags, forKey: .flags) }
         try details.encodeSorted(to: encoder)
         if let list {

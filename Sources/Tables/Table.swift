@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// One cell of a table.
 package struct Cell: Hashable, Sendable {
@@ -120,6 +120,8 @@ package struct EarlierAnswer: Hashable, Sendable {
     /// The rest of the answer, which a dataset does not store. The length of a list that was not asked for is `nil`.
     package var currentName: String = "", flags: String = ""
     package var followings: String?, followers: String?
+    /// The cells of ``AnswerColumn/details``, if the table has them.
+    package var details: [String]?
 
     package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
     {
@@ -138,7 +140,7 @@ package struct TableRow: Hashable, Sendable {
     /// There may be fewer cells than headings.
     package var cells: [Cell]
     /// `nil` if the row is invalid.
-    package var user: UserReference?
+    package var user: NamedAccount?
     package var earlier: EarlierAnswer?
     /// Why there is no ``user``.
     package var invalid: InvalidRow?
@@ -149,7 +151,7 @@ package struct TableRow: Hashable, Sendable {
     /// Its bytes in the decoded text, or in the XML of its sheet.
     var span: Range<Int> = 0..<0
 
-    package init(line: Int, cells: [Cell], user: UserReference? = nil, earlier: EarlierAnswer? = nil) {
+    package init(line: Int, cells: [Cell], user: NamedAccount? = nil, earlier: EarlierAnswer? = nil) {
         self.line = line
         self.cells = cells
         self.user = user

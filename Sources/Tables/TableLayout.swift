@@ -1,3 +1,5 @@
+import Values
+
 /// The columns of a table, and what else its reading has found.
 package struct TableLayout: Sendable {
     /// The owner's headings as written; they may be empty or repeated. The added columns of an earlier answer table are
@@ -54,8 +56,8 @@ package struct FileShape: Sendable {
     var firstRow: Int = .max
     /// The most cells that a row has.
     var width: Int = 0
-    /// The columns of an earlier answer table, by their plain headings.
-    var added: [String: Int] = [:]
+    /// The columns of an earlier answer table.
+    var added: [AnswerColumn: Int] = [:]
     /// Whether a text has a title, a byte order mark or another encoding than UTF-8.
     var hasExtras: Bool = false
     /// Why the answers cannot be added to the file.

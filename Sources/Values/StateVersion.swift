@@ -30,6 +30,8 @@ package enum StateVersion {
     package static let downtime: UInt32 = 8
     /// Added the terms of a dataset, its coverage and its changes, and rows that keep their person.
     package static let jobs: UInt32 = 8
+    /// Added the profiles of accounts, for datasets that ask for details.
+    package static let profiles: UInt32 = 8
     /// Added leases that are shorter than their service's. From this version on, no cool-down keeps a vouched client idle.
     package static let shortLeases: UInt32 = 8
     /// Added cluster secrets, the names of removed nodes, invite links that outlast a removal, and the last backup's time.

@@ -50,12 +50,17 @@ package enum WrittenName {
 
     /// The owner of a profile's address: `alice` for `https://x.com/alice`.
     package static func pageOwner(_ text: Substring) -> (owner: Substring, platform: Platform)? {
+        guard let (host, parts) = page(text) else { return nil }
+        return Platform.allCases.lazy
+            .compactMap { platform in platform.definition.owner(ofPage: parts, at: host).map { ($0, platform) } }.first
+    }
+
+    /// The host of an address in lower case, and the first few parts of its path. The scheme may be left out.
+    package static func page(_ text: Substring) -> (host: String, path: ArraySlice<Substring>)? {
         var parts = text.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 7).map(Substring.init)[...]
         guard parts.count > 1 else { return nil }
         if let scheme = parts.first?.lowercased(), scheme == "https:" || scheme == "http:" { parts = parts.dropFirst() }
-        guard let host = parts.popFirst()?.lowercased() else { return nil }
-        return Platform.allCases.lazy
-            .compactMap { platform in platform.definition.owner(ofPage: parts, at: host).map { ($0, platform) } }.first
+        return parts.popFirst().map { ($0.lowercased(), parts) }
     }
 }
 

@@ -136,7 +136,7 @@ package struct ListJob: Hashable, Sendable {
 /// What one request to a platform has found out about a list.
 package enum ListStep: Hashable, Sendable {
     /// The list can be read. `size` is its length according to the account's profile, and `name` its name now.
-    case account(id: String, size: Int?, name: String? = nil)
+    case account(id: String, size: Int?, name: String? = nil, profile: AccountProfile? = nil)
     /// `read` also counts the entries that are left out. `next` is `nil` on the last page. `hidden` has the ids of
     /// those that are left out because they have opted out.
     case page([UserReference], read: Int, next: String?, hidden: [String] = [])

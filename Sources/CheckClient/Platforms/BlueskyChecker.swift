@@ -2,7 +2,6 @@ import Foundation
 
 import struct Values.AccountID
 import enum Values.BlueskyPlatform
-import enum Values.CommonLimits
 import enum Values.Platform
 import struct Values.ScreenName
 
@@ -58,7 +57,9 @@ package actor BlueskyChecker: Checker {
                 return .result(result.flagged(["optedOut"]).named(profile.name))
             case .profile(let profile):
                 let size: Int? = isFollowers ? profile.followersCount : profile.followsCount
-                return .step(.account(id: profile.did, size: size, name: profile.name), of: user.screenName)
+                return .step(
+                    .account(id: profile.did, size: size, name: profile.name, profile: profile.details),
+                    of: user.screenName)
             }
         }
     }
@@ -68,7 +69,7 @@ package actor BlueskyChecker: Checker {
         if let cursor = page.cursor { query.append(("cursor", cursor)) }
         let response = try await get(isFollowers ? "graph.getFollowers" : "graph.getFollows", query)
         if response.status == 400 {
-            guard let outcome = response.decoded(as: Refusal.self)?.verdict(on: page.accountID) else { return }
+            guard let outcome = response.decoded(as: BlueskyRefusal.self)?.verdict(on: page.accountID) else { return }
             return await say(.result(CheckResult(screenName: user.screenName, outcome: outcome)))
         }
         guard let page = response.decoded(as: GraphPage.self), let actors = isFollowers ? page.followers : page.follows
@@ -136,14 +137,14 @@ package actor BlueskyChecker: Checker {
             omitted.remove(actor)
             return .success(
                 profile.map(Finding.profile)
-                    ?? response.decoded(as: Refusal.self)?.verdict(on: actor).map(Finding.missing))
+                    ?? response.decoded(as: BlueskyRefusal.self)?.verdict(on: actor).map(Finding.missing))
         } catch {
             return .failure(error)
         }
     }
 
     /// Returns an answer with status 200 or 400.
-    private func get(_ method: String, _ query: [(String, String)]) async throws(PlatformFailure) -> PlatformResponse {
+    func get(_ method: String, _ query: [(String, String)]) async throws(PlatformFailure) -> PlatformResponse {
         let earlier: Int = refusals
         let response = try await api.send(
             PlatformRequest(target: "/xrpc/app.bsky.\(method)?\(PlatformRequest.encode(query))"))
@@ -155,7 +156,7 @@ package actor BlueskyChecker: Checker {
         return response
     }
 
-    private static let unreadable = PlatformFailure.temporary("the answer of Bluesky is not the expected JSON")
+    static let unreadable = PlatformFailure.temporary("the answer of Bluesky is not the expected JSON")
 }
 
 extension UserReference {
@@ -165,73 +166,5 @@ extension UserReference {
         if let id = ScreenName(screenName)?.id { return id.text }
         let handle = screenName.lowercased()
         return handle == BlueskyPlatform.brokenHandle ? nil : handle
-    }
-}
-
-/// The part of `app.bsky.actor.defs#profileViewDetailed` that matters here.
-private struct ActorProfile: Decodable {
-    struct Associated: Decodable { let chat: Chat? }
-    struct Chat: Decodable { let allowIncoming: String? }
-    struct Label: Decodable {
-        let val: String?
-        /// Whether it takes an earlier label back.
-        let neg: Bool?
-    }
-
-    let did: String
-    let handle: String
-    let associated: Associated?
-    let labels: [Label]?
-    let followersCount: Int?
-    let followsCount: Int?
-
-    var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
-
-    /// Whether the account asks not to be shown to viewers who are logged out, as this checker is.
-    var hasOptedOut: Bool { labels?.contains { $0.val == "!no-unauthenticated" && $0.neg != true } ?? false }
-
-    /// `nil` while the handle is broken.
-    var name: String? { Platform.bluesky.validName(handle) }
-
-    /// The account as an entry of a list; `nil` if it has opted out.
-    var reference: UserReference? { hasOptedOut ? nil : UserReference(listed: handle, id: did, on: .bluesky) }
-
-    /// The result has the leased name, whatever the handle is now.
-    func result(for user: UserReference) -> CheckResult {
-        guard !hasOptedOut else {
-            return CheckResult(screenName: user.screenName, accountID: accountID, verdict: .protected)
-                .flagged(["optedOut"]).named(name)
-        }
-        let senders = associated?.chat?.allowIncoming ?? "following"
-        return CheckResult(screenName: user.screenName, accountID: accountID, verdict: senders == "all" ? .dm : .nonDM)
-            .flagged(senders == "following" ? ["followingOnly"] : []).named(name)
-    }
-}
-
-/// The answer to `getFollowers` or `getFollows`.
-private struct GraphPage: Decodable {
-    let followers: [ActorProfile]?
-    let follows: [ActorProfile]?
-    let cursor: String?
-}
-
-/// The body of an answer with status 400.
-private struct Refusal: Decodable {
-    let error: String
-    let message: String?
-
-    func verdict(on actor: String) -> Verdict? {
-        switch error {
-        case "AccountTakedown": return .suspended
-        case "AccountDeactivated": return .nonexistent
-        case "InvalidRequest":
-            // The last label of a handle cannot begin with a digit, so no account has such a name.
-            let isImpossible = !actor.hasPrefix("did:") && actor.split(separator: ".").last?.first?.isNumber == true
-            let isMissing = ["profile not found", "actor not found"].contains {
-                message?.lowercased().contains($0) == true
-            }
-            return isImpossible || isMissing ? .nonexistent : nil
-        default: return nil
-        }
     }
 }

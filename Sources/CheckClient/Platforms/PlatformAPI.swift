@@ -171,14 +171,27 @@ extension Platform {
     ///   - tokenFile: for a platform that needs a token.
     ///   - requestsPerSecond: replaces the published limit of a platform that is paced here.
     package func checker(api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?) -> any Checker {
+        switch self {
+        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
+        case .bluesky: BlueskyChecker(api: paced(api, requestsPerSecond), lookUpsAtOnce: Limits.lookUpsAtOnce)
+        }
+    }
+
+    /// What reads the platform's groups, with the same parameters. The caller must close it.
+    ///
+    /// - Parameter links: connects to the host of short links, if the platform has one.
+    package func groupSource(
+        api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, links: () throws -> any PlatformAPI
+    ) rethrows -> any GroupSource {
+        switch self {
+        case .x: XGroups(XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? "")))
+        case .bluesky: BlueskyGroups(BlueskyChecker(api: paced(api, requestsPerSecond)), links: try links())
+        }
+    }
+
+    private func paced(_ api: any PlatformAPI, _ requestsPerSecond: Int?) -> PacedPlatform {
         let terms: PlatformTerms = definition.terms
         let requests: Int = requestsPerSecond.map { $0 * terms.windowSeconds } ?? terms.requestsPerWindow
-        return switch self {
-        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
-        case .bluesky:
-            BlueskyChecker(
-                api: PacedPlatform(api, requests: requests, windowSeconds: terms.windowSeconds),
-                lookUpsAtOnce: Limits.lookUpsAtOnce)
-        }
+        return PacedPlatform(api, requests: requests, windowSeconds: terms.windowSeconds)
     }
 }

@@ -33,7 +33,7 @@ package struct XLogin: Sendable {
         let callback = "http://127.0.0.1:\(listener.localAddress?.port ?? port)/callback"
         let query = PlatformRequest.encode([
             ("response_type", "code"), ("client_id", clientID), ("redirect_uri", callback),
-            ("scope", "users.read tweet.read follows.read offline.access"), ("state", state),
+            ("scope", "users.read tweet.read follows.read list.read offline.access"), ("state", state),
             ("code_challenge", Self.challenge(for: verifier)), ("code_challenge_method", "S256"),
         ])
         try await show("\(site)/i/oauth2/authorize?\(query)")

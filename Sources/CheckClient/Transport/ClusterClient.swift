@@ -7,8 +7,8 @@ import Synchronization
 
 /// A client that sends API calls to any available node of a cluster.
 ///
-/// Every call is safe to repeat. The client retries after a lost answer, an unreachable node, `429` and `503`, for up
-/// to `patienceSeconds`. Close it when done.
+/// The client retries after a lost answer, an unreachable node, `429` and `503`, for up to `patienceSeconds`. That does no
+/// harm, but a call that makes an invite, a token or a session may then make two. Close it when done.
 ///
 /// ```swift
 /// let nodes = try NodeAddress.list(["https://127.0.0.1:7480"])

@@ -61,6 +61,10 @@ extension Volunteer {
     }
 
     mutating func handle(_ result: CheckResult, of lease: String, now: Double) {
+        var result: CheckResult = result
+        if let profile = result.profile {
+            result.profile = leases.first { $0.id == lease }?.wanted(profile, of: result.screenName)
+        }
         if isPaying, result.list == nil { paid.add(result, at: now) }
         if case .stopping = phase, !isPaying { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }), leases[place].isInRun else { return }
@@ -80,7 +84,6 @@ extension Volunteer {
         if result.isFinal { checker.succeeded() }
         // A list that is never begun costs no page.
         if leases[place].hasLists, leases[place].lists[user.screenName]?.position == nil { totals.outlook.lists += 1 }
-        var result = result
         result.screenName = user.screenName
         if let service = leases[place].listService {
             if !leases[place].addList(result, maxConnections: service.maxConnections, now: now) {

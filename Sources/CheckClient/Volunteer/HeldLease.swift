@@ -25,6 +25,8 @@ struct HeldLease: Sendable {
     private let takesFlags: Bool
     private let takesIDs: Bool
     private let takesCounts: Bool
+    /// The folded names of the users whose profile the cluster wants.
+    private let wantedProfiles: Set<String>
     /// The time from grant to deadline when the volunteer took the lease.
     private let length: Double
     /// How long a checker may be silent. A lease that was asked to be short does not make it less.
@@ -69,6 +71,7 @@ struct HeldLease: Sendable {
         takesFlags = lease.takesFlags == true
         takesIDs = lease.takesIDs == true
         takesCounts = lease.takesCounts == true
+        wantedProfiles = Set(lease.users.lazy.filter { $0.wantsProfile == true }.map { $0.screenName.lowercased() })
         listService = lease.maxConnections.map {
             ListService(name: lease.service, direction: direction, maxConnections: Int($0))
         }
@@ -91,10 +94,16 @@ struct HeldLease: Sendable {
         renewAt = now + left * (left < Double(2 * Limits.shortLeaseSeconds) ? 1 : 2) / 3
     }
 
+    /// The profile, if the cluster has asked for it. Any other is neither saved nor sent.
+    func wanted(_ profile: AccountProfile?, of screenName: String) -> AccountProfile? {
+        profile != nil && wantedProfiles.contains(screenName.lowercased()) ? profile?.bounded : nil
+    }
+
     /// The results of the report that is being sent, in the form that the cluster takes.
     var reportedResults: [CheckResult] {
         reporting.map { row in
             var result: CheckResult = takesFlags ? row.result : row.result.flagged([])
+            result.profile = wanted(result.profile, of: result.screenName)
             if !takesCounts { result = result.withoutCounts }
             guard !takesIDs else { return result }
             (result.currentName, result.details["listSize"]) = (nil, nil)

@@ -18,6 +18,8 @@ struct ListProgress: Codable, Hashable, Sendable {
         var lacksSize: Bool?
         /// The first page is not read before this time, when the platform's cache has forgotten the last reading.
         var notBefore: Double?
+        /// Set if the cluster wants it.
+        var profile: AccountProfile?
     }
 
     /// Counts the accounts that a list leaves out because they have opted out, each once over both readings.
@@ -96,13 +98,14 @@ struct ListProgress: Codable, Hashable, Sendable {
         count += list.related.count
         guard count <= maxConnections else {
             let skipped = CheckResult(screenName: result.screenName, accountID: result.accountID, outcome: .skipped)
+                .described(by: result.profile)
             return [skipped.flagged(result.flags).named(result.currentName).sized(max(count, position?.size ?? 0))]
         }
         let parts = list.split(from: nextPart)
         nextPart += parts.count
         return parts.map { part in
             // The cluster keeps only the details of the last part.
-            var row: CheckResult = part.isLast ? result : result.withoutCounts
+            var row: CheckResult = part.isLast ? result : result.withoutCounts.described(by: nil)
             if row.details["hidden"] == .integer(0) { row.details["hidden"] = nil }
             row.list = part
             return row

@@ -169,9 +169,10 @@ extension Volunteer {
         else { return }
         checker.succeeded()
         switch step {
-        case .account(let id, let size, let name):
-            let position: ListProgress.Position = ListProgress.Position(
-                accountID: id, size: max(0, size ?? 0), name: name, lacksSize: size == nil ? true : nil)
+        case .account(let id, let size, let name, let profile):
+            let position = ListProgress.Position(
+                accountID: id, size: max(0, size ?? 0), name: name, lacksSize: size == nil ? true : nil,
+                profile: leases[place].wanted(profile, of: folded))
             beginList(of: user, position, at: place, now: now)
         case .page(let users, let read, let next, let hidden):
             addPage(users, read: read, next: next, hidden: hidden, of: user, at: place, now: now)
@@ -233,7 +234,7 @@ extension Volunteer {
         var second: ListProgress = ListProgress(nextPart: first.nextPart)
         second.position = ListProgress.Position(
             accountID: position.accountID, size: position.size, name: position.name,
-            reading: ListProgress.Reading(isRepeated: true), hidden: position.hidden)
+            reading: ListProgress.Reading(isRepeated: true), hidden: position.hidden, profile: position.profile)
         second.position?.hidden?.beginSecondReading()
         if let cache = configuration.platform?.cacheSeconds, cache > 0 {
             second.position?.notBefore = now + Double(cache + 1)
@@ -247,5 +248,6 @@ extension ListProgress.Position {
     fileprivate func row(for user: UserReference, _ outcome: Verdict, _ list: ListPart = ListPart()) -> CheckResult {
         let id = accountID.utf8.count <= CommonLimits.accountIDBytes ? accountID : nil
         return CheckResult(screenName: user.screenName, accountID: id, outcome: outcome, list: list).named(name)
+            .described(by: profile)
     }
 }

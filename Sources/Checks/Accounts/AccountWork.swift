@@ -201,6 +201,11 @@ final class AccountWork {
         }
         try identities.keep(news, of: twin, for: user.uid)
         datasets.noteChange(ofUser: user.uid)
+        if news.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
+            try answers.answer(about: user, to: Question.allCases)?.flags.contains(.optedOut) == true
+        {
+            try datasets.profiles.erase(user.uid)
+        }
         if news.answers.contains(where: { $0.verdict == .skipped }) { datasets.noteDoubt(about: user.uid) }
         if !known.contains(twin) { identities.send(try self.news(of: user), from: user.uid, to: twin) }
     }

@@ -31,6 +31,7 @@ extension [ReportedResult] {
             let schema = self[index].hasList ? .users : self[index].verdict.schema
             if schema != lastSchema { (lastSchema, version) = (schema, Swift.max(version, schema.stateVersion)) }
             if self[index].details.hasFields { version = Swift.max(version, StateVersion.resultFields) }
+            if self[index].details.profile != nil { version = Swift.max(version, StateVersion.profiles) }
             version = Swift.max(version, self[index].screenName.stateVersion)
             if self[index].foundName != nil || self[index].list?.related.contains(where: \.screenName.isID) == true {
                 version = Swift.max(version, StateVersion.accounts)

@@ -41,6 +41,8 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var createdAt: Timestamp = Timestamp(milliseconds: 0)
     package var terms: DatasetTerms?
 
+    package var hasDetails: Bool { terms?.hasDetails == true }
+
     package init(id: DatasetID, name: DatasetName) {
         self.id = id
         self.name = name
@@ -99,6 +101,8 @@ package struct AnsweredRow: Hashable, Sendable, PackedRecord {
     package var answer: AccountAnswer?
     /// The row's user and its twins. ``AnsweredPage`` encodes them, from state version 8 on.
     package var users: [UserAddress] = []
+    /// Empty unless the dataset asks for details and the account has some. ``AnsweredPage`` encodes it too.
+    package var profile: String = ""
 
     package init(number: Int, cells: [UInt8], answer: AccountAnswer?) {
         self.number = number
@@ -135,6 +139,11 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
             $0.rows.allSatisfy(\.users.isEmpty) ? nil : $0.rows.map(\.users)
         }
         for (index, users) in zip(page.rows.indices, users ?? []) { page.rows[index].users = users }
+        // A row with a profile has users.
+        let profiles: [String]? = try coder.trailing {
+            $0.rows.allSatisfy(\.profile.isEmpty) || users == nil ? nil : $0.rows.map(\.profile)
+        }
+        for (index, profile) in zip(page.rows.indices, profiles ?? []) { page.rows[index].profile = profile }
         return page
     }
 }

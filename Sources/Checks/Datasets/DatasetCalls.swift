@@ -100,7 +100,15 @@ final class DatasetCalls {
         -> AnsweredPage
     {
         let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
-        return AnsweredPage(rows: try rows.map { try answer(to: $0, of: part, asOf: asOf) }, next: next)
+        var (page, profileBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
+        for row in rows {
+            guard profileBytes < Limits.datasetBytesPerStep else {
+                return AnsweredPage(rows: page.rows, next: row.number)
+            }
+            page.rows.append(try answer(to: row, of: part, asOf: asOf))
+            profileBytes += page.rows.last?.profile.utf8.count ?? 0
+        }
+        return page
     }
 
     private func answer(to row: DatasetRow, of part: DatasetPart, asOf: Timestamp?) throws -> AnsweredRow {
@@ -125,6 +133,9 @@ final class DatasetCalls {
         } else if row.binding == .bound {
             answered.answer = answer
             guard context.hasJobs else { return answered }
+            if part.detailsSince != nil, answer.showsProfile {
+                answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
+            }
             answered.users =
                 try [UserAddress(shard: context.shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
         }

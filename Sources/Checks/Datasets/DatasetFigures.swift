@@ -36,6 +36,8 @@ package struct AccountFigures: Hashable, Sendable, PackedRecord {
     package private(set) var reused: Int = 0
     /// The time of the oldest of them. A stored sum has none, because a minimum cannot be subtracted from.
     package internal(set) var oldestReused: Timestamp?
+    /// Accounts whose volunteer has sent no profile, although the dataset asks for details.
+    package internal(set) var withoutDetails: Int = 0
     private var followings = Coverage()
     private var followers = Coverage()
 
@@ -65,6 +67,7 @@ package struct AccountFigures: Hashable, Sendable, PackedRecord {
 
     mutating func count(_ other: AccountFigures, times: Int) {
         reused += times * other.reused
+        withoutDetails += times * other.withoutDetails
         followings.add(other.followings, times: times)
         followers.add(other.followers, times: times)
     }
@@ -75,6 +78,7 @@ package struct AccountFigures: Hashable, Sendable, PackedRecord {
         figures.oldestReused = try coder.next(\.oldestReused)
         figures.followings = try coder.next(\.followings)
         figures.followers = try coder.next(\.followers)
+        figures.withoutDetails = try coder.next(\.withoutDetails)
         return figures
     }
 }

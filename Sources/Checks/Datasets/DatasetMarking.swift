@@ -44,6 +44,7 @@ final class DatasetMarking {
         var part: DatasetPart = try datasets.livePart(id)
         guard part.state != .whole else { return DatasetStep() }
         (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
+        part.detailsSince = terms?.hasDetails == true ? context.now : nil
         // A new version of a dataset finishes the last recheck of the old one.
         part.scheduledAt = terms?.lastScheduled(at: context.now)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }

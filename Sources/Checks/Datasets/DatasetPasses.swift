@@ -40,6 +40,7 @@ final class DatasetPasses {
         if terms.settings.everySeconds != part.terms?.settings.everySeconds { part.nextPeriod = nil }
         let added: [Question] = terms.questions.filter { !part.questions.contains($0) }
         (part.terms, part.questions) = (terms, terms.questions)
+        part.detailsSince = terms.hasDetails ? part.detailsSince ?? context.now : nil
         part.nextPeriod = part.nextPeriod ?? terms.period(at: context.now)?.upperBound
         begin(in: part, adding: added)
     }

@@ -32,6 +32,8 @@ struct DatasetPart: NumberedRecord {
     var nextPeriod: Timestamp?
     /// The last pass.
     var pass: DatasetPass?
+    /// Set while it asks for details. Later leases have asked for the profiles of all its accounts.
+    var detailsSince: Timestamp?
 
     var isDropped: Bool { state == .erasing || state == .erased }
 
@@ -43,7 +45,7 @@ struct DatasetPart: NumberedRecord {
             nextRow: coder.field(4, \.nextRow), progress: coder.field(5, \.progress),
             terms: coder.field(6, \.terms), figures: coder.field(7, \.figures), staleUpTo: coder.field(8, \.staleUpTo),
             scheduledAt: coder.field(9, \.scheduledAt), nextPeriod: coder.field(10, \.nextPeriod),
-            pass: coder.field(11, \.pass))
+            pass: coder.field(11, \.pass), detailsSince: coder.field(12, \.detailsSince))
     }
 }
 

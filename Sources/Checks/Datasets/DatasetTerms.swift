@@ -10,6 +10,8 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
     package var everySeconds: Int?
     /// Orders a recheck of the answers up to this time.
     package var recheckUpTo: Timestamp?
+    /// Whether the profiles of its accounts are kept.
+    package var details: Bool?
 
     package init(questions: [Question] = []) { self.questions = questions }
 
@@ -19,6 +21,7 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
         change.maxAgeSeconds = try coder.field(3, \.maxAgeSeconds)
         change.everySeconds = try coder.field(4, \.everySeconds)
         change.recheckUpTo = try coder.field(5, \.recheckUpTo)
+        change.details = try coder.field(6, \.details)
         try coder.require([change.maxAgeSeconds, change.everySeconds].allSatisfy { $0 ?? 0 <= Int32.max }, "seconds")
         return change
     }
@@ -51,6 +54,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     private init() {}
 
     package var questions: [Question] { settings.questions }
+    package var hasDetails: Bool { settings.details == true }
 
     mutating func apply(_ change: DatasetChange, at now: Timestamp) {
         version += 1
@@ -59,6 +63,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         settings.questions = all
         settings.maxConnections = change.maxConnections ?? settings.maxConnections
         settings.maxAgeSeconds = change.maxAgeSeconds ?? settings.maxAgeSeconds
+        settings.details = change.details ?? settings.details
         if let seconds = change.everySeconds, seconds != settings.everySeconds {
             (settings.everySeconds, scheduledFrom) = (seconds, now)
         }
@@ -67,10 +72,10 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         }
     }
 
-    /// The terms of the dataset's next version. It has its own questions, and keeps the limits and the schedule that it does not set.
+    /// The terms of the dataset's next version. It has its own questions and details, and keeps the limits and the schedule that it does not set.
     package func replaced(by change: DatasetChange, at now: Timestamp) -> DatasetTerms {
         var terms: DatasetTerms = self
-        (terms.settings.questions, terms.askedAt) = ([], [])
+        (terms.settings.questions, terms.askedAt, terms.settings.details) = ([], [], nil)
         terms.apply(change, at: now)
         return terms
     }

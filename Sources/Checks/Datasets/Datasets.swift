@@ -10,6 +10,7 @@ final class Datasets {
     let catalog: DatasetCatalog
     let tables: DatasetTables
     let figures: FiguresTable
+    let profiles: Profiles
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
@@ -36,6 +37,7 @@ final class Datasets {
         catalog = try DatasetCatalog(context, sql)
         tables = DatasetTables(sql: sql)
         figures = FiguresTable(sql: sql)
+        profiles = Profiles(context)
         watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
     }
@@ -44,6 +46,8 @@ final class Datasets {
     var isInUse: Bool { !parts.isEmpty }
 
     func whole(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.state == .whole ? $0 : nil } }
+
+    var liveParts: some Sequence<DatasetPart> { parts.values.lazy.filter { !$0.isDropped } }
 
     var wholeParts: [DatasetPart] { parts.values.filter { $0.state == .whole }.sorted { $0.id < $1.id } }
 
@@ -97,6 +101,7 @@ final class Datasets {
     }
 
     private func recount(_ uid: Int64, _ needs: DatasetNeeds) throws {
+        try eraseUnwantedProfile(of: uid)
         for var account in try tables.accounts(of: uid) where account.otherID.isEmpty {
             guard let part = parts[account.dataset], !part.isDropped, let user = try users.find(uid: uid) else {
                 continue
@@ -170,15 +175,21 @@ final class Datasets {
         for (id, _) in try tables.rows(ofUser: uid) { changeProgress(of: id) { $0.blocked += 1 } }
     }
 
+    private func eraseUnwantedProfile(of uid: Int64) throws {
+        if try profiles.isInUse(), try detailsSince(of: uid) == nil { try profiles.erase(uid) }
+    }
+
     /// Erases the rows of a deleted user.
     func userDeleted(_ uid: Int64) throws {
         guard isInUse else { return }
+        try profiles.erase(uid)
         for (id, number) in try tables.rows(ofUser: uid) { try tables.deleteRow(number, of: id, uid: nil) }
         try uncount(uid)
     }
 
     /// Takes a user out of all datasets and their counts. Its rows stay.
     func uncount(_ uid: Int64) throws {
+        if try profiles.isInUse() { noteChange(ofUser: uid) }
         for (id, number) in try tables.rows(ofUser: uid) {
             try tables.removeMember(uid, row: number, of: id)
             changeProgress(of: id) { $0.rows -= 1 }
@@ -220,6 +231,7 @@ final class Datasets {
             if part.terms != nil, try tables.contains(uid, in: id) { noteLeaving(uid, part) }
             try tables.deleteAccounts(of: uid, in: id)
             try setFigures(AccountFigures(), of: uid, in: id)
+            try eraseUnwantedProfile(of: uid)
             identities.noteChange(of: uid)
         }
         if next == nil { save(DatasetPart(id: id, state: .erased)) }

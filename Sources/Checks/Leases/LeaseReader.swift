@@ -84,7 +84,9 @@ final class LeaseReader {
         if !asGranted { return try record(lease, bucket: bucket) }
         let all = try users(of: lease, bucket).entries
         let granted = shownOrder(of: lease, count: all.count).filter(lease.holds)
-        return try record(lease, users: granted.compactMap { all[$0].user })
+        var record: LeaseRecord = try record(lease, users: granted.compactMap { all[$0].user })
+        record.wantsProfiles = try wantsProfiles(of: granted.filter { all[$0].user != nil }.map { all[$0].uid })
+        return record
     }
 
     /// The record of a live lease, with the users still to be reported.
@@ -92,7 +94,8 @@ final class LeaseReader {
         let all = try buckets.bucketUsers(bucket).entries
         var users: [UserReference] = []
         users.reserveCapacity(bucket.count)
-        var resumed: [Int64] = []
+        var uids: [Int64] = []
+        let needsUIDs: Bool = lease.reported || tasks.datasets.asksForDetails
         for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
             guard var user = all[position].user else { continue }
             // The user gave up its name after the grant.
@@ -100,11 +103,19 @@ final class LeaseReader {
                 user.screenName = name
             }
             users.append(user)
-            if lease.reported { resumed.append(all[position].uid) }
+            if needsUIDs { uids.append(all[position].uid) }
         }
         var record = try record(lease, users: users)
-        if lease.reported { record.lists?.nextParts = try graph.nextParts(of: resumed, under: lease) }
+        if lease.reported { record.lists?.nextParts = try graph.nextParts(of: uids, under: lease) }
+        record.wantsProfiles = try wantsProfiles(of: uids)
         return record
+    }
+
+    /// Known answers have no dataset. They go with the others, so that this does not give them away.
+    private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
+        guard tasks.datasets.asksForDetails else { return [] }
+        let wanted: [Bool] = try uids.map { try tasks.datasets.detailsSince(of: $0) != nil }
+        return wanted.contains(true) ? zip(wanted, uids).map { $0 || $1 < 0 } : []
     }
 
     private func record(_ lease: Lease, users: [UserReference]) throws -> LeaseRecord {

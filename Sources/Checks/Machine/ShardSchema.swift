@@ -12,7 +12,7 @@ enum ShardSchema {
         steps: [firstTables, ShardFile.clusterColumn],
         deferredSteps: [
             version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table,
-            version7.joined(), FiguresTable.table + ListLimits.table,
+            version7.joined(), FiguresTable.table + ListLimits.table + Profiles.table,
         ],
         conversion: FirstReleaseShard.convert)
 

@@ -17,6 +17,8 @@ package struct LeaseRecord: Hashable, Sendable, PackedRecord {
     package var schema = Service.Schema.verdict
     /// Set exactly if the schema is `users`.
     package var lists: ListTerms?
+    /// For each user, whether a dataset wants its profile. Empty if none does.
+    package var wantsProfiles: [Bool] = []
 
     package init(
         id: LeaseID, service: ServiceName, grantedAt: Timestamp, deadline: Timestamp, attempt: Int, reported: Bool,
@@ -35,16 +37,21 @@ package struct LeaseRecord: Hashable, Sendable, PackedRecord {
         let (id, service, grantedAt) = try (coder.next(\.id), coder.next(\.service), coder.next(\.grantedAt))
         let duration = try coder.next { $0.deadline.milliseconds &- grantedAt.milliseconds }
         let attempt = try coder.next(\.attempt)
-        // The lowest bit is `reported`. The others hold the position of the schema.
+        // The lowest bit is `reported`, and the highest announces `wantsProfiles`. The others hold the position of the schema.
         let schemas = Service.Schema.allCases
-        let flags = try coder.next { UInt8(1).when($0.reported) | UInt8(schemas.firstIndex(of: $0.schema) ?? 0) << 1 }
+        let flags = try coder.next {
+            UInt8(1).when($0.reported) | UInt8(schemas.firstIndex(of: $0.schema) ?? 0) << 1
+                | UInt8(0x80).when(!$0.wantsProfiles.isEmpty)
+        }
         var lease = try Self(
             id: id, service: service, grantedAt: grantedAt,
             deadline: Timestamp(milliseconds: grantedAt.milliseconds &+ duration), attempt: attempt,
             reported: flags.has(1),
             users: coder.next(\.users))
-        lease.schema = try schemas.dropFirst(Int(flags >> 1)).first.orMalformed()
+        lease.schema = try schemas.dropFirst(Int(flags >> 1 & 0x3F)).first.orMalformed()
         lease.lists = try coder.next(if: lease.schema == .users, \.lists)
+        lease.wantsProfiles = try coder.next(if: flags.has(0x80), \.wantsProfiles) ?? []
+        try coder.require(!flags.has(0x80) || !lease.wantsProfiles.isEmpty, "lease")
         return lease
     }
 }

@@ -71,7 +71,7 @@ package struct ListTerms: Hashable, Sendable, PackedRecord {
 /// A report, cut into batches that fit one log entry each, and the sum of their receipts.
 ///
 /// The batches are applied one after the other. If one fails, the client repeats the report, and the rows of the
-/// earlier batches are replayed. A report without lists and new names is always one batch.
+/// earlier batches are replayed. A report without lists, new names and profiles is always one batch.
 package struct ReportBatches: Sendable {
     private struct Batch {
         var rows: [ReportedResult] = []
@@ -105,7 +105,10 @@ package struct ReportBatches: Sendable {
 
     package init(_ rows: [ReportedResult], release: Bool) {
         releasesAtEnd = release
-        guard rows.indices.contains(where: { rows[$0].hasList || rows[$0].foundName?.other != nil }) else {
+        func isLarge(_ row: Int) -> Bool {
+            rows[row].hasList || rows[row].foundName?.other != nil || rows[row].details.profile != nil
+        }
+        guard rows.indices.contains(where: isLarge) else {
             batches[0].rows = rows
             return
         }

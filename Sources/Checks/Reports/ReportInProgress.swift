@@ -28,6 +28,8 @@ struct ReportInProgress {
     var changes: [Int?]
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
+    /// By the row of the report that has brought them.
+    var profiles: [Int: String] = [:]
     var accounts: [FoundAccount] = []
     /// What the verdicts of this report confirm about who their users are.
     var sightings: [(uid: Int64, sighting: Sighting)] = []

@@ -92,7 +92,10 @@ final class ReportJudge {
             (bucket.redundancy > 1 || report.comparison?.isSampled == true) && trust.statuses.isVouched(lease.client)
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
         for row in rows.indices {
-            let result = rows[row]
+            var result = rows[row]
+            if let profile = result.details.profile, context.hasJobs {
+                (report.profiles[row], result.details.profile) = (profile, nil)
+            }
             let unchanged = result.countsInReceipt ? nil : report.receipt
             if kind.accepts(result) {
                 try evaluate(result, row: row, &report)

@@ -2,17 +2,7 @@ import Coding
 
 // The rows of leases and reports. A message has hundreds of them, so their packed forms are written by hand.
 
-/// A user's name and optional account id.
-package struct UserReference: Hashable, Sendable {
-    package var screenName: ScreenName
-    /// The account id, if it is known.
-    package var accountID: AccountID?
-
-    package init(screenName: ScreenName, accountID: AccountID? = nil) {
-        self.screenName = screenName
-        self.accountID = accountID
-    }
-}
+package typealias UserReference = NamedAccount
 
 /// One well-formed row of a report. It is copied often, so its rare parts share one word, and its properties are in the
 /// order in which they fill one cache line.
@@ -138,9 +128,10 @@ extension UserReference: Coded {
     @inline(__always)
     fileprivate init(head: UInt8, body reader: inout ByteReader) throws(CodingError) {
         let length = head.has(Head.nameLength) ? Int(head & Head.nameLength) : try reader.take(Int.self)
-        screenName = try ScreenName(reader.shortText(length)).orMalformed()
-        accountID =
-            head.has(Head.hasAccount) ? .some(try AccountID(reader.shortText(reader.take())).orMalformed()) : nil
+        try self.init(
+            screenName: ScreenName(reader.shortText(length)).orMalformed(),
+            accountID: head.has(Head.hasAccount) ? .some(AccountID(reader.shortText(reader.take())).orMalformed()) : nil
+        )
     }
 }
 

@@ -100,6 +100,13 @@ final class Reporting {
             if datasets.isInUse {
                 for row in rows { datasets.noteChange(ofUser: report.users.entries[row.position].uid) }
             }
+            if datasets.asksForDetails {
+                for row in rows {
+                    try datasets.take(
+                        report.changes[row.position].flatMap { report.profiles[$0] }, with: row,
+                        of: report.users.entries[row.position].uid, from: lease)
+                }
+            }
             for index in report.rechecks where context.hasLongHistories {
                 let row: ObservationRow = report.rows[index]
                 try observations.streaks.note(

@@ -55,6 +55,12 @@ package struct ResultDetails: Hashable, Sendable {
         set { self["maxConnections"] = newValue.map { .number($0) } }
     }
 
+    /// The account's profile. It travels with a report, and never reaches an observation: ``Profiles`` keeps it.
+    package var profile: String? {
+        get { if hasFields, case .text(let text) = self["profile"] { text } else { nil } }
+        set { self["profile"] = newValue.map { .text($0) } }
+    }
+
     private func count(_ name: String) -> Int? {
         if case .number(let count) = self[name] { min(max(0, count), Int(Int32.max)) } else { nil }
     }

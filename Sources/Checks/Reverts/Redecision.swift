@@ -73,6 +73,8 @@ final class Redecision {
         let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
         let current = CurrentVerdict(observed, service: pass.service)
         datasets.noteChange(ofUser: user.user.uid)
+        if !pass.isUndo { try datasets.profiles.erase(user.user.uid, from: pass.lease) }
+        if datasets.asksForDetails { datasets.noteDoubt(about: user.user.uid) }
         if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
             identities.noteRedecision(of: user.user.uid)
         }

@@ -1,20 +1,5 @@
 import Coding
 
-/// A word in the column `flags`. The cases are in the order in which they are written.
-package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy {
-    case invalid, notChecked, failed, renamed
-    /// What a list's check found, if the question `dm` was not asked.
-    case protected, suspended, nonexistent
-    case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
-}
-
-extension Set<AnswerFlag> {
-    package var inOrder: [AnswerFlag] { isEmpty ? [] : AnswerFlag.allCases.filter(contains) }
-
-    /// The words, separated by spaces.
-    package var text: String { inOrder.map(\.rawValue).joined(separator: " ") }
-}
-
 /// The answers to some questions about one account.
 package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     /// With the id that was imported, or else the one that the last check found.

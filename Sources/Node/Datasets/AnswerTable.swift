@@ -3,6 +3,8 @@ import Coding
 import Foundation
 import Tables
 
+import struct API.AccountProfile
+
 /// One row of an answer table.
 package struct AnswerRow: Sendable {
     /// As many as the dataset has headings.
@@ -11,10 +13,14 @@ package struct AnswerRow: Sendable {
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
     private let earlier: EarlierAnswer?
+    private var lastProfile: AccountProfile?
     /// The users of its account.
     private(set) var users: [UserAddress] = []
 
-    package init(ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil) {
+    package init(
+        ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil, profile: AccountProfile? = nil
+    ) {
+        lastProfile = profile
         self.ownCells = ownCells
         self.answer = answer
         self.earlier = earlier
@@ -23,9 +29,13 @@ package struct AnswerRow: Sendable {
     init(_ row: AnsweredRow, columns: Int) throws(CodingError) {
         let stored = try StoredCells(encoded: row.cells)
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
-        self.init(ownCells: filled, answer: row.answer, earlier: stored.earlier)
+        self.init(
+            ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
         (users, look) = (row.users, stored.look?.limited(to: columns))
     }
+
+    /// `nil` for an account that is gone or has opted out, whatever an earlier check has found.
+    package var profile: AccountProfile? { answer?.showsProfile == true ? lastProfile : nil }
 
     package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }
 
@@ -54,52 +64,56 @@ package struct AnswerRow: Sendable {
 
 /// The columns of a dataset's answer table: the owner's, then the added ones.
 package struct AnswerTable: Sendable {
-    private enum Added: String, CaseIterable {
-        case accountID, currentName, verdict, followings, followers, checkedAt, changedAt, previousVerdict, flags
+    package let headings: [String]
+    private let added: [AnswerColumn]
 
-        var question: Question? {
-            switch self {
-            case .verdict, .changedAt, .previousVerdict: .dm
-            case .followings: .followings
-            case .followers: .followers
-            case .accountID, .currentName, .checkedAt, .flags: nil
+    package init(ownHeadings: [String], questions: [Question], hasDetails: Bool = false) {
+        added = AnswerColumn.allCases.filter { column in
+            switch column.condition {
+            case .always: true
+            case .asked(let question): questions.contains(question)
+            case .details: hasDetails
             }
         }
+        headings = ownHeadings + added.map { Self.heading($0.rawValue, beside: ownHeadings) }
     }
 
-    package let headings: [String]
-    private let added: [Added]
-
-    package init(ownHeadings: [String], questions: [Question]) {
-        added = Added.allCases.filter { $0.question.map(questions.contains) ?? true }
-        headings = ownHeadings + added.map { Self.heading($0.rawValue, beside: ownHeadings) }
+    init(of dataset: DatasetRecord) {
+        self.init(ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails)
     }
 
     /// The heading of an added column. The owner's column keeps its own.
     static func heading(_ wanted: String, beside own: [String]) -> String {
-        own.contains(wanted) ? heading("dmcheck_" + wanted, beside: own) : wanted
+        own.contains(wanted) ? heading(AnswerColumn.prefix + wanted, beside: own) : wanted
     }
 
-    /// The headings of the added columns, each with its plain form.
-    package var addedHeadings: [(plain: String, heading: String)] {
-        zip(added, headings.suffix(added.count)).map { ($0.rawValue, $1) }
+    package var addedHeadings: [(column: AnswerColumn, heading: String)] {
+        zip(added, headings.suffix(added.count)).map { ($0, $1) }
     }
 
     package func cells(of row: AnswerRow) -> [Cell] { row.ownCells + addedCells(of: row) }
 
-    package func addedCells(of row: AnswerRow) -> [Cell] {
-        let change: (at: Timestamp?, from: Verdict?) = row.lastChange
-        return added.map { column in
+    package func addedCells(of row: AnswerRow) -> [Cell] { Self.cells(added, of: row) }
+
+    package static func cells(_ columns: [AnswerColumn], of row: AnswerRow) -> [Cell] {
+        let (change, profile): ((at: Timestamp?, from: Verdict?), AccountProfile?) = (row.lastChange, row.profile)
+        return columns.map { column in
             switch column {
             case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
             case .currentName: Cell(row.answer?.currentName?.folded ?? "")
             case .verdict: Cell(row.answer?.verdict?.name ?? "")
-            case .followings: Self.cell(row.answer?.followings)
-            case .followers: Self.cell(row.answer?.followers)
+            case .followings: cell(row.answer?.followings)
+            case .followers: cell(row.answer?.followers)
             case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
             case .changedAt: Cell(change.at?.text ?? "")
             case .previousVerdict: Cell(change.from?.name ?? "")
             case .flags: Cell(row.flags.text)
+            case .displayName: Cell(profile?.displayName ?? "")
+            case .bio: Cell(profile?.bio ?? "")
+            case .followersCount: cell(profile?.followersCount)
+            case .followingsCount: cell(profile?.followingsCount)
+            case .postsCount: cell(profile?.postsCount)
+            case .createdAt: Cell(profile?.createdAt.map { Timestamp($0).text } ?? "")
             }
         }
     }

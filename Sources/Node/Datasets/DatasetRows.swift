@@ -53,7 +53,7 @@ package struct DatasetRows: Sendable {
     )
         async throws
     {
-        let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
+        let table = AnswerTable(of: record)
         let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
         while let rows = try await next() {
             let kept: [AnswerRow] = rows.map(\.row).filter(filter.keeps)

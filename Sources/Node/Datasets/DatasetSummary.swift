@@ -124,7 +124,8 @@ private struct Obstacles {
         dataset.waitingFor.append(
             "\(WaitingReasons.accounts(dataset.waiting)) behind up to \(others) checks of other lists. To put it first, if it "
                 + "is not urgent yet, add its file again as before, with \"--name \(dataset.name) --ask "
-                + "\(dataset.questions.joined(separator: ",")) --replace --urgent\".")
+                + "\(dataset.questions.joined(separator: ","))\(record.hasDetails ? " --details" : "") --replace --urgent\"."
+        )
     }
 
     /// Whether any of its open questions is being worked on. A volunteer takes them in turn.
@@ -187,7 +188,7 @@ extension Dataset {
         }
         maxConnections = services.map { record.terms?.maxConnections(in: $0) ?? $0.settings.maxConnections }.max()
         maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
-        everySeconds = record.terms?.settings.everySeconds ?? 0
+        (everySeconds, details) = (record.terms?.settings.everySeconds ?? 0, record.hasDetails)
         nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
     }
 
@@ -195,6 +196,7 @@ extension Dataset {
         of record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures
     ) {
         (reused, oldestReusedAt) = (figures.accounts.reused, figures.accounts.oldestReused?.date)
+        withoutDetails = record.hasDetails ? figures.accounts.withoutDetails : nil
         recheckedAt = record.lastRecheck(figures)?.date
         var sum = Checks.Coverage()
         var parts = ByQuestion()

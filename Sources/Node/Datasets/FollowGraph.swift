@@ -7,7 +7,7 @@ import Tables
 /// database, and memory stays bounded.
 package struct FollowGraph: Sendable {
     /// The attributes of every node.
-    private static let answerAttributes: [String] = ["accountID", "verdict", "flags"]
+    private static let answerAttributes: [AnswerColumn] = [.accountID, .verdict, .flags]
     /// Pieces of lists that are read at a time: at most some ten thousand names.
     private static let piecesPerPage: Int = 32
 
@@ -53,7 +53,7 @@ package struct FollowGraph: Sendable {
             while let page = try await rows.next() {
                 for (_, row) in page {
                     guard let answer = row.answer else { continue }
-                    try declare(answer, ["true"] + row.ownCells.map(\.text))
+                    try declare(answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
                     for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
                         kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
                     }
@@ -108,14 +108,24 @@ package struct FollowGraph: Sendable {
     /// - Parameter kinds: those of the dataset's own columns; `nil` for one that is empty.
     private func attributes(ofKinds kinds: [GraphWriter.Kind?]) -> [GraphWriter.Attribute] {
         let own: [String] = dataset?.headings ?? []
-        var all: [GraphWriter.Attribute] = Self.answerAttributes.map { .init(AnswerTable.heading($0, beside: own)) }
+        var all: [GraphWriter.Attribute] = Self.answerAttributes.map {
+            .init(AnswerTable.heading($0.rawValue, beside: own))
+        }
         if let dataset {
             all.append(.init(AnswerTable.heading("inDataset", beside: own), kind: .flag))
             all += own.indices.map { .init(own[$0], kind: $0 == dataset.accountColumn ? .text : kinds[$0] ?? .text) }
+            all += details.map { column in
+                let isCount: Bool = [.followersCount, .followingsCount, .postsCount].contains(column)
+                return .init(AnswerTable.heading(column.rawValue, beside: own), kind: isCount ? .integer : .text)
+            }
         }
         return all + [.init(AnswerTable.heading("label", beside: own))]
     }
 
     /// The further values of a node that is not in the dataset.
-    private var outside: [String] { dataset.map { ["false"] + $0.headings.map { _ in "" } } ?? [] }
+    private var outside: [String] {
+        dataset.map { ["false"] + repeatElement("", count: $0.headings.count + details.count) } ?? []
+    }
+
+    private var details: [AnswerColumn] { dataset?.hasDetails == true ? AnswerColumn.details : [] }
 }

@@ -53,7 +53,7 @@ extension Endpoints {
                 }
                 var change = DatasetChange(questions: questions)
                 (change.maxConnections, change.maxAgeSeconds) = (operation.maxConnections, operation.maxAgeSeconds)
-                change.everySeconds = operation.everySeconds
+                (change.everySeconds, change.details) = (operation.everySeconds, operation.details)
                 try await access(call).apply(change, to: operation.name)
                 return try await summary(of: operation.name, call, patiently: true)
             },
@@ -90,6 +90,7 @@ extension Endpoints {
             operation.maxConnections, operation.maxAgeSeconds
         )
         upload.settings.everySeconds = operation.everySeconds
+        upload.settings.details = operation.details ? true : nil
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
             stored = try await upload.store(file.bytes, with: access(call))
@@ -165,7 +166,7 @@ extension Endpoints {
         filter.text = operation.q?.lowercased()
         let record: DatasetRecord = try await access(call).record(named: operation.name)
         try filter.requireVerdicts(in: record)
-        let table = AnswerTable(ownHeadings: record.headings, questions: record.questions)
+        let table = AnswerTable(of: record)
         let keys: [String] = TableWriter.keys(for: table.headings)
         var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
         var (items, bytes, next): ([[UInt8]], Int, Int?) = ([], 0, nil)

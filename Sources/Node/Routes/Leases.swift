@@ -127,6 +127,7 @@ extension JSONWriter {
                 $0.object {
                     $0.members(of: lease.users[index])
                     if let part = nextParts.next(), part > 0 { $0.field("nextPart", part) }
+                    if index < lease.wantsProfiles.count, lease.wantsProfiles[index] { $0.field("wantsProfile", true) }
                 }
             }
         }

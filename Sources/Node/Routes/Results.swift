@@ -16,7 +16,8 @@ extension Endpoints {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
             throw MalformedCall(.tooLarge("One report may carry \(HTTPLimits.rowsPerReport) rows."))
         }
-        var report = ReportRows(capacity: given.count, takesIDs: knowsAccounts)
+        let takesProfiles: Bool = environment.registry()?.stateVersion ?? 0 >= StateVersion.profiles
+        var report = ReportRows(capacity: given.count, takesIDs: knowsAccounts, takesProfiles: takesProfiles)
         for row in given.elements { report.judge(row) }
         let receipt = try await submit(&report, operation, call)
         return .with {
@@ -66,9 +67,10 @@ private struct ReportRows {
     private static let outcomes = Values.Service.Schema.users.verdicts
 
     private let takesIDs: Bool
+    private let takesProfiles: Bool
 
-    init(capacity: Int, takesIDs: Bool) {
-        self.takesIDs = takesIDs
+    init(capacity: Int, takesIDs: Bool, takesProfiles: Bool) {
+        (self.takesIDs, self.takesProfiles) = (takesIDs, takesProfiles)
         rows.reserveCapacity(capacity)
         positions.reserveCapacity(capacity)
     }
@@ -94,6 +96,7 @@ private struct ReportRows {
         if let index = row.list?.firstRefusedEntry(on: name.platform, takingIDs: takesIDs) {
             return reject(row.screenName.string, .invalidScreenName, field: "related[\(index)].screenName")
         }
+        if !takesProfiles || row.list?.isComplete == false, row.details.profile != nil { row.details.profile = nil }
         rows.append(
             ReportedResult(
                 screenName: name, accountID: row.accountID, verdict: verdict, followsChecker: row.followsChecker,
@@ -182,6 +185,8 @@ private struct ReportRow {
                 if (details.note?.utf8.count ?? .max) > CheckResult.noteBytes { fault = "note" }
             } else if key == "flags" {
                 if let words = Self.words(in: member) { details.flags = words } else { fault = "flags" }
+            } else if key == "profile" {
+                if member.kind == .object { details.profile = AccountProfile(member).stored } else { fault = "profile" }
             } else if let field = DetailField.all.first(where: { key.equals($0.name) }) {
                 if let value = field.read(member) { details[field.name] = value } else { fault = field.name }
             } else {
@@ -220,7 +225,7 @@ private struct ListFields {
     /// A name is `nil` if it is missing or invalid.
     private var related: [(name: ScreenName?, account: AccountID?)] = []
     private var number = 0
-    private var isComplete = true
+    private(set) var isComplete = true
 
     func part(on platform: Platform) -> Checks.ListPart {
         Checks.ListPart(related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)

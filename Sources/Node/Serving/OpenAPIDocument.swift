@@ -126,7 +126,9 @@ extension Route {
         if access.role != nil { kinds += [.unauthenticated, .rateLimited, .unavailable, .timeout] }
         if access == .operator { kinds.append(.forbidden) }
         if method != .GET { kinds += [.tooLarge, .unsupportedMediaType, .invalidFields] }
-        let content = [HTTPProblem.contentType: ["schema": Shape.problem.described()]]
+        var content: Object = [HTTPProblem.contentType: ["schema": Shape.problem.described()]]
+        // A browser gets a page's problem as a page.
+        if isPage { content.members.append(("text/html", ["schema": Object.string] as Object)) }
         return Object(Set(kinds.map(\.status)).sorted()) { status in
             let names = Set(kinds).filter { $0.status == status }.map(\.rawValue).sorted()
             return (String(status), ["description": names.joined(separator: ", "), "content": content] as Object)

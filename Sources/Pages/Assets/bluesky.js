@@ -44,7 +44,17 @@ export const nameOf = ({ handle }) =>
 /** Whether the account asks not to be shown to viewers who are logged out, as this page is. */
 export const hasOptedOut = profile => profile.labels?.some(label => label.val === "!no-unauthenticated" && !label.neg);
 
-function resultOf(profile) {
+/** What an account says about itself, if the node wants it. A node refuses text with half a letter in it. */
+export function detailsOf(profile, user) {
+  if (!user.wantsProfile || hasOptedOut(profile)) return undefined;
+  const text = value => typeof value === "string" ? value.replace(/\p{Surrogate}/gu, "\uFFFD") : undefined;
+  return {
+    displayName: text(profile.displayName), bio: text(profile.description), followersCount: profile.followersCount,
+    followingsCount: profile.followsCount, postsCount: profile.postsCount, createdAt: text(profile.createdAt),
+  };
+}
+
+function resultOf(profile, user) {
   const result = isDID(profile.did) ? { accountID: profile.did } : {};
   if (nameOf(profile)) result.currentName = profile.handle;
   if (hasOptedOut(profile)) {
@@ -52,6 +62,7 @@ function resultOf(profile) {
   }
   const senders = profile.associated?.chat?.allowIncoming ?? "following";
   if (senders === "following") result.flags = ["followingOnly"];
+  if (user.wantsProfile) result.profile = detailsOf(profile, user);
   return { ...result, verdict: senders === "all" ? "dm" : "non_dm" };
 }
 
@@ -80,7 +91,7 @@ export class Bluesky {
    */
   async check(users) {
     const found = await this.find(users);
-    return found.map(({ user, profile, verdict }) => ({ screenName: user.screenName, ...profile ? resultOf(profile) : { verdict } }));
+    return found.map(({ user, profile, verdict }) => ({ screenName: user.screenName, ...profile ? resultOf(profile, user) : { verdict } }));
   }
 
   /** The same users, each with its profile, or else with the verdict that says why it has none. */

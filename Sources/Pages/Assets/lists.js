@@ -1,13 +1,13 @@
 // Reads whom an account follows, or who follows it, and makes the rows of a report of that.
 
-import { hasOptedOut, isDID, nameOf } from "./bluesky.js";
+import { detailsOf, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 
 /**
  * @typedef {import("./bluesky.js").Bluesky} Bluesky
- * @typedef {{ screenName: string, accountID?: string, nextPart?: number }} User
+ * @typedef {{ screenName: string, accountID?: string, nextPart?: number, wantsProfile?: boolean }} User
  * @typedef {{ direction: string, maxConnections: number, takesIDs?: boolean, takesCounts?: boolean }} Lease
  * @typedef {{ screenName?: string, accountID?: string }} Entry
- * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number, hidden?: number }} Finding
+ * @typedef {Entry & { currentName?: string, outcome?: string, flags?: string[], listSize?: number, hidden?: number, profile?: object }} Finding
  * @typedef {Finding & { related?: Entry[], part?: number, complete?: boolean }} Row
  */
 
@@ -44,9 +44,10 @@ export async function* readList(bluesky, { user, profile, verdict }, lease, rest
   if (!profile) return verdict && (yield { screenName, outcome: verdict });
   const owner = { screenName, accountID: isDID(profile.did) ? profile.did : undefined, currentName: nameOf(profile) };
   if (hasOptedOut(profile)) return yield { ...owner, outcome: "protected", flags: ["optedOut"] };
+  const details = user.wantsProfile ? { profile: detailsOf(profile, user) } : {};
   const listSize = sizeOf(profile, lease);
   const size = listSize ?? 0;
-  if (size > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: size };
+  if (size > lease.maxConnections) return yield { ...owner, ...details, outcome: "skipped", listSize: size };
 
   const seen = new Set([profile.did]);
   /** @type {Set<string>} The accounts of both readings that have opted out. */
@@ -68,12 +69,13 @@ export async function* readList(bluesky, { user, profile, verdict }, lease, rest
       [cursor, isLast] = [page.cursor, !page.cursor || isCircle];
       for (const other of page.profiles) if (hasOptedOut(other)) hidden.add(other.did);
       const related = entries(page.profiles, lease).filter(entry => seen.size < seen.add(entry.accountID ?? entry.screenName).size);
-      if (seen.size - 1 > lease.maxConnections) return yield { ...owner, outcome: "skipped", listSize: Math.max(size, seen.size - 1) };
+      if (seen.size - 1 > lease.maxConnections)
+        return yield { ...owner, ...details, outcome: "skipped", listSize: Math.max(size, seen.size - 1) };
       const complete = isLast && (isRepeated || !isShort(read, size));
       const flags = complete && isShort(read, size) ? ["listShort"] : undefined;
       // The node keeps only the counts of the last part. An older node rejects them.
       const counts = complete && lease.takesCounts ? { listSize: listSize ?? undefined, hidden: hidden.size || undefined } : {};
-      if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags, ...counts };
+      if (complete || related.length > 0) yield { ...owner, related, part: part++, complete, flags, ...counts, ...(complete && details) };
       if (complete) return;
     }
   }

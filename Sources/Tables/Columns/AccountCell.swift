@@ -1,17 +1,23 @@
-import Checks
+import Values
 
 /// Finds names and account ids in the forms that real lists have.
 package enum AccountCell {
     /// The user with this name and id, which must be of one platform. The id may be empty.
-    package static func user(name: String, id: String, line: Int) -> Result<UserReference, InvalidRow> {
+    package static func user(name: String, id: String, line: Int) -> Result<NamedAccount, InvalidRow> {
         guard let screenName = ScreenName(typed: name) else {
             return .failure(InvalidRow(line: line, value: name, reason: .invalidScreenName))
         }
         switch Identifier(id, on: screenName.platform) {
-        case .none: return .success(UserReference(screenName: screenName))
-        case .known(let known): return .success(UserReference(screenName: screenName, accountID: known))
+        case .none: return .success(NamedAccount(screenName: screenName))
+        case .known(let known): return .success(NamedAccount(screenName: screenName, accountID: known))
         case .invalid(let reason): return .failure(InvalidRow(line: line, value: id, reason: reason))
         }
+    }
+
+    /// A cell that is read as this name. Only a word that could also mean "no account" gets an `@`.
+    package static func text(naming name: String) -> String {
+        let word: String = name.lowercased()
+        return Fillers.usual.contains(word) || word == "total" || word == "sum" ? "@" + name : name
     }
 
     /// What a cell of ids holds.

@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Chooses the column of accounts by the evidence of headings and cells. It never guesses.
 struct ColumnChoice {

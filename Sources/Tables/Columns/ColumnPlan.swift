@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// What each column of a file means. Positions count the file's columns, the added ones of an answer table included.
 struct ColumnPlan {
@@ -37,7 +37,7 @@ struct ColumnPlan {
 
     /// The heading of the ids that are used.
     var idHeading: String? {
-        let column: Int? = (added?.usesIDs == true ? added?.positions["accountID"] : nil) ?? ids.index
+        let column: Int? = (added?.usesIDs == true ? added?.positions[.accountID] : nil) ?? ids.index
         return column.map { header?[$0] ?? "column\($0 + 1)" }
     }
 
@@ -99,80 +99,88 @@ struct ColumnPlan {
 
 /// The columns that an earlier answer table has besides its owner's.
 struct AddedColumns {
-    /// By their plain headings.
-    let positions: [String: Int]
+    let positions: [AnswerColumn: Int]
     let all: Set<Int>
     /// Whether `accountID` gives the rows their ids. The user may have chosen another column, or none.
     let usesIDs: Bool
     /// Whether a spreadsheet has rounded those ids.
     let areIDsRounded: Bool
 
-    private static let prefix: String = "dmcheck_"
     private static let verdicts: Set<String> = ["", "dm", "non_dm", "protected", "suspended", "nonexistent", "unknown"]
 
     /// `nil` if the header is not that of an answer table.
     init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?) {
-        func position(_ name: String) -> Int? {
-            [Self.prefix + Self.prefix + name, Self.prefix + name, name].lazy.compactMap { header.lastIndex(of: $0) }
-                .first
+        func position(_ column: AnswerColumn) -> Int? {
+            let (prefix, name): (String, String) = (AnswerColumn.prefix, column.rawValue)
+            return [prefix + prefix + name, prefix + name, name].lazy.compactMap { header.lastIndex(of: $0) }.first
         }
-        var positions: [String: Int] = [:]
-        for name in ["accountID", "currentName", "checkedAt", "flags"] {
-            guard let found = position(name) else { return nil }
-            positions[name] = found
+        var positions: [AnswerColumn: Int] = [:]
+        for column in AnswerColumn.allCases where column.condition == .always {
+            guard let found = position(column) else { return nil }
+            positions[column] = found
         }
         // A question that was not asked has no column. Then a column of that name is the owner's, and stands apart.
-        func take(_ names: [String], after first: String, before last: String, orIf isMoved: (String, Int) -> Bool) {
-            let places: [Int] = names.compactMap(position)
-            for name in names {
-                guard let found = position(name) else { continue }
+        func take(
+            _ columns: [AnswerColumn], after first: AnswerColumn, before last: AnswerColumn,
+            orIf isMoved: (AnswerColumn, Int) -> Bool
+        ) {
+            let places: [Int] = columns.compactMap(position)
+            for column in columns {
+                guard let found = position(column) else { continue }
                 let start: Int? = (0..<found).last { !places.contains($0) }
                 let end: Int? = (found..<header.count).first { !places.contains($0) }
-                if header[found] != name || start == positions[first] || end == positions[last] || isMoved(name, found)
+                if header[found] != column.rawValue || start == positions[first] || end == positions[last]
+                    || isMoved(column, found)
                 {
-                    positions[name] = found
+                    positions[column] = found
                 }
             }
         }
-        take(["verdict", "followings", "followers"], after: "currentName", before: "checkedAt") { name, found in
-            name == "verdict" && position("previousVerdict") != nil
+        take([.verdict, .followings, .followers], after: .currentName, before: .checkedAt) { column, found in
+            column == .verdict && position(.previousVerdict) != nil
                 && rows.allSatisfy { Self.verdicts.contains($0[found]) }
         }
-        let hasVerdict: Bool = positions["verdict"] != nil
-        take(["changedAt", "previousVerdict"], after: "checkedAt", before: "flags") { _, _ in hasVerdict }
+        let hasVerdict: Bool = positions[.verdict] != nil
+        take([.changedAt, .previousVerdict], after: .checkedAt, before: .flags) { _, _ in hasVerdict }
+        // The details come together, behind the flags. Single columns with such headings are the owner's.
+        let details: [Int] = AnswerColumn.details.compactMap(position).filter { $0 > positions[.flags] ?? 0 }
+        if details.count == AnswerColumn.details.count {
+            for (column, found) in zip(AnswerColumn.details, details) { positions[column] = found }
+        }
         self.positions = positions
         all = Set(positions.values)
-        let ids: Int = positions["accountID"] ?? 0
+        let ids: Int = positions[.accountID] ?? 0
         usesIDs = [nil, header[ids], String(ids + 1)].contains(idColumn)
         areIDsRounded = IDShape(rows, column: ids).hasSurelyLostDigits
     }
 
     func areLabels(in column: Int, of rows: ArraySlice<Record>) -> Bool {
-        let named: [Record] = rows.filter { !text("currentName", $0).isEmpty && !text("flags", $0).contains("renamed") }
+        let named: [Record] = rows.filter { !text(.currentName, $0).isEmpty && !text(.flags, $0).contains("renamed") }
         let labels: Int = named.count { row in
             let cell: String = row.account(at: column)
-            return CellShape(cell).certainty < 2 && cell.lowercased() != text("currentName", row)
+            return CellShape(cell).certainty < 2 && cell.lowercased() != text(.currentName, row)
         }
         return labels > 1 && labels * 2 > named.count
     }
 
     /// `nil` if it is missing or has lost digits.
     func accountID(in record: Record) -> AccountID? {
-        guard case .known(let id) = AccountCell.Identifier(text("accountID", record)) else { return nil }
+        guard case .known(let id) = AccountCell.Identifier(text(.accountID, record)) else { return nil }
         // This program writes an id as text.
-        let isNumber: Bool = positions["accountID"].map { record.cells[$0].kind == .number } ?? false
+        let isNumber: Bool = positions[.accountID].map { record.cells[$0].kind == .number } ?? false
         return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id
     }
 
     func answer(in record: Record) -> EarlierAnswer {
         var answer = EarlierAnswer(
-            verdict: text("verdict", record), checkedAt: text("checkedAt", record),
-            changedAt: text("changedAt", record), previousVerdict: text("previousVerdict", record))
-        (answer.currentName, answer.flags) = (text("currentName", record), text("flags", record))
-        answer.followings = positions["followings"].map { record[$0] }
-        answer.followers = positions["followers"].map { record[$0] }
+            verdict: text(.verdict, record), checkedAt: text(.checkedAt, record),
+            changedAt: text(.changedAt, record), previousVerdict: text(.previousVerdict, record))
+        (answer.currentName, answer.flags) = (text(.currentName, record), text(.flags, record))
+        answer.followings = positions[.followings].map { record[$0] }
+        answer.followers = positions[.followers].map { record[$0] }
+        answer.details = positions[.bio].map { _ in AnswerColumn.details.map { text($0, record) } }
         return answer
     }
 
-    private func text(_ name: String, _ record: Record) -> String { positions[name].map { record[$0] } ?? "" }
+    private func text(_ column: AnswerColumn, _ record: Record) -> String { positions[column].map { record[$0] } ?? "" }
 }

@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// What a cell looks like, as evidence for a column of accounts.
 enum CellShape: Hashable {

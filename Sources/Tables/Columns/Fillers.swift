@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Words that people type where there is no account: `no`, `TBD`, `unknown`. Each is a valid name on X, and a stranger's.
 ///
@@ -11,7 +11,7 @@ struct Fillers {
 
     /// Among marked names, a word of this length is an abbreviation.
     private static let longestShort: Int = 3
-    private static let usual: Set<String> = [
+    static let usual: Set<String> = [
         "deactivated", "deleted", "empty", "false", "inactive", "kein", "keine", "keiner", "keins", "link", "missing",
         "na", "nan", "nein", "nil", "no", "non", "none", "nope", "null", "pending", "private", "profile", "protected",
         "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "xxx", "yes",

@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// The column with the ids of a file's accounts. An id wins over its name, so a wrong one means a stranger's verdict.
 struct IDColumn {

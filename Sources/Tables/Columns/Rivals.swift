@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Cells outrank headings: a column that is headed like accounts may hold display names, or another site's logins.
 extension ColumnChoice {

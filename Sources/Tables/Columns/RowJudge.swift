@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Turns the records below the header into rows: it finds each one's account, and keeps the headings up to date.
 struct RowJudge {
@@ -113,19 +113,19 @@ struct RowJudge {
     // MARK: The account
 
     /// - Parameter extra: how many more cells the record has than the header.
-    private func user(of record: Record, extra: Int) -> Result<UserReference, InvalidRow> {
+    private func user(of record: Record, extra: Int) -> Result<NamedAccount, InvalidRow> {
         let isLenient = options.purpose == .dataset
         if let fault = record.fault, !(isLenient && fault.reason == .unclosedQuote) { return .failure(fault) }
         let column = filled(plan.names, or: otherNames, in: record) ?? plan.names
         let text = record.account(at: column)
-        func invalid(_ reason: InvalidRow.Reason, _ value: String) -> Result<UserReference, InvalidRow> {
+        func invalid(_ reason: InvalidRow.Reason, _ value: String) -> Result<NamedAccount, InvalidRow> {
             .failure(InvalidRow(line: record.line, value: value, reason: reason))
         }
-        var malformed: Result<UserReference, InvalidRow> {
+        var malformed: Result<NamedAccount, InvalidRow> {
             invalid(.malformedRow, record.cells.prefix(TableLimits.shownCharacters).map(\.text).joined(separator: ","))
         }
         if isLenient, extra == 0 || plan.origin != .text, let id = id(withoutName: text, in: record) {
-            return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
+            return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard column < record.cells.count, record.cells[column].isValue || record.links[column] != nil else {
             return plan.origin == .workbook ? invalid(.invalidScreenName, text) : malformed
@@ -136,7 +136,7 @@ struct RowJudge {
         if isLenient,
             let id = id(in: record.cells[column], written: text) ?? (isMoved ? nil : id(besides: text, in: record))
         {
-            return .success(UserReference(screenName: ScreenName(id: id), accountID: id))
+            return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),
             !isPlaceholder(text, name), !plan.fillers.contains(text, name), !isHeader(record, name),
@@ -146,10 +146,10 @@ struct RowJudge {
         }
         let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
         guard !isMoved, let cell = place.map({ record.cells[$0] }) ?? record.nestedID else {
-            return .success(UserReference(screenName: name))
+            return .success(NamedAccount(screenName: name))
         }
         let isStrict: Bool = !isLenient && (plan.ids.isStrict || place != plan.ids.index)
-        guard cell.isValue else { return isStrict ? malformed : .success(UserReference(screenName: name)) }
+        guard cell.isValue else { return isStrict ? malformed : .success(NamedAccount(screenName: name)) }
         var id = AccountCell.Identifier(cell.text, on: name.platform)
         if case .known(let known) = id,
             mayBeRounded(cell) && AccountCell.looksRounded(known)
@@ -158,9 +158,9 @@ struct RowJudge {
             id = .invalid(.roundedAccountID)
         }
         switch id {
-        case .known(let id): return .success(UserReference(screenName: name, accountID: id))
+        case .known(let id): return .success(NamedAccount(screenName: name, accountID: id))
         case .invalid(let reason) where isStrict: return invalid(reason, cell.text)
-        case .none, .invalid: return .success(UserReference(screenName: name))
+        case .none, .invalid: return .success(NamedAccount(screenName: name))
         }
     }
 

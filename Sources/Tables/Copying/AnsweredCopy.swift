@@ -1,4 +1,5 @@
 import Files
+import Values
 
 /// Gives a file back with the answers added, and with every other byte as it was.
 ///
@@ -20,12 +21,12 @@ package final class AnsweredCopy {
 
     /// - Parameters:
     ///   - layout: what ``TableReader`` has returned for the file.
-    ///   - headings: those of the answers, each with its plain form.
+    ///   - headings: those of the answers, each with its column.
     ///   - prefersTabs: for a list of one column, which has no separator yet.
     /// - Throws: ``TableError`` if something of the file would be lost.
     package init(
         of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
-        headings: [(plain: String, heading: String)], prefersTabs: Bool = false
+        headings: [(column: AnswerColumn, heading: String)], prefersTabs: Bool = false
     ) async throws {
         let shape: FileShape = layout.shape
         if let obstacle = shape.obstacle { throw TableError(obstacle) }
@@ -151,18 +152,19 @@ struct Placement {
     /// - Parameters:
     ///   - width: the first column that is free.
     ///   - old: the columns of earlier answers.
-    init(_ headings: [(plain: String, heading: String)], after width: Int, replacing old: [String: Int])
+    init(_ headings: [(column: AnswerColumn, heading: String)], after width: Int, replacing old: [AnswerColumn: Int])
         throws(TableError)
     {
         let first: Int = old.values.min() ?? width
         // The next reading knows the column of a question by its neighbours, or else by its prefix.
-        if Set(old.keys) != Set(headings.map(\.plain)), first + old.count == width {
+        if Set(old.keys) != Set(headings.map(\.column)), first + old.count == width {
             columns = zip(first..., headings).map { ($0, $1.heading) }
         } else {
             var free: Int = width - 1
-            for (plain, heading) in headings {
-                if old[plain] == nil { free += 1 }
-                columns.append(old[plain].map { ($0, nil) } ?? (free, heading == plain ? "dmcheck_" + plain : heading))
+            for (column, heading) in headings {
+                if old[column] == nil { free += 1 }
+                let marked: String = heading == column.rawValue ? AnswerColumn.prefix + heading : heading
+                columns.append(old[column].map { ($0, nil) } ?? (free, marked))
             }
         }
         emptied = Set(old.values).subtracting(columns.map(\.index)).sorted()

@@ -1,9 +1,12 @@
 import Files
+import Values
 
 /// Adds answers to the XML of a sheet. They are strings within their cells, so no other part of the workbook changes.
 struct SheetEditor: RowEditor {
-    /// In characters, by the plain heading.
-    private static let widths: [String: Int] = ["accountID": 34, "currentName": 28, "checkedAt": 25, "changedAt": 25]
+    /// In characters.
+    private static let widths: [AnswerColumn: Int] = [
+        .accountID: 34, .currentName: 28, .checkedAt: 25, .changedAt: 25, .displayName: 28, .bio: 50, .createdAt: 25,
+    ]
     private static let usualWidth: Int = 16
 
     private let placement: Placement
@@ -13,7 +16,9 @@ struct SheetEditor: RowEditor {
     private let lastOwn: Int
     private let newWidths: [(column: Int, width: Int)]
 
-    init(_ headings: [(plain: String, heading: String)], outline: SheetOutline, shape: FileShape) throws(TableError) {
+    init(_ headings: [(column: AnswerColumn, heading: String)], outline: SheetOutline, shape: FileShape)
+        throws(TableError)
+    {
         guard let header = shape.header else {
             throw TableError("its sheet has no row of headings for those of the answers; add one")
         }
@@ -34,7 +39,7 @@ struct SheetEditor: RowEditor {
         self.header = header
         lastOwn = outline.width - 1
         newWidths = zip(placement.columns, headings).filter { $0.0.heading != nil }.map {
-            ($0.index, Self.widths[$1.plain] ?? Self.usualWidth)
+            ($0.index, Self.widths[$1.column] ?? Self.usualWidth)
         }
     }
 

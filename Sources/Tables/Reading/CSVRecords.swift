@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Reads CSV, TSV and plain lists. The first lines wait until the separator and the columns are known.
 struct CSVRecords {

@@ -1,3 +1,5 @@
+import Values
+
 /// Reads NDJSON, arrays and the pages of an API. Each key is a column.
 struct JSONRecords {
     enum Shape {
@@ -214,7 +216,7 @@ struct JSONRecords {
             let isRow = members.contains { member in
                 guard !isNested(member) else { return wanted.hasPrefix(member.key + ".") }
                 let meaning: Heading.Meaning = Heading(member.key).meaning
-                return meaning >= .account || meaning == .phrase || member.key == "checkedAt"
+                return meaning >= .account || meaning == .phrase || member.key == AnswerColumn.checkedAt.rawValue
                     || meaning > .name && CellShape(JSONScanner.cell(of: bytes, in: member.range).text).isCertain
                     || member.key == wanted
                     || member.key == "name" && (value.isElement || shape == .lines)

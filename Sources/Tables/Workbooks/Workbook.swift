@@ -1,4 +1,4 @@
-import Checks
+import Values
 
 /// Reads one sheet of an `.xlsx` file (ECMA-376, SpreadsheetML).
 struct Workbook {

@@ -80,6 +80,35 @@ package enum BlueskyPlatform: PlatformDefinition {
 
     package static let pagesByID: [String] = []
 
+    /// Answers where a short link leads. The variable `DMCHECK_BLUESKY_LINK_URL` replaces it.
+    package static let linkAddress: String = "https://go.bsky.app"
+    package static let groupForms: [String] = [
+        "bsky.app/profile/NAME/followers", "bsky.app/profile/NAME/follows", "bsky.app/profile/NAME/lists/KEY",
+        "bsky.app/starter-pack/NAME/KEY", "go.bsky.app/CODE",
+    ]
+
+    package static func group(ofPage path: [String], at host: String) -> AccountGroup.Kind? {
+        guard let last = path.last, isRecordKey(last) else { return nil }
+        if host == "go.bsky.app" { return path.count == 1 ? .shortLink(last) : nil }
+        guard hosts.contains(host), path.count >= 2 else { return nil }
+        if path == ["starter-pack-short", last] { return .shortLink(last) }
+        // A browser may have escaped the colons of a DID.
+        let written = ShortText(String(path[1].replacing("%3A", with: ":").trimmingPrefix("@")))
+        guard let owner = isID(written) ? written.string : folded(written)?.string else { return nil }
+        return switch [path[0]] + path.dropFirst(2) {
+        case ["profile", "followers"]: .followers(of: owner)
+        case ["profile", "follows"]: .followings(of: owner)
+        case ["profile", "lists", last]: .list(owner: owner, key: last)
+        case ["starter-pack", last], ["start", last]: .pack(owner: owner, key: last)
+        default: nil
+        }
+    }
+
+    private static func isRecordKey(_ text: String) -> Bool {
+        text.utf8.count <= 512 && text.utf8.first != UInt8(ascii: ".")
+            && text.utf8.allSatisfy { $0.foldedAlphanumeric != nil || ".-_:~".utf8.contains($0) }
+    }
+
     // MARK: In the cluster
 
     package static var stateVersion: UInt32 { StateVersion.bluesky }

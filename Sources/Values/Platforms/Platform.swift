@@ -77,6 +77,12 @@ package protocol PlatformDefinition: Sendable {
     ///
     /// - Parameter path: the first few parts of the path, the last one with its query.
     static func owner(ofPage path: ArraySlice<Substring>, at host: String) -> Substring?
+    /// The group that a page shows; `nil` for any other page, and for a group that cannot be read.
+    ///
+    /// - Parameter path: the parts of the path, without the query.
+    static func group(ofPage path: [String], at host: String) -> AccountGroup.Kind?
+    /// The addresses of its groups, for messages.
+    static var groupForms: [String] { get }
 
     // MARK: In the cluster
 

@@ -64,6 +64,19 @@ package enum XPlatform: PlatformDefinition {
 
     package static let pagesByID: [String] = [".com/i/user/", ".com/intent/user?user_id="]
 
+    package static let groupForms: [String] = ["x.com/NAME/followers", "x.com/NAME/following", "x.com/i/lists/ID"]
+
+    package static func group(ofPage path: [String], at host: String) -> AccountGroup.Kind? {
+        guard hosts.contains(host), path.count >= 2 else { return nil }
+        if path.starts(with: ["i", "lists"]), path.count == 3 || path.dropFirst(3) == ["members"] {
+            return isID(ShortText(path[2])) ? .list(owner: nil, key: path[2]) : nil
+        }
+        guard path.count == 2, let owner = folded(ShortText(String(path[0].trimmingPrefix("@"))))?.string,
+            !ownPages.contains(owner)
+        else { return nil }
+        return path[1] == "followers" ? .followers(of: owner) : path[1] == "following" ? .followings(of: owner) : nil
+    }
+
     /// Reserved paths of the platform that look like profiles.
     private static let ownPages: Set<String> = [
         "compose", "explore", "hashtag", "home", "i", "intent", "login", "messages", "notifications", "search",

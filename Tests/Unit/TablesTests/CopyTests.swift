@@ -2,6 +2,7 @@ import Files
 import SeededRandom
 import Tables
 import Testing
+import Values
 
 @Suite("A file comes back as it was, with the answers added")
 struct CopyTests {
@@ -14,7 +15,7 @@ struct CopyTests {
         try file.write(bytes)
         let copy = try await AnsweredCopy(
             of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
-            headings: headings.map { ($0, $0) })
+            headings: headings.map { (try #require(AnswerColumn(rawValue: $0)), $0) })
         var result: [UInt8] = []
         for row in table.rows {
             let answers = headings.map { Cell($0 == "currentName" ? "" : "\(mark)\($0)\(row.line)") }

@@ -31,6 +31,11 @@ struct Sky {
         let list: Set<Int>?
     }
 
+    /// When the volunteer sends an account's profile.
+    enum Bios { case whenWanted, always, never }
+
+    var bios = Bios.whenWanted
+    var bioEnding = ""
     var people: [Person] = []
     var month = 0
     private(set) var checks: [Int: [Check]] = [:]
@@ -118,6 +123,9 @@ struct Sky {
         let isThere = person.state != .deactivated
         if isThere { (row["accountID"], row["currentName"]) = (.string(person.id), person.handle.map(JSON.string)) }
         if person.state == .optedOut { row["flags"] = ["optedOut"] }
+        if isThere, bios == .always || bios == .whenWanted && user["wantsProfile"] == true {
+            row["profile"] = ["bio": .string("\(name) in month \(month)\(bioEnding)")]
+        }
         var shown: Set<Int>?
         if question == "dm" || person.state != .active {
             row[key] = .string(person.verdict)

@@ -214,7 +214,7 @@ struct XLoginTests {
         return try await XLogin(clientID: "my:app", site: "https://x.example").run(port: 0, api: x) { address in
             let query = await x.authorize(address)
             #expect(
-                query["scope"] == "users.read tweet.read follows.read offline.access"
+                query["scope"] == "users.read tweet.read follows.read list.read offline.access"
                     && query["code_challenge_method"] == "S256")
             let browser = try PlatformConnection(base: query["redirect_uri"] ?? "", seconds: 3600)
             let forged = try? await browser.send(PlatformRequest(target: "?state=guess&code=other"))

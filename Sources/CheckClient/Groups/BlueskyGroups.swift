@@ -1,0 +1,121 @@
+import struct Values.AccountGroup
+import enum Values.BlueskyPlatform
+import enum Values.Platform
+
+/// Reads followers, follows, lists and starter packs from Bluesky. Every page has its members' verdicts, but not their counts.
+package struct BlueskyGroups: GroupSource {
+    private struct ListView: Decodable {
+        let uri: String
+        let name: Lenient<String>?
+        let listItemCount: Int?
+    }
+
+    private let checker: BlueskyChecker
+    private let links: any PlatformAPI
+
+    /// - Parameter links: the host of short links.
+    package init(_ checker: BlueskyChecker, links: any PlatformAPI) {
+        self.checker = checker
+        self.links = links
+    }
+
+    package func close() async {
+        await checker.close()
+        await links.close()
+    }
+
+    package func find(_ group: AccountGroup.Kind) async throws -> FoundGroup {
+        switch group {
+        case .followers(let actor):
+            let owner: ActorProfile = try await owner(actor)
+            return found(.followers(id: owner.did), "followers of \(owner.name ?? owner.did)", owner.followersCount)
+        case .followings(let actor):
+            let owner: ActorProfile = try await owner(actor)
+            return found(.followings(id: owner.did), "follows of \(owner.name ?? owner.did)", owner.followsCount)
+        case .list(let actor, let key):
+            struct Answer: Decodable { let list: ListView }
+            // With a handle in it, the address of a list finds nothing.
+            let uri: String = "at://\(try await owner(actor ?? "").did)/app.bsky.graph.list/\(key)"
+            let list: ListView = try await get(Answer.self, "graph.getList", [("list", uri), ("limit", "1")]).list
+            return found(.list(id: uri), list.name?.value ?? "list \(key)", list.listItemCount)
+        case .pack(let actor, let key):
+            struct Pack: Decodable { let list: ListView? }
+            struct Answer: Decodable { let starterPack: Pack }
+            let uri: String = "at://\(try await owner(actor).did)/app.bsky.graph.starterpack/\(key)"
+            guard let list = try await get(Answer.self, "graph.getStarterPack", [("starterPack", uri)]).starterPack.list
+            else { throw GroupRefusal("the starter pack is there, but the list of its members was deleted") }
+            return found(.list(id: list.uri), list.name?.value ?? "starter pack \(key)", list.listItemCount)
+        case .shortLink(let code): return try await find(pack(behind: code))
+        }
+    }
+
+    package func page(of group: FoundGroup, at cursor: String?, size: Int, withVerdicts: Bool) async throws -> GroupPage
+    {
+        let (method, subject): (String, (String, String)) =
+            switch group.source {
+            case .followers(let id): ("graph.getFollowers", ("actor", id))
+            case .followings(let id): ("graph.getFollows", ("actor", id))
+            case .list(let id): ("graph.getList", ("list", id))
+            }
+        let page: GraphPage = try await get(
+            GraphPage.self, method, [subject, ("limit", String(size))] + (cursor.map { [("cursor", $0)] } ?? []))
+        guard let actors = page.followers ?? page.follows ?? page.items?.map(\.subject) else {
+            throw BlueskyChecker.unreadable
+        }
+        let members: [GroupMember] = actors.map { actor in
+            GroupMember(
+                id: actor.did, name: actor.name, hasOptedOut: actor.hasOptedOut,
+                result: actor.result(for: UserReference(screenName: actor.handle)), profile: actor.details)
+        }
+        return GroupPage(members: members, next: page.cursor == "" ? nil : page.cursor)
+    }
+
+    private func found(_ source: FoundGroup.Source, _ title: String, _ size: Int?) -> FoundGroup {
+        FoundGroup(source: source, title: title, size: size, lookups: 1, pageSize: BlueskyPlatform.terms.usersPerPage)
+    }
+
+    private func owner(_ actor: String) async throws -> ActorProfile {
+        let response: PlatformResponse = try await checker.get("actor.getProfile", [("actor", actor)])
+        if response.status == 400 {
+            let refusal: BlueskyRefusal? = response.decoded(as: BlueskyRefusal.self)
+            let state: String =
+                refusal?.error == "AccountDeactivated"
+                ? "is deactivated" : refusal?.verdict(on: actor) == .suspended ? "is suspended" : "was not found"
+            throw GroupRefusal("its owner \(actor) \(state) on Bluesky")
+        }
+        guard let profile = response.decoded(as: ActorProfile.self) else { throw BlueskyChecker.unreadable }
+        guard !profile.hasOptedOut else {
+            throw GroupRefusal(
+                "its owner \(actor) has opted out: the account asks not to be shown to logged-out viewers")
+        }
+        return profile
+    }
+
+    /// The answer is only taken apart. It is never fetched.
+    private func pack(behind code: String) async throws -> AccountGroup.Kind {
+        struct Answer: Decodable { let url: String }
+        let response: PlatformResponse = try await links.send(PlatformRequest(target: "/\(code.percentEncoded)"))
+        guard response.status < 500, response.status != 429 else {
+            throw PlatformFailure.temporary("the host of short links answers \(response.status)")
+        }
+        guard response.status == 200 else {
+            throw GroupRefusal("the short link was not found; mind its capital letters")
+        }
+        guard let group = response.decoded(as: Answer.self).flatMap({ AccountGroup(address: $0.url) }),
+            group.platform == .bluesky, case .pack = group.kind
+        else { throw GroupRefusal("the short link does not lead to a starter pack") }
+        return group.kind
+    }
+
+    private func get<Answer: Decodable>(_ type: Answer.Type, _ method: String, _ query: [(String, String)]) async throws
+        -> Answer
+    {
+        let response: PlatformResponse = try await checker.get(method, query)
+        guard response.status == 200 else {
+            let refusal: BlueskyRefusal? = response.decoded(as: BlueskyRefusal.self)
+            throw GroupRefusal("Bluesky says: \((refusal?.message ?? refusal?.error ?? "refused").prefix(200))")
+        }
+        guard let answer = response.decoded(as: type) else { throw BlueskyChecker.unreadable }
+        return answer
+    }
+}

@@ -1,0 +1,121 @@
+import Cryptography
+
+import struct Values.AccountGroup
+import struct Values.PlatformTerms
+
+/// Where the reading of a group stands. With the checksums of the members so far, it is all that a restart needs.
+package struct GroupProgress: Codable, Hashable, Sendable {
+    package enum Ending: Codable, Hashable, Sendable {
+        case lastPage
+        /// The platform's pages go on without bringing anybody new.
+        case circle
+    }
+
+    package let group: FoundGroup
+    fileprivate var cursor: String?
+    package fileprivate(set) var members: Int = 0
+    /// Members that are left out because they have opted out.
+    package fileprivate(set) var hidden: Int = 0
+    /// Pages in a row without anybody new.
+    fileprivate var fruitlessPages: Int = 0
+    package fileprivate(set) var ending: Ending?
+
+    package init(_ group: FoundGroup) { self.group = group }
+
+    /// The entries that are probably still to be read; `nil` if the platform has not counted them.
+    package var remaining: Int? { group.size.map { max(0, $0 - members - hidden) } }
+
+    /// Whether the platform has given far fewer members than it counts, or has not come to an end.
+    package var isCutShort: Bool {
+        ending == .circle
+            || ending != nil && ListProgress.Reading(entries: members + hidden).isShort(of: group.size ?? 0)
+    }
+}
+
+/// Reads a group page by page. It waits out rate limits and failures, names each member once, and keeps within a limit.
+package struct GroupReading {
+    /// The new members of a page, and the checksums of all its new entries.
+    package typealias Step = (members: [GroupMember], checksums: [UInt64])
+
+    /// A platform that fails for this long is given up.
+    private static let patience: Duration = .seconds(90)
+    /// A failure that may cost money, or a rate limit, is repeated this often in a row.
+    private static let costlyRepeats: Int = 3, waits: Int = 8
+
+    private let source: any GroupSource
+    private let terms: PlatformTerms
+    private let clock: PersistentChecker.Stopwatch
+    private let onWait: @Sendable (Double) -> Void
+    /// The accounts that may still be paid for.
+    package private(set) var allowance: Int?
+    /// A checksum of each entry so far. It does not name those that have opted out.
+    package var seen: Set<UInt64> = []
+
+    /// - Parameters:
+    ///   - limit: counts only on a platform that charges.
+    ///   - onWait: is told the seconds of each wait for a rate limit.
+    package init(
+        from source: any GroupSource, terms: PlatformTerms, limit: Int?,
+        clock: PersistentChecker.Stopwatch = PersistentChecker.Stopwatch(), onWait: @escaping @Sendable (Double) -> Void
+    ) {
+        (self.source, self.terms, self.clock, self.onWait) = (source, terms, clock, onWait)
+        allowance = terms.centsPerUser > 0 ? limit : nil
+    }
+
+    package mutating func begin(_ group: AccountGroup.Kind) async throws -> GroupProgress {
+        let found: FoundGroup = try await persist(size: 1) { [source] _ in try await source.find(group) }
+        allowance = allowance.map { $0 - found.lookups }
+        return GroupProgress(found)
+    }
+
+    /// Reads the next page; `nil` at the end of the group, and when the limit is reached.
+    package mutating func next(_ progress: inout GroupProgress, withVerdicts: Bool) async throws -> Step? {
+        guard progress.ending == nil, allowance ?? 1 > 0 else { return nil }
+        let page: GroupPage = try await persist(size: progress.group.pageSize) { [source, progress] size in
+            try await source.page(of: progress.group, at: progress.cursor, size: size, withVerdicts: withVerdicts)
+        }
+        allowance = allowance.map { max(0, $0 - page.members.count) }
+        var step: Step = ([], [])
+        for member in page.members {
+            let checksum: UInt64 = SHA256.hash(Array(member.id.utf8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+            guard seen.insert(checksum).inserted else { continue }
+            step.checksums.append(checksum)
+            if member.hasOptedOut { progress.hidden += 1 } else { step.members.append(member) }
+        }
+        progress.members += step.members.count
+        progress.fruitlessPages = step.checksums.isEmpty ? progress.fruitlessPages + 1 : 0
+        if page.next == nil {
+            progress.ending = .lastPage
+        } else if page.next == progress.cursor || progress.fruitlessPages >= Limits.emptyPages {
+            progress.ending = .circle
+        }
+        progress.cursor = page.next
+        return step
+    }
+
+    /// Repeats a request for at most `size` accounts until it succeeds. One that may have been charged counts as read.
+    private mutating func persist<Answer>(size: Int, _ request: (Int) async throws -> Answer) async throws -> Answer {
+        var (failingSince, failures, costly, waits): (Duration, Int, Int, Int) = (clock.now(), 0, 0, 0)
+        while true {
+            try Task.checkCancellation()
+            let asked: Int = min(size, allowance ?? size)
+            do { return try await request(asked) } catch let failure as PlatformFailure {
+                try Task.checkCancellation()
+                if failure.mayBeCharged, terms.centsPerUser > 0 {
+                    (allowance, costly) = (allowance.map { $0 - asked }, costly + 1)
+                }
+                switch failure {
+                case .wait(let seconds) where waits < Self.waits:
+                    onWait(seconds)
+                    try await clock.sleep(.seconds(seconds))
+                    (failingSince, waits) = (clock.now(), waits + 1)
+                case .temporary
+                where clock.now() - failingSince < Self.patience && costly < Self.costlyRepeats && allowance ?? 1 > 0:
+                    try await clock.sleep(.milliseconds(250) * (1 << min(failures, 4)))
+                    failures += 1
+                case .wait, .temporary, .permanent, .listsRefused: throw failure
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import Foundation
+
+import enum Values.CommonLimits
+import enum Values.Platform
+
+/// The part of `app.bsky.actor.defs#profileViewDetailed` that matters here.
+struct ActorProfile: Decodable {
+    struct Associated: Decodable { let chat: Chat? }
+    struct Chat: Decodable { let allowIncoming: String? }
+    struct Label: Decodable {
+        let val: String?
+        /// Whether it takes an earlier label back.
+        let neg: Bool?
+    }
+
+    let did: String
+    let handle: String
+    let associated: Associated?
+    let labels: [Label]?
+    let followersCount: Int?
+    let followsCount: Int?
+    let postsCount: Lenient<Int>?
+    let displayName: Lenient<String>?
+    let description: Lenient<String>?
+    let createdAt: Lenient<String>?
+
+    var accountID: String? { did.utf8.count <= CommonLimits.accountIDBytes ? did : nil }
+
+    /// Whether the account asks not to be shown to viewers who are logged out, as this checker is.
+    var hasOptedOut: Bool { labels?.contains { $0.val == "!no-unauthenticated" && $0.neg != true } ?? false }
+
+    /// `nil` while the handle is broken.
+    var name: String? { Platform.bluesky.validName(handle) }
+
+    /// The account as an entry of a list; `nil` if it has opted out.
+    var reference: UserReference? { hasOptedOut ? nil : UserReference(listed: handle, id: did, on: .bluesky) }
+
+    /// An entry of a list has no counts.
+    var details: AccountProfile? {
+        guard !hasOptedOut else { return nil }
+        return AccountProfile.with {
+            ($0.displayName, $0.bio, $0.postsCount) = (displayName?.value, description?.value, postsCount?.value)
+            ($0.followersCount, $0.followingsCount) = (followersCount, followsCount)
+            $0.createdAt = createdAt?.value.flatMap(JSONCoding.moment)
+        }.bounded
+    }
+
+    /// The result has the leased name, whatever the handle is now.
+    func result(for user: UserReference) -> CheckResult {
+        guard !hasOptedOut else {
+            return CheckResult(screenName: user.screenName, accountID: accountID, verdict: .protected)
+                .flagged(["optedOut"]).named(name)
+        }
+        let senders = associated?.chat?.allowIncoming ?? "following"
+        return CheckResult(screenName: user.screenName, accountID: accountID, verdict: senders == "all" ? .dm : .nonDM)
+            .flagged(senders == "following" ? ["followingOnly"] : []).named(name).described(by: details)
+    }
+}
+
+/// The answer to `getFollowers`, `getFollows` or `getList`.
+struct GraphPage: Decodable {
+    struct Item: Decodable { let subject: ActorProfile }
+
+    let items: [Item]?
+    let followers: [ActorProfile]?
+    let follows: [ActorProfile]?
+    let cursor: String?
+}
+
+/// The body of an answer with status 400.
+struct BlueskyRefusal: Decodable {
+    let error: String
+    let message: String?
+
+    func verdict(on actor: String) -> Verdict? {
+        switch error {
+        case "AccountTakedown": return .suspended
+        case "AccountDeactivated": return .nonexistent
+        case "InvalidRequest":
+            // The last label of a handle cannot begin with a digit, so no account has such a name.
+            let isImpossible = !actor.hasPrefix("did:") && actor.split(separator: ".").last?.first?.isNumber == true
+            let isMissing = ["profile not found", "actor not found"].contains {
+                message?.lowercased().contains($0) == true
+            }
+            return isImpossible || isMissing ? .nonexistent : nil
+        default: return nil
+        }
+    }
+}

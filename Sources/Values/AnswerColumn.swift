@@ -1,0 +1,43 @@
+import Coding
+
+/// A column that an answer table adds to its owner's. The raw value is the heading, and the cases are in the table's order.
+package enum AnswerColumn: String, Sendable, CaseIterable {
+    case accountID, currentName, verdict, followings, followers, checkedAt, changedAt, previousVerdict, flags
+    case displayName, bio, followersCount, followingsCount, postsCount, createdAt
+
+    /// When a table has a column.
+    package enum Condition: Hashable, Sendable {
+        case always
+        case asked(Question)
+        case details
+    }
+
+    /// Stands before a heading that the owner's columns have too.
+    package static let prefix: String = "dmcheck_"
+    package static let details: [AnswerColumn] = allCases.filter { $0.condition == .details }
+
+    package var condition: Condition {
+        switch self {
+        case .accountID, .currentName, .checkedAt, .flags: .always
+        case .verdict, .changedAt, .previousVerdict: .asked(.dm)
+        case .followings: .asked(.followings)
+        case .followers: .asked(.followers)
+        case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: .details
+        }
+    }
+}
+
+/// A word in the column `flags`. The cases are in the order in which they are written.
+package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy {
+    case invalid, notChecked, failed, renamed
+    /// What a list's check found, if the question `dm` was not asked.
+    case protected, suspended, nonexistent
+    case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
+}
+
+extension Set<AnswerFlag> {
+    package var inOrder: [AnswerFlag] { isEmpty ? [] : AnswerFlag.allCases.filter(contains) }
+
+    /// The words, separated by spaces.
+    package var text: String { inOrder.map(\.rawValue).joined(separator: " ") }
+}
