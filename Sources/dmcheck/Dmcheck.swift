@@ -10,7 +10,8 @@ struct Dmcheck: AsyncParsableCommand {
         discussion: """
             dmcheck check FILE -o answers.csv
 
-            That gives a spreadsheet of accounts back, with the answers beside each row. It needs no set-up.
+            That gives a spreadsheet of accounts back, with the answers beside each row. It needs no set-up. In place \
+            of FILE it takes @names, or the address of followers, a list or a starter pack.
 
             To share the work among volunteers: "dmcheck start" runs a node, and "dmcheck open" leads to its console. \
             Without a browser, "dmcheck dataset add FILE" gives it a spreadsheet, and "dmcheck work" checks the \
@@ -22,18 +23,29 @@ struct Dmcheck: AsyncParsableCommand {
             Exit: 0 done; 1 refused or failed, with one line on standard error; 2 wrong usage.
             """,
         version: ProgramVersion.text,
-        subcommands: [
-            CheckCommand.self, DatasetCommand.self, StartCommand.self, OpenCommand.self, WorkCommand.self,
-            JoinTokenCommand.self, ClusterSecretCommand.self,
-            NodeCommand.self, ShardCommand.self,
-            UsersCommand.self, ClientCommand.self, ServiceCommand.self, InviteCommand.self, SettingsCommand.self,
-            CountsCommand.self, LimitsCommand.self, StatsCommand.self, ExportCommand.self, BackupCommand.self,
-            RestoreCommand.self, OperatorCommand.self, LoginCommand.self, LocalCommand.self, ReadyCommand.self,
+        groupedSubcommands: [
+            CommandGroup(name: "One person's", subcommands: [CheckCommand.self, LoginCommand.self]),
+            CommandGroup(name: "Volunteers'", subcommands: [WorkCommand.self]),
+            CommandGroup(
+                name: "Organisers'",
+                subcommands: [
+                    StartCommand.self, OpenCommand.self, DatasetCommand.self, InviteCommand.self, ClientCommand.self,
+                    UsersCommand.self, ServiceCommand.self, SettingsCommand.self, CountsCommand.self,
+                    LimitsCommand.self, ExportCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster operators'",
+                subcommands: [
+                    JoinTokenCommand.self, ClusterSecretCommand.self, NodeCommand.self, ShardCommand.self,
+                    OperatorCommand.self, StatsCommand.self, BackupCommand.self, RestoreCommand.self,
+                    ReadyCommand.self, LocalCommand.self,
+                ]),
         ])
 
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {
         do {
+            try CommandSuggestion.refuseUnknownCommand(in: Array(CommandLine.arguments.dropFirst()))
             var command = try await asyncParseAsRoot()
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()

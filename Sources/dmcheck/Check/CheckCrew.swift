@@ -1,4 +1,3 @@
-import ArgumentParser
 import CheckClient
 import Foundation
 import Values
@@ -39,9 +38,9 @@ struct CheckCrew: Sendable {
         platforms = Platform.allCases.filter { platform in
             progress.accounts { $0.platform == platform && ($0.isWaiting || command.depth > 0 && !$0.isOtherAccount) }
                 > 0
-                && (!platform.definition.terms.needsToken || command.checkerTokenFile != nil)
+                && (!platform.definition.terms.needsToken || command.source.checkerTokenFile != nil)
         }
-        if platforms.contains(where: { $0.definition.terms.needsToken }), let path = command.checkerTokenFile {
+        if platforms.contains(where: { $0.definition.terms.needsToken }), let path = command.source.checkerTokenFile {
             _ = try XTokenFile(path: path).read()
             SecretOutput.warnIfExposed(path)
         }
@@ -55,33 +54,19 @@ struct CheckCrew: Sendable {
 
     /// Without `--limit`, states the most that each platform can charge, and goes on only if the user agrees.
     func confirmCost() throws {
-        guard command.limit == nil else { return }
+        guard command.source.limit == nil else { return }
         for platform in platforms where platform.definition.terms.centsPerUser > 0 { try confirmCost(on: platform) }
     }
 
     private func confirmCost(on platform: Platform) throws {
-        let title: String = platform.definition.title
         // For a list, a platform charges for the account, for each name, and for one more that shows a list to be too long.
         let reads: Int = questions.reduce(0) {
             $0 + waiting(on: platform, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
         }
-        let dollars = String(format: "%.2f USD", Double(reads * platform.definition.terms.centsPerUser) / 100)
-        let cost: String =
-            "checking \(waiting(on: platform)) accounts on \(title) can cost up to \(dollars)"
-            + (command.depth > 0 ? ", and with --depth many times that" : "")
-        guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1, command.source.file != "-" else {
-            throw ValidationError(
-                "\(cost); to agree, give --limit N, the most accounts to read, also in lists: --limit \(max(1, reads))")
-        }
-        while true {
-            _ = Terminal.writeAll(Array("dmcheck: \(cost). Go on? [y/n] ".utf8), to: STDERR_FILENO)
-            switch readLine()?.trimmingCharacters(in: .whitespaces).lowercased() {
-            case "y", "yes": return
-            case "n", "no", nil:
-                throw CommandFailure("nothing was checked; --limit N checks a part of the accounts on \(title)")
-            default: continue
-            }
-        }
+        let cost = Cost(
+            of: "checking \(waiting(on: platform)) accounts", reads: reads, on: platform,
+            remark: command.depth > 0 ? ", and with --depth many times that" : "")
+        try cost.confirm(canAsk: command.source.file != "-")
     }
 
     // MARK: Work
@@ -98,9 +83,7 @@ struct CheckCrew: Sendable {
             return try await self.ending(of: Array(zip(volunteers, outcomes)), client)
         }
         for platform in Platform.allCases where !platforms.contains(platform) && waiting(on: platform) > 0 {
-            ending.remarks.append(
-                "accounts on \(platform.definition.title) need a token: \"dmcheck login \(platform) --client-id ID\" writes "
-                    + "\(platform).token; then add --checker-token-file \(platform).token")
+            ending.remarks.append(platform.tokenAdvice)
         }
         return ending
     }

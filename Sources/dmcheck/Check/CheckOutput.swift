@@ -11,12 +11,16 @@ struct CheckOutput: Sendable {
     private let table: AnswerTable
     /// `nil`: the file is given back.
     private let format: TableFormat?
+    /// Whether a person has typed some names, and reads the answers on the terminal.
+    let isForReading: Bool
 
     /// - Throws: if the file is to be given back, and something of it would be lost.
-    init(_ command: CheckCommand, _ input: CheckInput) async throws {
+    init(_ command: CheckCommand, _ input: CheckInput, of origin: RowSource) async throws {
+        isForReading = origin.isNames && command.output == nil && !command.json && isatty(STDOUT_FILENO) == 1
         self.command = command
         self.input = input
-        table = AnswerTable(ownHeadings: input.layout.headings, questions: command.source.questions)
+        table = AnswerTable(
+            ownHeadings: input.layout.headings, questions: command.source.questions, hasDetails: command.source.details)
         let shape: FileShape = input.layout.shape
         format = !command.isLikeInput ? try command.tableFormat() : shape.isJSONLines ? .ndjson : nil
         guard command.isLikeInput else { return }
@@ -62,6 +66,14 @@ struct CheckOutput: Sendable {
 
     /// - Parameter answer: the answer to each row of the file, in their order.
     func write(answer: (TableRow) async throws -> AnswerRow, to write: ([UInt8]) async throws -> Void) async throws {
+        guard !isForReading else {
+            var answers: [AnswerRow] = []
+            _ = try await TableReader.read(input.contents(), input.options) { _, rows in
+                for row in rows { answers.append(try await answer(row)) }
+            }
+            let shown = ReadableAnswers(questions: command.source.questions, hasDetails: command.source.details)
+            return try await write(Array(shown.text(of: answers.filter(command.verdicts.filter.keeps)).utf8))
+        }
         guard let format else {
             let copy: AnsweredCopy = try await copy()
             _ = try await TableReader.read(input.contents(), input.options) { _, rows in

@@ -17,30 +17,30 @@ struct CheckRun: Sendable {
     }
 
     private let command: CheckCommand
+    private let file: SourceFile
     private let table: OutputFile
     private let graph: OutputFile?
 
     private var source: DatasetSource { command.source }
 
-    init(_ command: CheckCommand) throws {
-        self.command = command
+    init(_ command: CheckCommand, of file: SourceFile) throws {
+        (self.command, self.file) = (command, file)
         table = try OutputFile(command.output)
         graph = try command.graph.map { try OutputFile($0) }
     }
 
-    /// - Throws: `interrupted` after Ctrl-C; another failure if not every account has its answer.
-    func run(or interrupted: CommandFailure) async throws {
+    func run() async throws -> CheckSummary {
         let parent: String = try KeptWork.parent()
-        var answers = KeptAnswers(command, now: Timestamp(Date()))
+        var answers = KeptAnswers(command, isGroup: file.group != nil, now: Timestamp(Date()))
         let input = try await CheckInput(source, scratchFolder: parent) { answers.count($0) }
         answers.finish()
-        let job = Job(input: input, output: try await CheckOutput(command, input), answers: answers)
-        if !command.json { Terminal.printError(CheckSummary.choice(in: input.layout)) }
+        let job = Job(input: input, output: try await CheckOutput(command, input, of: file.origin), answers: answers)
+        if !command.json, file.origin.isFile { Terminal.printError(CheckSummary.choice(in: input.layout)) }
         let kept = try KeptWork(in: parent, contents: input.digest, terms: terms(of: input), isFresh: command.fresh)
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
-            result = .success(try await work(on: job, in: node, or: interrupted))
+            result = .success(try await work(on: job, in: node))
         } catch {
             result = .failure(error)
         }
@@ -48,18 +48,21 @@ struct CheckRun: Sendable {
         do { try await node.stop() } catch {
             throw CommandFailure("\(error); the same command goes on where it stopped, and --fresh starts again")
         }
-        if !hasAnswers || (try? result.get())?.isComplete == true {
+        if !hasAnswers || (try? result.get())?.isAnswered == true {
             kept.remove()
         } else if case .success(let summary) = result, command.writesOverInput, summary.output == command.output {
             kept.pass(to: try await CheckInput.digest(ofFile: source.file))
         }
-        try result.get().show(asJSON: command.json, onStandardOutput: table.path != nil)
+        return try result.get()
     }
 
     /// What makes a check of the same contents another one.
     private func terms(of input: CheckInput) -> [String] {
         let path: String? = source.column.flatMap { $0.contains(".") ? $0 : nil }
-        let choices: [String?] = [path, source.idColumn, source.encoding, command.maxAge.map { "\($0.seconds)s" }]
+        let choices: [String?] = [
+            path, source.idColumn, source.encoding, command.maxAge.map { "\($0.seconds)s" },
+            source.details ? "details" : nil,
+        ]
         return source.questions.map(\.rawValue) + [
             "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
         ] + choices.compactMap(\.self)
@@ -80,20 +83,19 @@ struct CheckRun: Sendable {
         }
     }
 
-    private func work(on job: Job, in node: RunningNode, or interrupted: CommandFailure) async throws
-        -> CheckSummary
-    {
+    private func work(on job: Job, in node: RunningNode) async throws -> CheckSummary {
         try await CheckCrew.prepare(for: command, socket: node.socket)
         let record: DatasetRecord = try await dataset(of: job, in: node.datasets)
         let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
         let crew = try CheckCrew(command, socket: node.socket, progress: progress)
-        var summary = CheckSummary(command, layout: job.input.layout, progress: progress)
+        var summary = CheckSummary(command, of: file, layout: job.input.layout, progress: progress)
+        summary.isBrief = job.output.isForReading
         if !command.json, progress.accounts(where: \.isDone) > 0 {
             Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
         }
         // Asked before Ctrl-C gets its own handling, so that it ends the question.
         try crew.confirmCost()
-        summary = try await StopSignals.cancelling(or: interrupted) { [summary] in
+        summary = try await StopSignals.cancelling(or: .interrupted) { [summary] in
             var summary = summary
             let ending: CheckCrew.Ending = try await crew.work { try await seeds(of: record, in: node.datasets) }
             try Task.checkCancellation()
@@ -119,7 +121,8 @@ struct CheckRun: Sendable {
         upload.choices = source.choices
         upload.isAnswered = { job.answers.keeps($0, $1) }
         upload.settings.maxConnections = command.maxConnections
-        Terminal.progress("reading \(source.file)")
+        upload.settings.details = source.details ? true : nil
+        Terminal.progress("reading \(file.origin.isFile ? source.file : "the rows")")
         defer { Terminal.endProgress() }
         try await upload.store(job.input.contents(), with: access)
         return try await access.record(named: name)
@@ -159,21 +162,22 @@ struct CheckRun: Sendable {
             else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
             let isFailed: Bool =
                 answered.answer.map { failed.contains($0.user.screenName.withoutVariant.folded.lowercased()) } ?? false
-            let isUnreached: Bool = answered.flags.contains(.notChecked) && command.limit != nil && !isFailed
+            let isUnreached: Bool = answered.flags.contains(.notChecked) && command.source.limit != nil && !isFailed
             if answered.answer == nil || isUnreached, let earlier = job.answers.answer(of: row) {
                 if graph != nil { summary.unreadLists += 1 }
                 summary.countKept(earlier, isNew: answered.answer == nil)
-                answered = AnswerRow(ownCells: answered.ownCells, answer: earlier)
+                answered = AnswerRow(
+                    ownCells: answered.ownCells, answer: earlier, profile: KeptAnswers.profile(of: row))
             } else if isFailed, answered.answer?.flags.remove(.notChecked) != nil {
                 answered.answer?.flags.insert(.failed)
             }
             summary.count(answered, isByID: row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false)
             return answered
         }
-        let file: OutputFile = try await place(for: job.input)
-        try await file.write { try await job.output.write(answer: answer, to: $0) }
-        if file.path != table.path {
-            summary.output = file.path
+        let place: OutputFile = try await self.place(for: job.input)
+        try await place.write { try await job.output.write(answer: answer, to: $0) }
+        if place.path != table.path {
+            summary.output = place.path
             summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
         }
     }

@@ -7,6 +7,10 @@ import Tables
 struct CheckSummary: Encodable, Sendable {
     let column: String
     let reading: FileReading
+    private let group: GroupReport?
+    private let isOfFile: Bool
+    /// Whether a person has the whole table before their eyes, so that counts would only repeat it.
+    var isBrief: Bool = false
     private(set) var accounts: Int
     private(set) var byQuestion: Dataset.ByQuestion?
     private(set) var coverage: Dataset.Coverage?
@@ -16,13 +20,16 @@ struct CheckSummary: Encodable, Sendable {
     /// A result that has another id than its row is refused, in every run.
     private var uncheckedWithID: Int = 0
     private(set) var failed: Int = 0
+    /// Rows that have kept an earlier answer without the details that are asked for.
+    private var withoutDetails: Int?
     private(set) var listSkipped: Int = 0
     private(set) var byVerdict: [String: Int] = [:]
     private(set) var byFlag: [String: Int] = [:]
     /// Rows with the answer that the file had already.
     private(set) var kept: Int = 0
     private var keptWithoutID: Int = 0
-    private var keptAccounts: Set<ScreenName> = []
+    /// The hashes of their names, which take little memory.
+    private var keptAccounts: Set<Int> = []
     /// The answered rows that have a name and an id, and those of them whose id is nobody's or has another name.
     private var byID: Int = 0, doubtfulByID: Int = 0
     /// The edges of the graph.
@@ -40,9 +47,11 @@ struct CheckSummary: Encodable, Sendable {
     private enum CodingKeys: CodingKey {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
+        case group, withoutDetails
     }
 
-    init(_ command: CheckCommand, layout: TableLayout, progress: DatasetProgress) {
+    init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, progress: DatasetProgress) {
+        (group, isOfFile, withoutDetails) = (file.group, file.origin.isFile, command.source.details ? 0 : nil)
         (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
         accounts = progress.accounts()
         (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
@@ -56,7 +65,8 @@ struct CheckSummary: Encodable, Sendable {
         "by their ids, most rows are renamed or nonexistent; if those are not the platform's ids, the answers are about "
         + "strangers, and --id-column none goes by the names"
 
-    var isComplete: Bool { notChecked + failed + unreadLists == 0 }
+    /// Whether every row has its answers.
+    var isAnswered: Bool { notChecked + failed + unreadLists == 0 }
 
     mutating func take(_ dataset: Dataset) {
         (accounts, byQuestion, coverage) = (dataset.accounts, dataset.byQuestion, dataset.coverage)
@@ -64,9 +74,18 @@ struct CheckSummary: Encodable, Sendable {
 
     /// - Parameter isNew: the dataset does not count its account.
     mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
+        guard group == nil else {
+            // The answer is from this check's own pages, and every member has one row.
+            guard isNew else { return }
+            accounts += 1
+            byQuestion?.dm?.done += 1
+            return
+        }
         kept += 1
         if answer.user.accountID == nil { keptWithoutID += 1 }
-        if isNew, keptAccounts.insert(answer.currentName ?? answer.user.screenName).inserted { accounts += 1 }
+        if isNew, keptAccounts.insert((answer.currentName ?? answer.user.screenName).hashValue).inserted {
+            accounts += 1
+        }
     }
 
     /// - Parameter isByID: the file has given the row a name and an id.
@@ -81,6 +100,7 @@ struct CheckSummary: Encodable, Sendable {
             warning = doubtfulByID * 2 > byID ? Self.wrongIDs : nil
         }
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
+        if row.answer?.showsProfile == true, row.profile?.followersCount == nil { withoutDetails? += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
         if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, row.answer?.checkedAt == nil {
             uncheckedWithID += 1
@@ -91,20 +111,31 @@ struct CheckSummary: Encodable, Sendable {
 
     /// - Throws: if answers are missing.
     func show(asJSON: Bool, onStandardOutput: Bool) throws {
-        if asJSON, onStandardOutput { Terminal.output(try line) } else { Terminal.printError(asJSON ? try line : text) }
-        guard !isComplete else { return }
+        if asJSON, onStandardOutput {
+            Terminal.output(try line)
+        } else if !isBrief || graph != nil {
+            Terminal.printError(asJSON ? try line : text)
+        }
+        guard !isAnswered else {
+            if let fault = group?.fault { throw CommandFailure(fault) }
+            return
+        }
         let missing: [String] = [
             (notChecked, "flagged notChecked"), (failed, "flagged failed"),
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
         var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
-        if uncheckedWithID > 0 { reasons.append("if a name has passed to another account, empty the id in its row") }
+        if let fault = group?.fault { reasons.append(fault) }
+        if uncheckedWithID > 0, isOfFile {
+            reasons.append("if a name has passed to another account, empty the id in its row")
+        }
         throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
     }
 
     private var text: String {
-        var facts: [(name: String, value: String)] = [("column of accounts", TableError.quoted(column))]
-        facts += reading.sourceFacts + [("rows", "\(rows), with \(accounts) different accounts")]
+        var facts: [(name: String, value: String)] = group?.facts ?? []
+        if isOfFile { facts += [("column of accounts", TableError.quoted(column))] + reading.sourceFacts }
+        facts += [("rows", "\(rows), with \(accounts) different accounts")]
         facts += RowFilter.verdicts.compactMap { verdict in
             byVerdict[verdict.name].map { ("  \(verdict.name)", "\($0)") }
         }
@@ -114,6 +145,7 @@ struct CheckSummary: Encodable, Sendable {
             facts += [("  \(flag.rawValue)", "\(count)\(note)")] + (flag == .invalid ? reading.invalidFacts : [])
         }
         if kept > 0 { facts.append(("kept", "\(kept) rows have the answers and dates that the file had")) }
+        if let count = withoutDetails, count > 0 { facts.append(("details", "missing in \(count) rows")) }
         if keptWithoutID > 0 {
             facts.append(
                 (

@@ -1,12 +1,16 @@
 import Checks
+import Node
 import Tables
+
+import struct CheckClient.AccountProfile
 
 /// Which answers of an earlier answer table a check keeps, with their dates.
 ///
-/// It keeps those that are younger than `--max-age`. With `--limit`, the rows without an answer are asked first, then
+/// It keeps those that are younger than `--max-age`, and all that a group's pages have given. With `--limit`, the rows without an answer are asked first, then
 /// those with the oldest, and the rest is kept.
 struct KeptAnswers: Sendable {
     private let questions: [Question]
+    private let needsDetails: Bool
     private let youngAfter: Timestamp?
     /// `nil` also with a graph, since a table does not have the lists.
     private let limit: Int?
@@ -30,17 +34,17 @@ struct KeptAnswers: Sendable {
         static func < (lhs: Age, rhs: Age) -> Bool { (lhs.time, lhs.row) < (rhs.time, rhs.row) }
     }
 
-    init(_ command: CheckCommand, now: Timestamp) {
-        questions = command.source.questions
-        youngAfter = command.maxAge.map { now.adding(seconds: -$0.seconds) }
-        limit = command.graph == nil ? command.limit : nil
+    init(_ command: CheckCommand, isGroup: Bool, now: Timestamp) {
+        (questions, needsDetails) = (command.source.questions, command.source.details)
+        youngAfter = isGroup ? Timestamp(milliseconds: 0) : command.maxAge.map { now.adding(seconds: -$0.seconds) }
+        limit = command.graph == nil ? command.source.limit : nil
     }
 
     /// Takes the next rows of the file.
     mutating func count(_ next: [TableRow]) {
         defer { rows += next.count }
         for (number, row) in zip(rows..., next) where isLimited(row) {
-            guard let answer = answer(of: row) else {
+            guard let answer = wholeAnswer(of: row) else {
                 unanswered += 1
                 continue
             }
@@ -57,7 +61,7 @@ struct KeptAnswers: Sendable {
     }
 
     func keeps(_ number: Int, _ row: TableRow) -> Bool {
-        guard youngAfter != nil || isLimited(row), let answer = answer(of: row) else { return false }
+        guard youngAfter != nil || isLimited(row), let answer = wholeAnswer(of: row) else { return false }
         return isYoung(answer) || isLimited(row) && lastAsked.map { $0 < Age(of: answer, row: number) } ?? true
     }
 
@@ -65,6 +69,16 @@ struct KeptAnswers: Sendable {
 
     private func isLimited(_ row: TableRow) -> Bool {
         limit != nil && row.user?.screenName.platform.definition.terms.centsPerUser ?? 0 > 0
+    }
+
+    /// `nil` also if details are asked for and missing. The entries of a Bluesky group have no counts.
+    private func wholeAnswer(of row: TableRow) -> AccountAnswer? {
+        guard let answer = answer(of: row) else { return nil }
+        return needsDetails && answer.showsProfile && Self.profile(of: row)?.followersCount == nil ? nil : answer
+    }
+
+    static func profile(of row: TableRow) -> AccountProfile? {
+        row.earlier?.details.flatMap(AccountProfile.init(cells:))
     }
 
     /// What the row says about its account; `nil` unless that answers every question.

@@ -11,7 +11,7 @@ final class KeptWork: Sendable {
     private static let marker: String = "begun"
 
     private let parent: String
-    private let path: String
+    let path: String
     /// What makes a check of the same contents another one.
     private let terms: [String]
     private let lock: Int32
@@ -41,7 +41,7 @@ final class KeptWork: Sendable {
             throw CommandFailure("cannot make \(path); set XDG_STATE_HOME to another folder")
         }
         guard let lock = Self.lock(path) else {
-            throw CommandFailure("another dmcheck is checking the same file; wait for it, or stop it")
+            throw CommandFailure("another dmcheck is checking the same file or group; wait for it, or stop it")
         }
         self.lock = lock
     }

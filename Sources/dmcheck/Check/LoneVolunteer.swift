@@ -42,10 +42,10 @@ final class LoneVolunteer: Sendable {
                 base: addresses[platform], proxies: addresses.proxies,
                 seconds: Self.answerSeconds))
         let base: any Checker = platform.checker(
-            api: api, tokenFile: command.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform))
+            api: api, tokenFile: command.source.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform))
         terms = platform.definition.terms
         pace = try addresses.pace(of: platform)
-        limit = terms.centsPerUser > 0 ? command.limit : nil
+        limit = terms.centsPerUser > 0 ? command.source.limit : nil
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
         self.platform = platform
         self.socket = socket

@@ -60,6 +60,7 @@ struct PlatformAddresses {
     let environment: [String: String]
 
     subscript(platform: Platform) -> String { replacement(for: platform) ?? platform.definition.terms.address }
+    var blueskyLinks: String { replacement(named: "BLUESKY_LINK") ?? BlueskyPlatform.linkAddress }
     /// Where a browser logs in.
     var xSite: String { replacement(for: .x) ?? "https://x.com" }
     var proxies: ProxySettings { ProxySettings(environment: environment, exceptLoopback: true) }
@@ -81,8 +82,10 @@ struct PlatformAddresses {
             * (try rate(of: platform).map(Double.init) ?? Double(terms.requestsPerWindow) / Double(terms.windowSeconds))
     }
 
-    private func replacement(for platform: Platform) -> String? {
-        guard let text = environment["DMCHECK_\(platform.rawValue.uppercased())_URL"], !text.isEmpty else { return nil }
+    private func replacement(for platform: Platform) -> String? { replacement(named: platform.rawValue.uppercased()) }
+
+    private func replacement(named name: String) -> String? {
+        guard let text = environment["DMCHECK_\(name)_URL"], !text.isEmpty else { return nil }
         return text.hasSuffix("/") ? String(text.dropLast()) : text
     }
 }

@@ -5,10 +5,13 @@ import Tables
 
 struct CheckCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "check", abstract: "Check the accounts of a spreadsheet, and get it back with the answers.",
+        commandName: "check", abstract: "Check the accounts of a spreadsheet or a link, and get a table of answers.",
         discussion: """
             dmcheck check people.csv -o answers.csv
             dmcheck check people.xlsx --ask dm,followings -o answers.xlsx --graph follows.graphml
+            dmcheck check https://bsky.app/starter-pack/NAME/KEY -o people.xlsx
+            dmcheck check https://bsky.app/profile/NAME/followers --only dm
+            dmcheck check @eff.org @nature.com --details
 
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
             x"), and X charges 0.01 USD for each account that is read, also in a list.
@@ -16,8 +19,8 @@ struct CheckCommand: AsyncParsableCommand {
             After an interruption, the same command goes on where it stopped. Its work is kept for 7 days in \
             $XDG_STATE_HOME/dmcheck (~/.local/state/dmcheck), and removed when all is answered.
 
-            Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, or nothing was written; 2 \
-            wrong usage.
+            Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, a group is not whole, or \
+            nothing was written; 2 wrong usage.
             """)
 
     @OptionGroup var source: DatasetSource
@@ -52,13 +55,7 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
     var maxConnections: Int = CommonLimits.datasetMaxConnections
 
-    @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
-    var checkerTokenFile: String?
-
-    @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
-    var limit: Int?
-
-    @Flag(help: "Forget the work of earlier runs on this file.")
+    @Flag(help: "Forget the work of earlier runs on this file or group.")
     var fresh: Bool = false
 
     @Flag(help: "Print the summary as JSON. Without -o, write the table as NDJSON.")
@@ -92,7 +89,7 @@ struct CheckCommand: AsyncParsableCommand {
                 !(1...CommonLimits.longestList).contains(maxConnections),
                 "--max-connections is 1 to \(CommonLimits.longestList)."
             ),
-            (limit ?? 1 < 1, "--limit is at least 1."),
+            (try !source.rows.isFile && (likeInput || maxAge != nil), "--like-input and --max-age are for files."),
             (
                 verdicts.only != nil && !source.questions.contains(.dm),
                 "--only goes by verdicts, so it needs dm in --ask."
@@ -111,7 +108,14 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")
-        try await CheckRun(self).run(or: interrupted)
+        // Reading a group can take long and cost money, so a place that cannot be written must show first.
+        for path in [output, graph] { _ = try OutputFile(path) }
+        let file = try await SourceFile(source, withAnswers: true, isFresh: fresh, isQuiet: json)
+        var summary: CheckSummary?
+        defer { file.close(isUsed: summary?.isAnswered == true) }
+        var command: CheckCommand = self
+        command.source = file.source
+        summary = try await CheckRun(command, of: file).run()
+        try summary?.show(asJSON: json, onStandardOutput: output != nil && output != "-")
     }
 }

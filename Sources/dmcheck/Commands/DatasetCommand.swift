@@ -21,7 +21,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Add a file, and mark its accounts that have no fresh answer.")
+            abstract: "Add a file, a group or some names, and mark the accounts that have no fresh answer.",
+            discussion: "This command reads a group itself. --checker-token-file and --limit are for a group on X.")
 
         @OptionGroup var source: DatasetSource
 
@@ -43,26 +44,62 @@ struct DatasetCommand: AsyncParsableCommand {
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
-        private var chosenName: DatasetName? { name.map { DatasetName($0) } ?? DatasetName(ofFile: source.file) }
+        private func chosenName() throws -> DatasetName? {
+            if let name { return DatasetName(name) }
+            return switch try source.rows {
+            case .file(let path): DatasetName(ofFile: path)
+            case .names(let names): DatasetName(words: names.joined(separator: " "))
+            case .group(let group): DatasetName(words: group.label)
+            }
+        }
 
         func validate() throws {
-            guard chosenName == nil else { return }
+            if source.limit != nil || source.checkerTokenFile != nil {
+                guard case .group = try source.rows else {
+                    throw ValidationError(
+                        "--limit and --checker-token-file are for reading a group; a volunteer gives its own to dmcheck work."
+                    )
+                }
+            }
+            guard try chosenName() == nil else { return }
             let rule: String = "1 to 32 of a-z 0-9 -, a letter first"
             throw ValidationError(name == nil ? "Give the dataset a name with --name: \(rule)." : "--name is \(rule).")
         }
 
         func run() async throws {
-            var upload = AddDataset(name: chosenName?.text ?? "")
-            (upload.ask, upload.column, upload.sheet) = (source.ask, source.column, source.sheet)
-            (upload.idColumn, upload.encoding) = (source.idColumn, source.encoding)
-            (upload.title, upload.about, upload.replace) = (title, about, replace)
+            let name: String = try chosenName()?.text ?? ""
+            // Reading a group can take long and cost money, so the cluster must be able to take it.
+            if case .group = try source.rows { try await requireRoom(for: name) }
+            let file = try await SourceFile(source, withAnswers: false, isQuiet: cluster.json)
+            var isAdded: Bool = false
+            defer { file.close(isUsed: isAdded) }
+            var upload = AddDataset(name: name)
+            (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.column, source.sheet)
+            (upload.idColumn, upload.encoding, upload.details) = (file.source.idColumn, source.encoding, source.details)
+            (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
             upload.priority = urgent ? .urgent : nil
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
             upload.everySeconds = terms.every?.seconds
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
-                try await $0.addDataset(upload, file: source.file)
+                try await $0.addDataset(upload, file: file.source.file)
             }
-            Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+            isAdded = true
+            var dataset: Dataset = answer.value
+            if file.group != nil { dataset.reading = nil }
+            if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
+            Terminal.output(cluster.json ? try answer.json.line : dataset.text)
+            if let fault = file.group?.fault {
+                throw CommandFailure("the dataset is added, but \(fault); give --replace then")
+            }
+        }
+
+        private func requireRoom(for name: String) async throws {
+            let isTaken: Bool = try await cluster.connected { client in
+                for try await dataset in client.items(of: .datasets) where dataset.name == name { return true }
+                return false
+            }
+            guard isTaken, !replace else { return }
+            throw CommandFailure("there is a dataset \(name) already; give --replace, or another --name")
         }
     }
 
@@ -78,19 +115,23 @@ struct DatasetCommand: AsyncParsableCommand {
                 "Further questions: some of dm, followings and followers, with commas.", valueName: "questions"))
         var ask: String?
 
+        @Flag(inversion: .prefixedNo, help: "Keep each account's name, bio and counts, or erase them.")
+        var details: Bool?
+
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws {
             if let ask { try DatasetSource.requireQuestions(in: ask) }
-            guard ask == nil, terms.maxConnections == nil, terms.maxAge == nil, terms.every == nil else { return }
-            throw ValidationError("Give at least one of --ask, --max-connections, --max-age and --every.")
+            guard ask == nil, terms.maxConnections == nil, terms.maxAge == nil, terms.every == nil, details == nil
+            else { return }
+            throw ValidationError("Give at least one of --ask, --details, --max-connections, --max-age and --every.")
         }
 
         func run() async throws {
             let call: CheckClient.Call<Dataset> = .setDataset(
                 name, ask: ask.map { [$0] }, maxConnections: terms.maxConnections, maxAgeSeconds: terms.maxAge?.seconds,
-                everySeconds: terms.every?.seconds)
+                everySeconds: terms.every?.seconds, details: details)
             try await cluster.show(call, \.text)
         }
     }
@@ -351,9 +392,15 @@ extension DatasetName {
         var base: String = URL(filePath: path).lastPathComponent.lowercased()
         if base.hasSuffix(".gz") { base.removeLast(3) }
         if let dot = base.lastIndex(of: "."), dot != base.startIndex { base = String(base[..<dot]) }
-        let words: [Substring] = base.folding(options: .diacriticInsensitive, locale: nil)
+        guard path != "-" else { return nil }
+        self.init(words: base)
+    }
+
+    /// The letters and digits of a text, as far as they fit.
+    fileprivate init?(words text: String) {
+        let words: [Substring] = text.lowercased().folding(options: .diacriticInsensitive, locale: nil)
             .split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
-        guard path != "-", let first = words.first?.first else { return nil }
+        guard let first = words.first?.first else { return nil }
         var name: Substring = ((first.isLetter ? [] : ["list"]) + words).joined(separator: "-").prefix(32)
         if name.hasSuffix("-") { name.removeLast() }
         self.init(String(name))

@@ -73,7 +73,7 @@ struct Demonstration {
     }
 
     private func demonstrate(with client: ClusterClient) async throws {
-        Terminal.printError("dashboard while it runs: \(dashboard)")
+        Terminal.printError("console while it runs: \(dashboard)")
         if isGraph {
             // With a small maxDepth the outcome would depend on the order of the work. maxConnections skips the few
             // longest lists.
@@ -236,7 +236,7 @@ struct Demonstration {
             ("the nodes' data and logs", "\(path)/n*"),
             ("the volunteers' logs", volunteersFolder),
             ("serve it again", "Scripts/start-node \(names) --dir \(path)"),
-            ("then the dashboard", dashboard),
+            ("then the console", dashboard),
             ("then the command line", "export \(variables)"),
             ("", "\(NodeProcess.program) dataset show \(Self.dataset)"),
             ("the answer table", answerTable),

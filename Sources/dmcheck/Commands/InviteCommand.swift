@@ -38,7 +38,7 @@ struct InviteCommand: AsyncParsableCommand {
             }
             guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
             Terminal.printError(
-                "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because sampling is off. "
+                "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because spot checks are off. "
                     + "For strangers, turn it on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
             )
         }

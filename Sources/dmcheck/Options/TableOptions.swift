@@ -6,8 +6,14 @@ import Tables
 /// How a file is read, and what is asked about its accounts.
 struct DatasetSource: ParsableArguments {
     @Argument(
-        help: "CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input.", completion: .file())
+        help: """
+            CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input. Or the address of \
+            followers, follows, a list or a starter pack. Or @name.
+            """, completion: .file())
     var file: String
+
+    @Argument(help: ArgumentHelp("Further accounts.", valueName: "@name"))
+    var others: [String] = []
 
     @Option(
         help: ArgumentHelp(
@@ -28,11 +34,27 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
     var ask: String = Question.dm.rawValue
 
+    @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
+    var details: Bool = false
+
+    @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
+    var checkerTokenFile: String?
+
+    @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
+    var limit: Int?
+
+    var rows: RowSource { get throws { try RowSource(file, others) } }
     var name: String { file == "-" ? "standard input" : file }
     var choices: ReadingChoices { ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding) }
     var questions: [Question] { Question.list(ask) ?? [] }
 
-    func validate() throws { try Self.requireQuestions(in: ask) }
+    func validate() throws {
+        try Self.requireQuestions(in: ask)
+        guard limit ?? 1 >= 1 else { throw ValidationError("--limit is at least 1.") }
+        guard try rows.isFile || [column, idColumn, encoding, sheet].allSatisfy({ $0 == nil }) else {
+            throw ValidationError("--column, --id-column, --encoding and --sheet are for files.")
+        }
+    }
 
     static func requireQuestions(in ask: String) throws {
         guard Question.list(ask) == nil else { return }

@@ -50,6 +50,9 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }
+
+    /// For work that is kept.
+    static let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")
 }
 
 extension String {
@@ -64,6 +67,7 @@ package enum CommandLineParsing {
     /// The help or error that these arguments produce; `nil` if they are a valid command.
     package static func ending(of arguments: [String]) async -> CommandExit? {
         do {
+            try CommandSuggestion.refuseUnknownCommand(in: arguments)
             var command = try await Dmcheck.asyncParseAsRoot(arguments)
             // The help command is synchronous and must run to produce its text.
             if !(command is any AsyncParsableCommand) { try command.run() }

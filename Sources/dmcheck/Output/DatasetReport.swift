@@ -46,6 +46,10 @@ extension Dataset {
             }
             facts.append(("reused", "\(reused) \(reused == 1 ? "answer" : "answers")\(age ?? "")"))
         }
+        if details == true {
+            let missing: String = "; missing for \(withoutDetails ?? 0) accounts, whose volunteers' programs send none"
+            facts.append(("details", "kept" + (withoutDetails ?? 0 > 0 ? missing : "")))
+        }
         if let maxAgeSeconds { facts.append(("max age", span(maxAgeSeconds))) }
         if let maxConnections, coverage != nil { facts.append(("max connections", "\(maxConnections)")) }
         if let recheckedAt { facts.append(("last recheck", Wording.time(recheckedAt))) }

@@ -109,7 +109,9 @@ package struct TextTable: Sendable {
     private var widths: [Int]
     private var headerIsWritten = false
 
-    package init(_ header: String...) {
+    package init(_ header: String...) { self.init(header: header) }
+
+    init(header: [String]) {
         self.header = header
         widths = header.map(\.count)
     }

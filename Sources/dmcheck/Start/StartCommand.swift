@@ -93,7 +93,7 @@ struct StartCommand: AsyncParsableCommand {
             valueName: "cidr"))
     var trustedProxies: [String] = []
 
-    @Flag(help: "Dashboard and metrics need an operator's token from this machine as well.")
+    @Flag(help: "The console and metrics need an operator's token from this machine as well.")
     var protectPages = false
 
     @Option(help: "Shards of a new cluster, 1 to 1024 (16).")

@@ -9,6 +9,7 @@ struct ManualCommandTests {
         try await ManualReader.follow("README.md") { reader in
             try await reader.next("Scripts/check")
             try reader.expect("answers.csv", has: reader.world.rows())
+            try reader.expect("follows.csv", has: [["account": "archive.org", "verdict": "dm"]])
 
             let picture = reader.page.prose.drop { !$0.hasPrefix("| Name") }.prefix { !$0.isEmpty }.map {
                 $0.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
@@ -38,6 +39,18 @@ struct ManualCommandTests {
             try reader.expect("answers.csv", has: reader.world.rows())
             try await reader.next("--only dm")
             try reader.expect("open.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            try await reader.next("--details")
+            try reader.expect(
+                "two.csv",
+                has: [
+                    ["account": "eff.org", "followersCount": "1"], ["account": "nature.com", "followingsCount": "0"],
+                ])
+            try await reader.next("/follows")
+            try reader.expect(
+                "follows.csv",
+                has: [("reuters.com", "dm"), ("esa.int", "non_dm"), ("fan.example", "dm")].map {
+                    ["account": $0, "verdict": $1]
+                })
             try await reader.next("--like-input")
             try reader.expect("same.csv", has: reader.world.rows())
             try await reader.next("--graph")

@@ -1,0 +1,158 @@
+import CheckClient
+import Checks
+import Foundation
+import Node
+import Tables
+
+import enum Values.Platform
+import enum Values.Verdict
+
+/// Reads a group from its platform into an answer table. After an interruption it goes on with the next page.
+struct GroupDownload: Sendable {
+    /// A log gets a line this often.
+    private static let logInterval: Duration = .seconds(10)
+
+    private let group: AccountGroup
+    private let source: DatasetSource
+    private let kept: KeptWork
+    private let path: String
+    private let withAnswers: Bool
+    private let isQuiet: Bool
+
+    init(
+        of group: AccountGroup, _ source: DatasetSource, into kept: KeptWork, at path: String, withAnswers: Bool,
+        isQuiet: Bool
+    ) {
+        (self.group, self.source, self.kept, self.path) = (group, source, kept, path)
+        (self.withAnswers, self.isQuiet) = (withAnswers, isQuiet)
+    }
+
+    private var platform: Platform { group.platform }
+
+    /// - Returns: also what is left of `--limit`.
+    /// - Throws: if no member was read, or the platform has failed.
+    func run() async throws -> (report: GroupReport, limit: Int?) {
+        let groups: any GroupSource = try connect()
+        defer { Terminal.endProgress() }
+        do {
+            let (progress, allowance) = try await read(from: groups)
+            let report = GroupReport(progress)
+            if report.members == 0, !report.isAtLimit, let fault = report.fault { throw GroupRefusal(fault) }
+            if report.members == 0 {
+                throw CommandFailure("--limit is reached before the first member; give a higher one")
+            }
+            await groups.close()
+            return (report, allowance ?? source.limit)
+        } catch {
+            await groups.close()
+            if error is GroupRefusal || !FileManager.default.fileExists(atPath: path) { kept.remove() }
+            switch error {
+            case let refusal as GroupRefusal: throw CommandFailure("\(group.label): \(refusal)")
+            case let failure as PlatformFailure:
+                throw CommandFailure("\(group.label): \(failure); the same command goes on where it stopped")
+            default: throw error
+            }
+        }
+    }
+
+    private func connect() throws -> any GroupSource {
+        if platform.definition.terms.needsToken {
+            guard let file = source.checkerTokenFile else {
+                kept.remove()
+                throw CommandFailure(platform.tokenAdvice)
+            }
+            _ = try XTokenFile(path: file).read()
+            SecretOutput.warnIfExposed(file)
+        }
+        let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
+        let rate: Int? = try addresses.rate(of: platform)
+        return try platform.groupSource(
+            api: PlatformConnection(base: addresses[platform], proxies: addresses.proxies),
+            tokenFile: source.checkerTokenFile, requestsPerSecond: rate
+        ) { try PlatformConnection(base: addresses.blueskyLinks, proxies: addresses.proxies) }
+    }
+
+    private func read(from groups: any GroupSource) async throws -> (GroupProgress, allowance: Int?) {
+        var reading = GroupReading(from: groups, terms: platform.definition.terms, limit: source.limit) { seconds in
+            tell(
+                "\(platform.definition.title): the rate limit is used up; going on in \(Wording.duration(seconds: seconds))"
+            )
+        }
+        // Also for kept work, since the group may have gone or become private.
+        let beginning: GroupProgress = try await reading.begin(group.kind)
+        let saved: GroupPages.Mark? = GroupPages.mark(at: path, of: beginning.group)
+        let start: GroupProgress = saved?.progress ?? beginning
+        if start.members > 0 { tell("going on: \(start.members) members are read already") }
+        if start.ending == nil { try confirmCost(of: start) }
+        let pages = try GroupPages(at: path, from: saved)
+        reading.seen = try pages.checksums()
+        var (progress, logged): (GroupProgress, ContinuousClock.Instant) = (start, .now)
+        let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
+        defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
+        while let (members, checksums) = try await reading.next(&progress, withVerdicts: withAnswers) {
+            try pages.add(lines(of: members), checksums, reaching: progress)
+            let line: String =
+                "\(progress.members + progress.hidden)\(progress.group.size.map { " of \($0)" } ?? "") members read"
+            Terminal.progress(line)
+            guard !Terminal.showsProgress, .now - logged > Self.logInterval else { continue }
+            logged = .now
+            tell(line)
+        }
+        return (progress, reading.allowance)
+    }
+
+    private func tell(_ line: String) {
+        Terminal.endProgress()
+        if !isQuiet { Terminal.printError(line) }
+    }
+
+    private func confirmCost(of progress: GroupProgress) throws {
+        guard platform.definition.terms.centsPerUser > 0 else { return }
+        let work: String = "reading \(progress.remaining.map { "the \($0)" } ?? "the") members of the group"
+        if let limit = source.limit {
+            return tell(Cost(of: work, reads: min(limit, progress.remaining ?? limit), on: platform).text)
+        }
+        guard let remaining = progress.remaining else {
+            throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
+        }
+        try Cost(of: work, reads: remaining + progress.group.lookups, on: platform).confirm(canAsk: true)
+    }
+
+    // MARK: The table
+
+    /// Without `--details`, the name and the bio are the table's own columns.
+    private var ownColumns: [AnswerColumn] { withAnswers && !source.details ? [.displayName, .bio] : [] }
+
+    private func lines(of members: [GroupMember]) -> [UInt8] {
+        let table = AnswerTable(
+            ownHeadings: [SourceFile.accountHeading] + ownColumns.map(\.rawValue), questions: [.dm],
+            hasDetails: withAnswers && source.details)
+        let now = Timestamp(Date())
+        return members.flatMap { member in
+            let texts: [String?] = ownColumns.isEmpty ? [] : [member.profile?.displayName, member.profile?.bio]
+            let own: [String] = [member.name.map(AccountCell.text(naming:)) ?? member.id] + texts.map { $0 ?? "" }
+            let row = AnswerRow(
+                ownCells: own.map { Cell($0) }, answer: answer(about: member, at: now), profile: member.profile)
+            return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8
+        }
+    }
+
+    private func answer(about member: GroupMember, at now: Timestamp) -> AccountAnswer? {
+        let id: AccountID? = AccountID(member.id)
+        let name: ScreenName? = member.name.flatMap { ScreenName($0) }
+        guard let key = name ?? id.map({ ScreenName(id: $0) }) else { return nil }
+        var answer = AccountAnswer(user: NamedAccount(screenName: key, accountID: id))
+        guard withAnswers, let result = member.result else { return answer }
+        (answer.currentName, answer.verdict, answer.checkedAt) = (name, Verdict(name: result.verdict.rawValue), now)
+        answer.flags = Set(result.flags.compactMap(AnswerFlag.init(rawValue:)))
+        if result.followsChecker == true { answer.flags.insert(.conditional) }
+        return answer
+    }
+}
+
+/// Handles Ctrl-C. Every page is saved already, and ``StopSignals`` cannot be used here: a process can have it only once.
+private func endAtOnce() {
+    let message: StaticString = "\ndmcheck: interrupted; the same command goes on where it stopped\n"
+    _ = write(STDERR_FILENO, message.utf8Start, message.utf8CodeUnitCount)
+    _exit(1)
+}

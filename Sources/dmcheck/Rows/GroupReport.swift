@@ -1,0 +1,47 @@
+import CheckClient
+
+/// How much of a group was read.
+struct GroupReport: Encodable, Sendable {
+    let title: String
+    let members: Int
+    /// Members that are left out because they have opted out.
+    let hidden: Int
+    /// The platform's count, which includes accounts that are gone.
+    let expected: Int?
+    let isCutShort: Bool
+    /// Whether `--limit` has stopped the reading.
+    let isAtLimit: Bool
+
+    init(_ progress: GroupProgress) {
+        (title, expected) = (String(progress.group.title.unicodeScalars.prefix(Self.titleLength)), progress.group.size)
+        (members, hidden) = (progress.members, progress.hidden)
+        (isCutShort, isAtLimit) = (progress.isCutShort, progress.ending == nil)
+    }
+
+    /// With four bytes for each code point, it fits the title of a dataset.
+    private static let titleLength: Int = 50
+
+    var facts: [(name: String, value: String)] {
+        let gone: Int = (expected ?? 0) - members - hidden
+        let notes: [String?] = [
+            "\(members) read", hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
+            gone > 0 && fault == nil ? "\(gone) more are counted but not shown, as gone or blocked accounts are" : nil,
+        ]
+        return [("group", title), ("members", notes.compactMap(\.self).joined(separator: ", "))]
+    }
+
+    /// Why its table is not the whole group, and what to do; `nil` if it is.
+    var fault: String? {
+        let read: String = "\(members + hidden)\(expected.map { " of about \($0)" } ?? "") members"
+        if isAtLimit {
+            return "the group is not whole: --limit is reached after \(read); the same command reads the next ones"
+        }
+        if isCutShort {
+            return
+                "the group is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
+        }
+        guard members == 0 else { return nil }
+        return hidden > 0
+            ? "the group is empty here: all its \(hidden) members have opted out" : "the group has no members"
+    }
+}

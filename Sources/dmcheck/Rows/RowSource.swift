@@ -1,0 +1,65 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+import Tables
+import Values
+
+import enum Values.Platform
+
+/// What `check` and `dataset add` take their rows from.
+enum RowSource: Hashable, Sendable {
+    /// `-` is standard input.
+    case file(String)
+    /// Accounts as they were typed: `@name`, or the address of a profile.
+    case names([String])
+    case group(AccountGroup)
+
+    /// A file of the first argument's name wins.
+    init(_ first: String, _ others: [String]) throws(ValidationError) {
+        let isFile: Bool = first == "-" || FileManager.default.fileExists(atPath: first)
+        if !isFile, Self.isAccount(first) {
+            if let odd = others.first(where: { !Self.isAccount($0) }) { throw Self.unexpected(odd) }
+            self = .names([first] + others)
+            return
+        }
+        if !isFile, let group = AccountGroup(address: first) {
+            self = .group(group)
+        } else if !isFile, Self.isAddress(first) {
+            let forms: [String] = Platform.allCases.flatMap { $0.definition.groupForms }
+            throw ValidationError(
+                "'\(first)' is no group that can be read. These are: followers, follows, lists and starter packs "
+                    + "(\(forms.joined(separator: ", "))). Likes, reposts and searches are not. For one account, write @NAME."
+            )
+        } else {
+            self = .file(first)
+        }
+        if let odd = others.first { throw Self.unexpected(odd) }
+    }
+
+    var isFile: Bool { if case .file = self { true } else { false } }
+    var isNames: Bool { if case .names = self { true } else { false } }
+
+    /// The page of a post, or a profile's tab, does not say whether its owner or a group is meant.
+    private static func isAccount(_ text: String) -> Bool {
+        guard !text.hasPrefix("@") else { return true }
+        guard let owner = WrittenName.pageOwner(text[...])?.owner, !owner.isEmpty else { return false }
+        return text.prefix { $0 != "?" && $0 != "#" }.split(separator: "/").last == owner
+    }
+
+    private static func isAddress(_ text: String) -> Bool {
+        let hosts: [String] = Platform.allCases.flatMap { $0.definition.groupForms }.map {
+            String($0.prefix { $0 != "/" })
+        }
+        return text.contains("://") || hosts.contains { text.hasPrefix($0 + "/") }
+    }
+
+    private static func unexpected(_ argument: String) -> ValidationError {
+        guard TableFormat(path: argument) != nil else {
+            return ValidationError(
+                "Unexpected argument '\(argument)'; give one file, one address, or names with @ before each.")
+        }
+        return ValidationError(
+            "Unexpected argument '\(argument)'; one file is read at a time. To have check write its answers there, give "
+                + "-o \(argument.shellWord)")
+    }
+}

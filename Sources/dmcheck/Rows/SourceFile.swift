@@ -1,0 +1,60 @@
+import CheckClient
+import Foundation
+import Node
+import Tables
+import Values
+
+/// The file that stands for a source of rows. Names and groups are written into one, which is then like any other.
+struct SourceFile: Sendable {
+    static let accountHeading: String = "account"
+
+    /// The options that read it.
+    private(set) var source: DatasetSource
+    let origin: RowSource
+    private(set) var group: GroupReport?
+    private var kept: KeptWork?
+
+    /// - Parameters:
+    ///   - withAnswers: whether to keep what a group's pages tell about its members.
+    ///   - isFresh: forgets what earlier runs have read.
+    init(_ source: DatasetSource, withAnswers: Bool, isFresh: Bool = false, isQuiet: Bool) async throws {
+        (self.source, origin) = (source, try source.rows)
+        guard !origin.isFile else { return }
+        let terms: [String] = ["rows", "\(withAnswers)", "\(source.details)"]
+        let kept = try KeptWork(
+            in: KeptWork.parent(), contents: Array("\(origin)".utf8), terms: terms, isFresh: isFresh)
+        self.kept = kept
+        let path: String = "\(kept.path)/rows.ndjson"
+        switch origin {
+        case .file: break
+        case .names(let names):
+            let rows: [[UInt8]] = names.map {
+                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell(Self.cell(of: $0))]) + "\n".utf8
+            }
+            guard names.contains(where: { ScreenName(typed: $0) != nil || $0.contains("did:") }) else {
+                kept.remove()
+                throw CommandFailure("\(names[0]) is no account; write \(ScreenName.writtenFormat)")
+            }
+            try await OutputFile(path, isPrivate: true).write { try await $0(rows.flatMap(\.self)) }
+        case .group(let group):
+            let download = GroupDownload(
+                of: group, source, into: kept, at: path, withAnswers: withAnswers, isQuiet: isQuiet)
+            (self.group, self.source.limit) = try await download.run()
+            self.source.idColumn = AnswerColumn.accountID.rawValue
+        }
+        (self.source.file, self.source.others, self.source.column) = (path, [], Self.accountHeading)
+    }
+
+    /// An `@` stays where the name could be taken for something else.
+    private static func cell(of typed: String) -> String {
+        let name = String(typed.dropFirst())
+        return typed.hasPrefix("@") && ScreenName(name) != nil ? AccountCell.text(naming: name) : typed
+    }
+
+    /// Removes the file, unless the same command is to go on with it.
+    ///
+    /// - Parameter isUsed: whether all that was to be done with its rows is done.
+    func close(isUsed: Bool) {
+        if group == nil || isUsed && group?.isAtLimit == false { kept?.remove() }
+    }
+}

@@ -1,0 +1,190 @@
+import Foundation
+import LocalCluster
+import NIOHTTP1
+import TestSupport
+import Testing
+
+extension RealNodes {
+    @Suite("Groups and names in place of a file, against a stand-in for the platforms")
+    struct GroupCommandTests {
+        private struct Desk {
+            let folder = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID().uuidString)"
+            let port: Int
+            var cluster: [String: String] = [:]
+
+            static func with(_ body: (Desk) async throws -> Void) async throws {
+                let desk = Desk(port: try Ports.freeBase(for: 1) + 10)
+                try FileManager.default.createDirectory(atPath: desk.folder, withIntermediateDirectories: true)
+                defer { try? FileManager.default.removeItem(atPath: desk.folder) }
+                let script = URL(filePath: #filePath).appending(path: "../../../../../Tools/StandIns/groups.py")
+                let standIn = try ChildProcess(
+                    ["python3", script.standardized.path, "\(desk.port)", desk.path("pause")],
+                    output: .file(desk.path("asked")))
+                defer { standIn.kill() }
+                for token in ["new", "old"] {
+                    #expect(
+                        FileManager.default.createFile(
+                            atPath: desk.path(token), contents: Data(token.utf8), attributes: [.posixPermissions: 0o600]
+                        ))
+                }
+                try await eventually("the stand-in listens") { Ports.inUse.contains(desk.port) }
+                try await body(desk)
+            }
+
+            func path(_ name: String) -> String { "\(folder)/\(name)" }
+
+            /// `~/` is the folder.
+            func start(_ line: String) throws -> CommandRun.Started {
+                let base = "http://127.0.0.1:\(port)"
+                let environment = [
+                    "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_LINK_URL": base + "/go",
+                    "DMCHECK_BLUESKY_RATE": "1000", "XDG_STATE_HOME": path("state"),
+                ]
+                return try CommandRun.Started(
+                    line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }, scratch: folder,
+                    environment: environment.merging(cluster) { $1 })
+            }
+
+            /// The rows on standard output, and what else the command has said.
+            @discardableResult
+            func run(_ line: String, status: Int32 = 0) async throws -> (rows: [JSON], said: String) {
+                let run = try await start(line).ended()
+                #expect(run.status == status, "\(line): \(run.errorOutput)")
+                return (try run.output.split(separator: "\n").map { try JSON(text: String($0)) }, run.errorOutput)
+            }
+
+            var asked: [String] { Files.lines(path("asked")) }
+            var charged: Int { asked.compactMap { Int($0.trimmingPrefix("charged ")) }.reduce(0, +) }
+            var keptWork: [String] {
+                (try? FileManager.default.contentsOfDirectory(atPath: path("state/dmcheck"))) ?? []
+            }
+        }
+
+        /// The members that a table must have.
+        private static func members(_ size: Int, onX: Bool = false) -> [Int] {
+            (0..<size).filter { $0 % 10 != 9 && (onX || $0 % 7 != 6) }
+        }
+
+        private static func isTrue(_ rows: [JSON], size: Int, onX: Bool = false) -> Bool {
+            rows.map { [$0["accountID"].string, $0["verdict"].string, $0["displayName"].string] }
+                == members(size, onX: onX).map {
+                    [onX ? "\(1000 + $0)" : "did:plc:m\($0)", $0 % 3 == 0 ? "dm" : "non_dm", "Member \($0)"]
+                }
+        }
+
+        @Test("every kind of group on Bluesky is the truth, without a look-up of a member")
+        func bluesky() async throws {
+            try await Desk.with { desk in
+                for address in [
+                    "https://bsky.app/profile/size250.example/followers", "bsky.app/profile/did:plc:size250/follows/",
+                    "https://bsky.app/profile/size250.example/lists/key?x=1",
+                    "https://bsky.app/starter-pack/size250.example/key", "https://go.bsky.app/Pack250",
+                ] {
+                    let (rows, said) = try await desk.run("check \(address) --json")
+                    #expect(Self.isTrue(rows, size: 250), "\(address)")
+                    #expect(rows.prefix(6).map { $0["account"].string }.suffix(2) == ["m4.example", "did:plc:m5"])
+                    #expect(rows.first?["bio"].string?.hasPrefix("=1+0\n\"<b>\u{1B}[31m") == true)
+                    let summary = try JSON(text: said)
+                    #expect(summary["group"]["hidden"] == 32 && summary["byQuestion"]["dm"]["done"] == 193)
+                }
+                #expect(!desk.asked.contains { $0.contains("getProfiles") } && desk.keptWork.isEmpty)
+            }
+        }
+
+        @Test("a group that is missing, private, empty or cut short is told as that")
+        func refused() async throws {
+            try await Desk.with { desk in
+                for (address, reason) in [
+                    ("bsky.app/profile/nobody.example/followers", "was not found"),
+                    ("bsky.app/profile/hidden.example/follows", "has opted out"),
+                    ("bsky.app/profile/size9.example/lists/gone", "List not found"),
+                    ("bsky.app/profile/size0.example/followers", "has no members"),
+                    ("go.bsky.app/pack250", "was not found"),
+                    ("x.com/locked/followers --checker-token-file ~/new --limit 9", "is private"),
+                    ("x.com/i/lists/9 --checker-token-file ~/old --limit 9", "list.read"),
+                    ("x.com/i/lists/9", "need a token"),
+                ] {
+                    let (rows, said) = try await desk.run("check \(address) --json", status: 1)
+                    #expect(rows.isEmpty && said.contains(reason), "\(address): \(said)")
+                }
+                let (rows, said) = try await desk.run(
+                    "check bsky.app/profile/short.example/followers --json", status: 1)
+                #expect(Self.isTrue(rows, size: 30) && said.contains("cut short") && desk.keptWork.isEmpty)
+            }
+        }
+
+        @Test("after an interruption it reads only the pages that are left", arguments: [SIGINT, SIGKILL])
+        func resuming(signal: Int32) async throws {
+            try await Desk.with { desk in
+                let line = "check https://bsky.app/profile/size500.example/followers --json"
+                #expect(FileManager.default.createFile(atPath: desk.path("pause"), contents: nil))
+                let first = try desk.start(line)
+                try await eventually("the fourth page is asked for") { desk.asked.contains { $0.contains("cursor=3") } }
+                first.signal(signal)
+                let ended = await first.ended()
+                #expect(ended.status != 0 && ended.output.isEmpty)
+                try FileManager.default.removeItem(atPath: desk.path("pause"))
+                #expect(try await Self.isTrue(desk.run(line).rows, size: 500))
+                #expect(desk.asked.count { $0.contains("cursor=2") } == 1 && desk.keptWork.isEmpty)
+            }
+        }
+
+        @Test("on X the cost comes first, the limit holds, and the next run goes on")
+        func paying() async throws {
+            try await Desk.with { desk in
+                let line = "check https://x.com/i/lists/250 --checker-token-file ~/new --details --json"
+                #expect(try await desk.run(line, status: 2).said.contains("2.50 USD") && desk.charged == 0)
+                let first = try await desk.run(line + " --limit 120", status: 1)
+                #expect(desk.charged == 120 && first.rows.count >= 119 && first.said.contains("--limit is reached"))
+                let rows = try await desk.run(line + " --limit 120").rows
+                #expect(Self.isTrue(rows, size: 250, onX: true) && desk.charged <= rows.count + 1)
+                #expect(rows.map { $0["followersCount"].int } == Self.members(250, onX: true).map { 10 * $0 })
+                let fans = try await desk.run(
+                    "check x.com/size30/following --checker-token-file ~/new --limit 31 --json")
+                #expect(Self.isTrue(fans.rows, size: 30, onX: true) && !desk.asked.contains { $0.contains("ids=") })
+            }
+        }
+
+        @Test("details come with the look-up, for any question, and reach the table and the graph")
+        func details() async throws {
+            try await Desk.with { desk in
+                let names = "check @m1.example @m6.example https://bsky.app/profile/m3.example @nobody.example --json"
+                let rows = try await desk.run(names + " --details").rows
+                #expect(rows.map { $0["followersCount"].int } == [10, nil, 30, nil])
+                #expect(rows.map { $0["createdAt"].string } == ["", "", "2024-01-01T00:00:00.000Z", ""])
+                #expect(rows[1]["bio"] == "" && desk.asked.count == 2)
+
+                try await desk.run("check bsky.app/profile/size4.example/follows --details -o ~/first.csv --json")
+                let before = desk.asked.count
+                let kept = try await desk.run("check ~/first.csv --details --max-age 1d --json").rows
+                #expect(Self.isTrue(kept, size: 4) && kept[2]["postsCount"] == 2 && desk.asked.count == before)
+
+                try await desk.run("check @m2.example --ask followings --details --graph ~/g.graphml --json")
+                let graph = try String(contentsOfFile: desk.path("g.graphml"), encoding: .utf8)
+                #expect(graph.contains(#""followersCount" attr.type="long""#) && graph.contains(">Member 2<"))
+                #expect(graph.contains("&lt;b") && !graph.contains("\u{1B}"))
+            }
+        }
+
+        @Test("a dataset is made of a group, and a volunteer brings its details")
+        func dataset() async throws {
+            try await TestCluster.run(nodes: 1, shards: 2) { cluster in
+                try await Desk.with { desk in
+                    var desk = desk
+                    desk.cluster = ["DMCHECK_DATA": try cluster.process("n1").data]
+                    let added = try await desk.run("dataset add go.bsky.app/Pack250 --name pack --details --json").rows
+                    #expect(added.first?["columns"] == ["account"] && added.first?["title"] == "Writers")
+                    let volunteer = try desk.start("work")
+                    do {
+                        defer { volunteer.signal(SIGTERM) }
+                        try await eventually(within: .seconds(60), "all are checked") {
+                            try await cluster.api("n1").operate(.GET, "/v1/datasets/pack").json["waiting"] == 0
+                        }
+                    }
+                    #expect(await volunteer.ended().status == 0)
+                    #expect(try await Self.isTrue(desk.run("dataset export pack --json").rows, size: 250))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+import Testing
+import dmcheck
+
+@Suite("What a wrong command line is told")
+struct SuggestionTests {
+    @Test(
+        "it gets the command that was meant, or the kinds of address that work",
+        arguments: [
+            ("chek a.csv", "dmcheck check a.csv"), ("people.csv -o b.csv", "dmcheck check people.csv -o b.csv"),
+            ("@eff.org", "dmcheck check @eff.org"), ("datasets list", "dmcheck dataset list"),
+            ("dataset exprot a", "dmcheck dataset export a"), ("check a.csv b.xlsx", "-o b.xlsx"),
+            ("check @eff.org nature.com", "names with @"),
+            ("check https://bsky.app/profile/eff.org/post/3k", "starter packs"),
+            ("check https://bsky.app/profile/eff.org/post/3k/liked-by", "starter packs"),
+            ("check bsky.app/search?q=a", "starter packs"),
+            ("check https://x.com/eff/status/1/retweets", "starter packs"),
+            ("dataset add https://bsky.app.example/profile/eff.org/followers", "starter packs"),
+            ("check @eff.org --like-input", "for files"), ("dataset add a.csv --limit 3", "for reading a group"),
+        ])
+    func suggestion(line: String, advice: String) async throws {
+        let ending = try #require(await CommandLineParsing.ending(of: line.split(separator: " ").map(String.init)))
+        #expect(ending.code == 2 && ending.standardError.contains(advice), "\(ending.standardError)")
+    }
+
+    @Test("the help has the commands by who uses them")
+    func groups() async throws {
+        let help = try #require(await CommandLineParsing.ending(of: ["--help"])).standardOutput
+        let firsts = help.matches(of: /([A-Z' ]+) SUBCOMMANDS:\n  ([a-z-]+)/).map { "\($0.1) \($0.2)" }
+        #expect(
+            firsts == ["ONE PERSON'S check", "VOLUNTEERS' work", "ORGANISERS' start", "CLUSTER OPERATORS' join-token"])
+    }
+}
