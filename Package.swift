@@ -279,7 +279,7 @@ let package = Package(
             path: "Tests/Unit/ChecksTests",
             swiftSettings: unoptimized),
         .testTarget(
-            name: "TablesTests", dependencies: ["Checks", "Files", "Packing", "SeededRandom", "Tables"],
+            name: "TablesTests", dependencies: ["Files", "Packing", "SeededRandom", "Tables", "Values"],
             path: "Tests/Unit/TablesTests", swiftSettings: unoptimized
         ),
         .testTarget(
@@ -318,7 +318,7 @@ let package = Package(
             name: "FuzzedDecoders",
             dependencies: [
                 "API", "Checks", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
-                "Files", "Packing", "PeerNetwork", "Tables", "Wire",
+                "Files", "Packing", "PeerNetwork", "Tables", "Values", "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
             ],

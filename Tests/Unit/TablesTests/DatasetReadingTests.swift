@@ -1,7 +1,7 @@
-import Checks
 import Packing
 import Tables
 import Testing
+import Values
 
 @Suite("A dataset keeps every row and every cell")
 struct DatasetReadingTests {

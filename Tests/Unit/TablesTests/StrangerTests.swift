@@ -1,4 +1,3 @@
-import Checks
 import Tables
 import Testing
 import Values

@@ -1,7 +1,7 @@
-import Checks
 import SeededRandom
 import Tables
 import Testing
+import Values
 
 @Suite("Lists of users are read in common formats without losing a row")
 struct UserListTests {
@@ -282,7 +282,7 @@ struct UserListTests {
     private struct ImportBatch: Equatable {
         struct Row: Equatable {
             var line: Int
-            var user: UserReference
+            var user: NamedAccount
         }
 
         var rows: [Row] = []

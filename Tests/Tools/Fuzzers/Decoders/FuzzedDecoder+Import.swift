@@ -2,6 +2,7 @@ import Files
 import Foundation
 import Packing
 import Tables
+import Values
 
 /// Files of users and datasets.
 extension FuzzedDecoder {
