@@ -9,6 +9,8 @@ package struct GroupProgress: Codable, Hashable, Sendable {
         case lastPage
         /// The platform's pages go on without bringing anybody new.
         case circle
+        /// The platform has refused a later page, for this reason.
+        case refused(String)
     }
 
     package let group: FoundGroup
@@ -22,13 +24,13 @@ package struct GroupProgress: Codable, Hashable, Sendable {
 
     package init(_ group: FoundGroup) { self.group = group }
 
-    /// The entries that are probably still to be read; `nil` if the platform has not counted them.
-    package var remaining: Int? { group.size.map { max(0, $0 - members - hidden) } }
-
     /// Whether the platform has given far fewer members than it counts, or has not come to an end.
     package var isCutShort: Bool {
-        ending == .circle
-            || ending != nil && ListProgress.Reading(entries: members + hidden).isShort(of: group.size ?? 0)
+        switch ending {
+        case nil: false
+        case .lastPage: ListProgress.Reading(entries: members + hidden).isShort(of: group.size ?? 0)
+        case .circle, .refused: true
+        }
     }
 }
 
@@ -47,7 +49,7 @@ package struct GroupReading {
     private let clock: PersistentChecker.Stopwatch
     private let onWait: @Sendable (Double) -> Void
     /// The accounts that may still be paid for.
-    package private(set) var allowance: Int?
+    package var allowance: Int?
     /// A checksum of each entry so far. It does not name those that have opted out.
     package var seen: Set<UInt64> = []
 
@@ -71,8 +73,15 @@ package struct GroupReading {
     /// Reads the next page; `nil` at the end of the group, and when the limit is reached.
     package mutating func next(_ progress: inout GroupProgress, withVerdicts: Bool) async throws -> Step? {
         guard progress.ending == nil, allowance ?? 1 > 0 else { return nil }
-        let page: GroupPage = try await persist(size: progress.group.pageSize) { [source, progress] size in
-            try await source.page(of: progress.group, at: progress.cursor, size: size, withVerdicts: withVerdicts)
+        let page: GroupPage
+        do {
+            page = try await persist(size: progress.group.pageSize) { [source, progress] size in
+                try await source.page(of: progress.group, at: progress.cursor, size: size, withVerdicts: withVerdicts)
+            }
+        } catch let refusal as GroupRefusal where progress.members > 0 {
+            // What was read, and perhaps paid for, is not lost.
+            progress.ending = .refused(refusal.description)
+            return nil
         }
         allowance = allowance.map { max(0, $0 - page.members.count) }
         var step: Step = ([], [])

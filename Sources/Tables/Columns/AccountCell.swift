@@ -14,10 +14,16 @@ package enum AccountCell {
         }
     }
 
+    /// Among marked names, a word of this length is an abbreviation.
+    package static let longestAbbreviation: Int = 3
+
     /// A cell that is read as this name. Only a word that could also mean "no account" gets an `@`.
-    package static func text(naming name: String) -> String {
+    ///
+    /// - Parameter mayBeFiller: the other cells of its column may make it look like such a word.
+    package static func text(naming name: String, mayBeFiller: Bool = false) -> String {
         let word: String = name.lowercased()
-        return Fillers.usual.contains(word) || word == "total" || word == "sum" ? "@" + name : name
+        let isWord: Bool = Fillers.usual.contains(word) || word == "total" || word == "sum"
+        return isWord || mayBeFiller && word.utf8.allSatisfy(\.isLetter) ? "@" + name : name
     }
 
     /// What a cell of ids holds.

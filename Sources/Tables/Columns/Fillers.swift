@@ -9,8 +9,6 @@ struct Fillers {
     private let isDataset: Bool
     private var repeated: Set<String> = []
 
-    /// Among marked names, a word of this length is an abbreviation.
-    private static let longestShort: Int = 3
     static let usual: Set<String> = [
         "deactivated", "deleted", "empty", "false", "inactive", "kein", "keine", "keiner", "keins", "link", "missing",
         "na", "nan", "nein", "nil", "no", "non", "none", "nope", "null", "pending", "private", "profile", "protected",
@@ -38,6 +36,7 @@ struct Fillers {
             text.withoutBlanks.utf8.allSatisfy(\.isLetter)
         else { return false }
         return Self.usual.contains(name.folded)
-            || isAmongMarked && (name.folded.utf8.count <= Self.longestShort || repeated.contains(name.folded))
+            || isAmongMarked
+                && (name.folded.utf8.count <= AccountCell.longestAbbreviation || repeated.contains(name.folded))
     }
 }

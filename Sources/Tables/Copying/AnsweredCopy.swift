@@ -35,6 +35,9 @@ package final class AnsweredCopy {
         case .json: throw TableError("it is JSON, and only CSV and workbooks can be given back")
         case .text(let separator):
             let (text, encoding): (ScratchFile, TextEncoding) = try await Self.decode(file, options)
+            guard encoding.name.uppercased().hasPrefix("UTF") || !headings.contains(where: { $0.column == .bio }) else {
+                throw TableError("\(encoding.name) does not have all letters of names and bios; save it as UTF-8")
+            }
             source = text
             packing = .text(
                 mark: encoding.mark, converter: encoding.isUnchanged ? nil : try Converter(to: encoding.name))

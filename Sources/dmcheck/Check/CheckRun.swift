@@ -171,6 +171,9 @@ struct CheckRun: Sendable {
             } else if isFailed, answered.answer?.flags.remove(.notChecked) != nil {
                 answered.answer?.flags.insert(.failed)
             }
+            if file.group != nil {
+                answered = GroupDownload.completed(answered, by: row, asksDM: source.questions.contains(.dm))
+            }
             summary.count(answered, isByID: row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false)
             return answered
         }

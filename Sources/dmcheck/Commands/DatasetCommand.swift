@@ -69,10 +69,15 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             let name: String = try chosenName()?.text ?? ""
             // Reading a group can take long and cost money, so the cluster must be able to take it.
-            if case .group = try source.rows { try await requireRoom(for: name) }
+            var oldRows: Int = 0
+            if case .group = try source.rows { oldRows = try await requireRoom(for: name) }
             let file = try await SourceFile(source, withAnswers: false, isQuiet: cluster.json)
             var isAdded: Bool = false
             defer { file.close(isUsed: isAdded) }
+            if let group = file.group, let fault = group.fault, group.members < oldRows {
+                file.close(isUsed: true)
+                throw CommandFailure("the dataset has \(oldRows) rows and stays as it is, because \(fault)")
+            }
             var upload = AddDataset(name: name)
             (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.column, source.sheet)
             (upload.idColumn, upload.encoding, upload.details) = (file.source.idColumn, source.encoding, source.details)
@@ -93,12 +98,13 @@ struct DatasetCommand: AsyncParsableCommand {
             }
         }
 
-        private func requireRoom(for name: String) async throws {
-            let isTaken: Bool = try await cluster.connected { client in
-                for try await dataset in client.items(of: .datasets) where dataset.name == name { return true }
-                return false
+        /// Returns the rows of the dataset that is to be replaced.
+        private func requireRoom(for name: String) async throws -> Int {
+            let rows: Int? = try await cluster.connected { client in
+                for try await dataset in client.items(of: .datasets) where dataset.name == name { return dataset.rows }
+                return nil
             }
-            guard isTaken, !replace else { return }
+            guard rows != nil, !replace else { return rows ?? 0 }
             throw CommandFailure("there is a dataset \(name) already; give --replace, or another --name")
         }
     }

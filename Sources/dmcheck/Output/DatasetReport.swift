@@ -47,7 +47,8 @@ extension Dataset {
             facts.append(("reused", "\(reused) \(reused == 1 ? "answer" : "answers")\(age ?? "")"))
         }
         if details == true {
-            let missing: String = "; missing for \(withoutDetails ?? 0) accounts, whose volunteers' programs send none"
+            let missing: String =
+                "; missing for \(withoutDetails ?? 0) accounts, whose volunteers' programs send none; a recheck asks again"
             facts.append(("details", "kept" + (withoutDetails ?? 0 > 0 ? missing : "")))
         }
         if let maxAgeSeconds { facts.append(("max age", span(maxAgeSeconds))) }

@@ -42,7 +42,7 @@ struct GroupDownload: Sendable {
                 throw CommandFailure("--limit is reached before the first member; give a higher one")
             }
             await groups.close()
-            return (report, allowance ?? source.limit)
+            return (report, source.limit.map { allowance ?? $0 })
         } catch {
             await groups.close()
             if error is GroupRefusal || !FileManager.default.fileExists(atPath: path) { kept.remove() }
@@ -83,7 +83,9 @@ struct GroupDownload: Sendable {
         let saved: GroupPages.Mark? = GroupPages.mark(at: path, of: beginning.group)
         let start: GroupProgress = saved?.progress ?? beginning
         if start.members > 0 { tell("going on: \(start.members) members are read already") }
-        if start.ending == nil { try confirmCost(of: start) }
+        if start.ending == nil, let agreed = try confirmCost(of: start, in: beginning.group) {
+            reading.allowance = agreed
+        }
         let pages = try GroupPages(at: path, from: saved)
         reading.seen = try pages.checksums()
         var (progress, logged): (GroupProgress, ContinuousClock.Instant) = (start, .now)
@@ -106,22 +108,42 @@ struct GroupDownload: Sendable {
         if !isQuiet { Terminal.printError(line) }
     }
 
-    private func confirmCost(of progress: GroupProgress) throws {
-        guard platform.definition.terms.centsPerUser > 0 else { return }
-        let work: String = "reading \(progress.remaining.map { "the \($0)" } ?? "the") members of the group"
-        if let limit = source.limit {
-            return tell(Cost(of: work, reads: min(limit, progress.remaining ?? limit), on: platform).text)
-        }
-        guard let remaining = progress.remaining else {
+    /// States the cost. Without `--limit` it asks, and returns the number of members that the user has agreed to pay for.
+    private func confirmCost(of progress: GroupProgress, in group: FoundGroup) throws -> Int? {
+        guard platform.definition.terms.centsPerUser > 0 else { return nil }
+        // A group can have more members than it counts.
+        let left: Int? = group.size.map { $0 > progress.members ? $0 - progress.members : group.pageSize }
+        let reads: Int? = source.limit.map { min($0, (left ?? $0) + group.lookups) } ?? left.map { $0 + group.lookups }
+        guard let reads else {
             throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
         }
-        try Cost(of: work, reads: remaining + progress.group.lookups, on: platform).confirm(canAsk: true)
+        let cost = Cost(of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform)
+        guard source.limit == nil else {
+            tell(cost.text)
+            return nil
+        }
+        try cost.confirm(canAsk: true)
+        return left
     }
 
     // MARK: The table
 
     /// Without `--details`, the name and the bio are the table's own columns.
     private var ownColumns: [AnswerColumn] { withAnswers && !source.details ? [.displayName, .bio] : [] }
+
+    /// Brings a member's row in line with its look-up. Without one, the page's verdict stands. If the account has gone or
+    /// opted out since, its name and bio go.
+    static func completed(_ row: AnswerRow, by page: TableRow, asksDM: Bool) -> AnswerRow {
+        guard var answer = row.answer, let earlier = page.earlier else { return row }
+        if answer.checkedAt != nil, !answer.showsProfile {
+            return AnswerRow(
+                ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
+        }
+        guard asksDM, answer.verdict == nil, let verdict = Verdict(name: earlier.verdict) else { return row }
+        (answer.verdict, answer.checkedAt) = (verdict, Timestamp(earlier.checkedAt))
+        answer.flags.formUnion(earlier.flags.split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) })
+        return AnswerRow(ownCells: row.ownCells, answer: answer, profile: row.profile ?? KeptAnswers.profile(of: page))
+    }
 
     private func lines(of members: [GroupMember]) -> [UInt8] {
         let table = AnswerTable(
@@ -130,7 +152,7 @@ struct GroupDownload: Sendable {
         let now = Timestamp(Date())
         return members.flatMap { member in
             let texts: [String?] = ownColumns.isEmpty ? [] : [member.profile?.displayName, member.profile?.bio]
-            let own: [String] = [member.name.map(AccountCell.text(naming:)) ?? member.id] + texts.map { $0 ?? "" }
+            let own: [String] = [member.name.map { AccountCell.text(naming: $0) } ?? member.id] + texts.map { $0 ?? "" }
             let row = AnswerRow(
                 ownCells: own.map { Cell($0) }, answer: answer(about: member, at: now), profile: member.profile)
             return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8

@@ -9,13 +9,16 @@ struct GroupReport: Encodable, Sendable {
     /// The platform's count, which includes accounts that are gone.
     let expected: Int?
     let isCutShort: Bool
-    /// Whether `--limit` has stopped the reading.
+    /// Whether `--limit`, or the cost that was agreed to, has stopped the reading.
     let isAtLimit: Bool
+    /// Why the platform has given no further page.
+    private var refusal: String?
 
     init(_ progress: GroupProgress) {
         (title, expected) = (String(progress.group.title.unicodeScalars.prefix(Self.titleLength)), progress.group.size)
         (members, hidden) = (progress.members, progress.hidden)
         (isCutShort, isAtLimit) = (progress.isCutShort, progress.ending == nil)
+        if case .refused(let reason) = progress.ending { refusal = reason }
     }
 
     /// With four bytes for each code point, it fits the title of a dataset.
@@ -36,6 +39,7 @@ struct GroupReport: Encodable, Sendable {
         if isAtLimit {
             return "the group is not whole: --limit is reached after \(read); the same command reads the next ones"
         }
+        if let refusal { return "the group is cut short after \(read): \(refusal)" }
         if isCutShort {
             return
                 "the group is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"

@@ -29,7 +29,8 @@ struct SourceFile: Sendable {
         case .file: break
         case .names(let names):
             let rows: [[UInt8]] = names.map {
-                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell(Self.cell(of: $0))]) + "\n".utf8
+                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell(Self.cell(of: $0, among: names))])
+                    + "\n".utf8
             }
             guard names.contains(where: { ScreenName(typed: $0) != nil || $0.contains("did:") }) else {
                 kept.remove()
@@ -45,10 +46,12 @@ struct SourceFile: Sendable {
         (self.source.file, self.source.others, self.source.column) = (path, [], Self.accountHeading)
     }
 
-    /// An `@` stays where the name could be taken for something else.
-    private static func cell(of typed: String) -> String {
+    /// An `@` stays where the name could be taken for a word that means no account, as short and repeated ones can.
+    private static func cell(of typed: String, among names: [String]) -> String {
         let name = String(typed.dropFirst())
-        return typed.hasPrefix("@") && ScreenName(name) != nil ? AccountCell.text(naming: name) : typed
+        guard typed.hasPrefix("@"), ScreenName(name) != nil else { return typed }
+        let isRepeated: Bool = names.count { $0.lowercased() == typed.lowercased() } > 1
+        return AccountCell.text(naming: name, mayBeFiller: isRepeated || name.count <= AccountCell.longestAbbreviation)
     }
 
     /// Removes the file, unless the same command is to go on with it.

@@ -19,8 +19,8 @@ const odd = [
   { shownHandle: "handle.invalid", allowIncoming: "all", verdict: "dm" },
 ];
 
-const profile = ({ did, name, shownHandle, allowIncoming, follows, followers, labels }) =>
-  ({ did, handle: shownHandle ?? name, labels, followsCount: follows?.length, followersCount: followers?.length, associated: allowIncoming && { chat: { allowIncoming } } });
+const profile = ({ did, name, shownHandle, allowIncoming, follows, followers, labels, description }) =>
+  ({ did, handle: shownHandle ?? name, labels, description, followsCount: follows?.length, followersCount: followers?.length, associated: allowIncoming && { chat: { allowIncoming } } });
 
 export class BlueskyStandIn {
   /** Each has the verdict that a checker must report. */

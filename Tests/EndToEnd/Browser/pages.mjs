@@ -195,6 +195,13 @@ await ada.shows("#status", /cannot be reached/);
 await startNode();
 assert.deepEqual((await until("there are figures", () => call("GET", "/volunteer/figures"))).curve, figures.curve);
 await call("PUT", `/v1/services/${service}`, { leaseSeconds: 1200 });
+for (const [ask, account] of [["dm", bluesky.accounts[1]], ["followings", bluesky.accounts[2]]]) {
+  // The tab brings the details with either question. Half a letter would make the node refuse the whole report.
+  Object.assign(account, { description: "<b>\n\ud83d", follows: [] });
+  await call("PUT", `/v1/datasets/details?ask=${ask}&details=true&replace=true`, [{ handle: account.name }]);
+  await until("the details have come", async () => (await call("GET", "/v1/datasets/details/rows")).items[0].bio === "<b>\n\ufffd");
+}
+await call("DELETE", "/v1/datasets/details");
 bluesky.hold();
 await addUsers(10, 1000);
 await holds("Ada", 1);

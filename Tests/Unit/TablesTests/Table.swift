@@ -1,5 +1,6 @@
 import Foundation
 import Tables
+import Values
 
 /// A file that was read whole.
 struct Table {

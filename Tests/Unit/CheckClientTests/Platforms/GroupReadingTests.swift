@@ -8,10 +8,10 @@ import enum Values.Platform
 struct GroupReadingTests {
     /// Gives its answers in turn, and the last one for ever.
     private actor Script: GroupSource {
-        private var answers: [Result<GroupPage, PlatformFailure>]
+        private var answers: [Result<GroupPage, any Error>]
         private(set) var sizes: [Int] = []
 
-        init(_ answers: [Result<GroupPage, PlatformFailure>]) { self.answers = answers }
+        init(_ answers: [Result<GroupPage, any Error>]) { self.answers = answers }
 
         func close() {}
         func find(_ group: AccountGroup.Kind) -> FoundGroup {
@@ -26,7 +26,7 @@ struct GroupReadingTests {
         }
     }
 
-    private func page(_ id: String, isLast: Bool = false) -> Result<GroupPage, PlatformFailure> {
+    private func page(_ id: String, isLast: Bool = false) -> Result<GroupPage, any Error> {
         .success(GroupPage(members: [GroupMember(id: id, name: nil)], next: isLast ? nil : "page"))
     }
 
@@ -44,7 +44,8 @@ struct GroupReadingTests {
     @Test("failures and rate limits are waited out")
     func waiting() async throws {
         let script = Script([
-            page("a"), .failure(.temporary("502")), .failure(.wait(seconds: 900)), page("b", isLast: true),
+            page("a"), .failure(PlatformFailure.temporary("502")), .failure(PlatformFailure.wait(seconds: 900)),
+            page("b", isLast: true),
         ])
         let progress = try await read(script)
         #expect(progress.members == 2 && progress.ending == .lastPage && !progress.isCutShort)
@@ -59,6 +60,12 @@ struct GroupReadingTests {
     func circle() async throws {
         let progress = try await read(Script([page("a"), page("b")]))
         #expect(progress.members == 2 && progress.isCutShort)
+    }
+
+    @Test("a later page that is refused cuts it short, and loses no member")
+    func refused() async throws {
+        let progress = try await read(Script([page("a"), .failure(GroupRefusal("expired"))]))
+        #expect(progress.members == 1 && progress.ending == .refused("expired") && progress.isCutShort)
     }
 
     @Test("a page that may have been charged counts against the limit")

@@ -34,15 +34,17 @@ extension RealNodes {
             func path(_ name: String) -> String { "\(folder)/\(name)" }
 
             /// `~/` is the folder.
-            func start(_ line: String) throws -> CommandRun.Started {
+            func start(_ line: String, onTerminal: Bool = false) throws -> CommandRun.Started {
                 let base = "http://127.0.0.1:\(port)"
                 let environment = [
                     "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_LINK_URL": base + "/go",
                     "DMCHECK_BLUESKY_RATE": "1000", "XDG_STATE_HOME": path("state"),
                 ]
+                let words = line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }
+                let terminal = ["-c", "import pty, sys; pty.spawn(sys.argv[1:])", NodeProcess.program]
                 return try CommandRun.Started(
-                    line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }, scratch: folder,
-                    environment: environment.merging(cluster) { $1 })
+                    onTerminal ? terminal + words : words, of: onTerminal ? "python3" : NodeProcess.program,
+                    scratch: folder, environment: environment.merging(cluster) { $1 })
             }
 
             /// The rows on standard output, and what else the command has said.
@@ -166,6 +168,45 @@ extension RealNodes {
             }
         }
 
+        @Test("a group is asked for lists as a file is, and keeps its verdicts where the limit leaves no look-up")
+        func lists() async throws {
+            try await Desk.with { desk in
+                let line = "check bsky.app/profile/size30.example/followers --ask dm,followings --only dm --json"
+                let rows = try await desk.run(line + " --graph ~/g.graphml --within").rows
+                #expect(rows.map { $0["followings"].int } == Self.members(30).filter { $0 % 3 == 0 }.map { _ in 0 })
+                let graph = try String(contentsOfFile: desk.path("g.graphml"), encoding: .utf8)
+                #expect(graph.matches(of: /<node id/).count == Self.members(30).count)
+
+                let paid =
+                    "check x.com/size30/followers --ask dm,followers --checker-token-file ~/new --limit 28 --json"
+                let unread = try await desk.run(paid, status: 1).rows
+                #expect(Self.isTrue(unread, size: 29, onX: true) && unread.allSatisfy { $0["flags"] == "notChecked" })
+            }
+        }
+
+        @Test("typed names are accounts, however short, and a terminal gets a table with bios as text")
+        func names() async throws {
+            try await Desk.with { desk in
+                let rows = try await desk.run("check @m1.example @m2.example @bbc --json", status: 1).rows
+                #expect(rows.map { $0["flags"].string } == ["", "", "notChecked"])
+                let shown = try await desk.start("check @m3.example @m1.example --details", onTerminal: true).ended()
+                    .output
+                #expect(shown.contains(/m3\.example +dm +from anybody +30 +Member 3 +=1\+3 "<b>\\u001b\[31m/))
+                #expect(shown.contains(/m1\.example +non_dm +not from strangers/) && !shown.contains("\u{1B}[31m"))
+            }
+        }
+
+        @Test("bios are not written into a code page, and that is told before any look-up")
+        func codePage() async throws {
+            try await Desk.with { desk in
+                try Data(Array("Name,handle\nM".utf8) + [0xFC] + "ller,m1.example\n".utf8).write(
+                    to: URL(filePath: desk.path("in.csv")))
+                let said = try await desk.run("check ~/in.csv --encoding Windows-1252 --details -o ~/in.csv", status: 2)
+                    .said
+                #expect(said.contains("save it as UTF-8") && desk.asked.isEmpty)
+            }
+        }
+
         @Test("a dataset is made of a group, and a volunteer brings its details")
         func dataset() async throws {
             try await TestCluster.run(nodes: 1, shards: 2) { cluster in
@@ -182,6 +223,8 @@ extension RealNodes {
                         }
                     }
                     #expect(await volunteer.ended().status == 0)
+                    try await desk.run(
+                        "dataset add bsky.app/profile/short.example/follows --name pack --replace", status: 1)
                     #expect(try await Self.isTrue(desk.run("dataset export pack --json").rows, size: 250))
                 }
             }
