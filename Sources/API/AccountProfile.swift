@@ -42,14 +42,14 @@ public struct AccountProfile: Model {
 }
 
 extension String {
-    /// The first whole code points that fit; `nil` if the text is empty.
+    /// The first whole code points that fit; `nil` if there are none. A zero byte is left out: many programs end a text there.
     fileprivate func cut(at bytes: Int) -> String? {
-        guard utf8.count > bytes else { return isEmpty ? nil : self }
+        guard utf8.count > bytes || utf8.contains(0) else { return isEmpty ? nil : self }
         var room: Int = bytes
-        return String(
-            unicodeScalars.prefix {
-                room -= UTF8.width($0)
-                return room >= 0
-            })
+        let kept: [Unicode.Scalar] = unicodeScalars.filter { $0.value != 0 }.prefix {
+            room -= UTF8.width($0)
+            return room >= 0
+        }.map(\.self)
+        return kept.isEmpty ? nil : String(String.UnicodeScalarView(kept))
     }
 }
