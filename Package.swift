@@ -129,11 +129,13 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "Pages", dependencies: ["API", "HTTPServer", "Values"],
+            name: "Pages", dependencies: ["API", "Cryptography", "HTTPServer", "Values"],
             resources: [
-                "actions.js", "answers.js", "api.js", "bluesky.js", "client.js", "common.js", "console.css",
-                "console.js", "curve.js", "icon.svg", "identity.js", "lists.js", "live.js", "style.css", "thanks.html",
-                "thanks.js", "timer.js", "upload.js", "volunteer.html", "volunteer.js",
+                "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js",
+                "client.js", "common.js", "console.css", "console.js", "curve.js", "dataset.css", "duties.js",
+                "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js", "picture.css",
+                "picture.js", "progress.js", "style.css", "thanks.html", "thanks.js", "timer.js", "upload.js",
+                "volunteer.html", "volunteer.js", "words.js",
             ].map { Resource.embedInCode("Assets/\($0)") },
             swiftSettings: strict
         ),

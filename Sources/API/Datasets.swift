@@ -107,6 +107,7 @@ package struct ExportDatasetGraph: APIOperation {
         Self(), .GET, "/v1/datasets/{name}/graph", "Who follows whom, by the lists of the dataset's accounts",
         access: .operator, answers: .text("application/graphml+xml", "An edge goes from the follower to the followed"),
         .text("text/csv", "The edges, under Source,Target"), .text("application/x-ndjson", "{source, target}"),
+        .text("text/html", "A picture of the follows among the dataset's accounts, in one file"),
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
     @QueryItem(note: "graphml if not given") package var format: GraphFormat? = nil
@@ -309,7 +310,9 @@ package struct DatasetPreview: Model {
     package var otherSheets: Int = 0
     package var rows: [Row] = []
     package var reading: FileReading?
+    package var byPlatform: [String: Int] = [:]
 
-    package static let schemaNote: String = "column: the number of the accounts' column, from 1"
+    package static let schemaNote: String =
+        "column: the number of the accounts' column, from 1; byPlatform: the rows that name an account there"
     package init() {}
 }

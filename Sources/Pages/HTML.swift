@@ -87,10 +87,16 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
     ///
     /// - Parameters:
     ///   - action: the name of the steps around the call, if it has any.
+    ///   - body: the call's JSON.
+    ///   - question: what the person must agree to first.
     ///   - subject: what it is about, for questions and for screen readers.
-    static func button(_ label: String, call: String, action: String = "", about subject: String) -> HTML {
+    static func button(
+        _ label: String, call: String, action: String = "", body: String = "", asking question: String = "",
+        about subject: String
+    ) -> HTML {
         """
         <button type="button" class="quiet" data-call="\(call)" data-action="\(action)" data-subject="\(subject)" \
+        data-body="\(body)" data-question="\(question)" \
         aria-label="\(label): \(subject)">\(label)</button>
         """
     }

@@ -12,6 +12,7 @@ package struct WebAddress: Hashable, Sendable {
     package var host: String { String(origin.split { $0 == "/" || $0 == ":" }.dropFirst().first ?? "") }
 
     package static let bluesky = WebAddress(origin: BlueskyPlatform.terms.address, path: [])
+    package static let blueskyLinks = WebAddress(origin: BlueskyPlatform.linkAddress, path: [])
 
     /// A content security policy cannot name an IPv6 address.
     package static let rule = "http(s)://HOST[:PORT][/PATH], where HOST is a name or an IPv4 address"

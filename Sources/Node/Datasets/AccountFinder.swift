@@ -53,10 +53,16 @@ struct AccountFinder: Sendable {
     func histories(of accounts: [[UserAddress]], since: Timestamp, asOf: Timestamp? = nil) async throws
         -> [AccountHistory]
     {
-        let checks: [UserAddress: [PastCheck]] = try await read(accounts.flatMap(\.self), \.checks) {
-            .checks(uids: $0, since: since, asOf: asOf)
-        }
+        let checks: [UserAddress: [PastCheck]] = try await checks(
+            of: accounts.flatMap(\.self), since: since, asOf: asOf)
         return accounts.map { users in AccountHistory(users.map { checks[$0] ?? [] }) }
+    }
+
+    /// Each user's checks since a time, and the earlier ones that show what those have changed.
+    func checks(of users: [UserAddress], since: Timestamp, asOf: Timestamp? = nil) async throws -> [UserAddress:
+        [PastCheck]]
+    {
+        try await read(users, \.checks) { .checks(uids: $0, since: since, asOf: asOf) }
     }
 
     func histories(ofAccounts accounts: [AccountID], since: Timestamp) async throws -> [AccountHistory] {

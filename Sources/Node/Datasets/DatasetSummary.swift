@@ -79,7 +79,7 @@ private struct Obstacles {
             if count > 0, let service = unattended.first.flatMap({ registry.service($0.service(on: platform)) }) {
                 sentences.append(
                     "\(WaitingReasons.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
-                        + reasons.remedy(for: service))
+                        + reasons.remedy(for: service, accounts: count))
             }
         }
         let undecided: Int = progress.accounts(where: \.needsSecondClient)

@@ -1,5 +1,9 @@
 import Checks
+import Coordinator
+import Pages
 import Tables
+
+import struct API.DatasetNetwork
 
 /// Writes who follows whom: one edge for each pair, from the follower to the followed.
 ///
@@ -37,6 +41,11 @@ package struct FollowGraph: Sendable {
     /// Returns the number of edges.
     @discardableResult
     package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Int {
+        if format == .html {
+            let network: DatasetNetwork = try await network()
+            try await write(NetworkFile.bytes(of: network))
+            return network.follows
+        }
         let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
         var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
         var bytes: [UInt8] = []
@@ -66,9 +75,7 @@ package struct FollowGraph: Sendable {
                 for answer in $0 { try declare(answer, outside) }
             }
         }
-        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { try $0.forEach(collection.add) }
-        while try collection.resolveSome() { await Task.yield() }
-        try await removeAbsentAccounts(from: collection)
+        try await addFollows(to: collection)
         let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds))
         bytes = writer.header
         while format == .graphml, let nodes = try collection.nextNodes() {
@@ -87,6 +94,28 @@ package struct FollowGraph: Sendable {
         bytes += writer.footer
         try await flush()
         return count
+    }
+
+    /// What a picture of the dataset's own accounts needs.
+    func network() async throws -> DatasetNetwork {
+        guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
+        let folder: String = access.environment.scratchFolder
+        let collection = try FollowCollection(in: folder, isClosed: isWithin)
+        var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
+        while let page = try await rows.next() {
+            for (_, row) in page {
+                guard let answer = row.answer else { continue }
+                try collection.declare(answer, values: NetworkSummary.values(of: row, answer))
+            }
+        }
+        try await addFollows(to: collection)
+        return try await NetworkSummary(of: dataset, in: folder).summarise(collection)
+    }
+
+    private func addFollows(to collection: FollowCollection) async throws {
+        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { try $0.forEach(collection.add) }
+        while try collection.resolveSome() { await Task.yield() }
+        try await removeAbsentAccounts(from: collection)
     }
 
     /// An account that is gone or has opted out has no edges, although older lists still have it. If a list has shown it since, it

@@ -52,6 +52,10 @@ package struct NodeConfiguration: Sendable {
     var rules: any NodeRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = WebAddress.bluesky
+    /// Where the console resolves Bluesky's short links (`DMCHECK_BLUESKY_LINK_URL`).
+    package var shortLinks: WebAddress = .blueskyLinks
+    /// Whether a volunteer runs in the node's process (`--work`).
+    package var hasOwnVolunteer: Bool = false
 
     /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
     private static let fixedMemory: Int = 128

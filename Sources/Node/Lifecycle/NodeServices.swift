@@ -74,7 +74,8 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.leaders = { host.leaders.withLock { $0 } }
         environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
         environment.forwardedCalls = network.calls
-        environment.bluesky = configuration.bluesky
+        (environment.bluesky, environment.shortLinks) = (configuration.bluesky, configuration.shortLinks)
+        environment.hasOwnVolunteer = configuration.hasOwnVolunteer
         environment.address.proxy = configuration.publicURL
         BackupProvider.discardLeftovers(in: folder)
         environment.scratchFolder = try folder.emptyScratch()

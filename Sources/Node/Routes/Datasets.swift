@@ -116,13 +116,17 @@ extension Endpoints {
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
         do {
-            _ = try await TableReader.read(file.bytes, options) { layout, rows in
+            let whole: TableLayout = try await TableReader.read(file.bytes, options) { layout, rows in
+                for user in rows.compactMap(\.user) {
+                    preview.byPlatform[user.screenName.platform.rawValue, default: 0] += 1
+                }
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
                     .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.user?.screenName.folded) }
                 }
             }
+            preview.reading = FileReading(whole.notes)
         } catch let error as TableError {
             // The beginning of a file may end anywhere.
             if preview.rows.isEmpty { throw HTTPProblem(error).closing() }

@@ -14,6 +14,7 @@ package struct Endpoints: Sendable {
     let gauges: StateGauges
     let clusterGauges: ClusterGauges
     let publicFigures: PublicFiguresCache
+    let answerCopies = AnswerCopies()
 
     package init(_ environment: HTTPEnvironment) {
         self.environment = environment
@@ -29,7 +30,7 @@ package struct Endpoints: Sendable {
             figures,
             exports, backups, health,
         ]
-        let last: [[Route]] = [trust, datasets, signIn]
+        let last: [[Route]] = [trust, datasets, datasetViews, signIn]
         let operations: RouteTable = RouteTable(Array((first + last).joined()))
         let pages: [[Route]] = [dashboard(reading: operations), [signInPage], publicPages(reading: operations)]
         let routes: [Route] = Array((first + pages + last).joined())

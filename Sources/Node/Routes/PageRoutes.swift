@@ -9,7 +9,10 @@ import Pages
 extension Endpoints {
     /// - Parameter operations: what the pages may ask.
     func dashboard(reading operations: RouteTable) -> [Route] {
-        let pages: [Route] = Dashboard.pages(bluesky: environment.bluesky).map { page in
+        let setup = ConsoleSetup(
+            bluesky: environment.bluesky, shortLinks: environment.shortLinks,
+            hasOwnVolunteer: environment.hasOwnVolunteer)
+        let pages: [Route] = Dashboard.pages(setup).map { page in
             Route(page, access: .operatorUnlessLoopback, problems: [.unauthenticated, .forbidden, .notFound]) { call in
                 // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.
                 if call.caller != .nobody { try await call.run(AuthenticationCall(as: .operator)) }

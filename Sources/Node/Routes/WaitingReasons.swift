@@ -24,7 +24,7 @@ struct WaitingReasons {
         if others > 0 {
             sentences.append(
                 "\(Self.accounts(others)) in \(name) for a volunteer, and none is checking them now. "
-                    + remedy(for: service))
+                    + remedy(for: service, accounts: others))
         }
         if trust.awaitingSecond > 0 {
             sentences.append(
@@ -52,10 +52,13 @@ struct WaitingReasons {
         return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
     }
 
-    /// How to get a volunteer, and what can keep one from the accounts.
-    func remedy(for service: Service) -> String {
+    /// How to get a volunteer, and what can keep one from the accounts. A command that costs money has a limit.
+    func remedy(for service: Service, accounts: Int) -> String {
         let platform: Platform = service.platform
-        let token: String = " --checker-token-file FILE\" (\"dmcheck login \(platform)\" writes the file)"
+        let cents: Int = accounts * platform.definition.terms.centsPerUser
+        let token: String =
+            " --checker-token-file FILE --limit \(accounts)\" (\"dmcheck login \(platform)\" writes the file; it costs at most "
+            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(service.schema == .users ? ", and the accounts in lists count too" : ""))"
         let start: String =
             "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
             + ", or hand out the link of \"dmcheck invite create\"."

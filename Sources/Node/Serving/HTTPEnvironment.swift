@@ -21,6 +21,10 @@ package struct HTTPEnvironment: Sendable {
     package var ownCaller: Caller?
     /// Where the page for volunteers looks accounts up.
     package var bluesky = WebAddress.bluesky
+    /// Where the console resolves Bluesky's short links.
+    var shortLinks: WebAddress = .blueskyLinks
+    /// Whether a volunteer runs in this process.
+    var hasOwnVolunteer: Bool = false
     /// SHA-256 of the authority's certificate (DER). Join tokens carry it, so that a new node can verify the cluster.
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry

@@ -1,32 +1,8 @@
 // The console's buttons and forms that change something.
 
-import { attempt, call, find, input, on, part, tell } from "./api.js";
+import { ask, attempt, call, find, input, on, part, tell } from "./api.js";
 import { element, number } from "./common.js";
 import { refresh } from "./live.js";
-
-/**
- * Asks in a dialog. Returns what was typed, or true if there is no field; false if the person has cancelled.
- * @param {string} question
- * @param {string} yes
- * @param {string} [fieldLabel]
- * @returns {Promise<string | boolean>}
- */
-function ask(question, yes, fieldLabel) {
-  const field = fieldLabel && element("input", { type: "text", required: true, maxLength: 500 });
-  const cancel = element("button", { type: "button", className: "quiet", autofocus: !field }, "Cancel");
-  const buttons = element("div", { className: "buttons" }, element("button", { value: "yes" }, yes), cancel);
-  const fields = field ? [element("label", {}, fieldLabel, field)] : [];
-  const form = element("form", { method: "dialog" }, element("p", {}, question), ...fields, buttons);
-  const dialog = document.body.appendChild(element("dialog", { ariaLabel: yes }, form));
-  cancel.addEventListener("click", () => dialog.close());
-  dialog.showModal();
-  return new Promise(resolve => {
-    dialog.addEventListener("close", () => {
-      dialog.remove();
-      resolve(dialog.returnValue === "yes" && (field ? field.value : true));
-    });
-  });
-}
 
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string) => Promise<void>>} */
 const actions = {
@@ -37,12 +13,21 @@ const actions = {
     location.assign("/signin");
   },
   async quarantine(send, name) {
-    const reason = await ask(
-      `${name} gets no more work. Their results stay until you revert them.`,
-      "Quarantine",
-      "Reason, which they can read",
-    );
-    if (reason) await send({ reason });
+    const reason = element("input", { type: "text", required: true, maxLength: 500 });
+    const field = element("label", {}, "Reason, which they can read", reason);
+    if (await ask(`${name} gets no more work. Their results stay until you revert them.`, "Quarantine", field))
+      await send({ reason: reason.value });
+  },
+  async withdraw(send) {
+    const isOpen = (await call("GET", "/v1/settings")).enrollment === "open";
+    const closes = element("input", { type: "checkbox", checked: true });
+    const question = "Anybody who has the link can still join, because no invite is required now. Those who have joined stay.";
+    if (isOpen && !(await ask(question, "Withdraw", element("label", { className: "check" }, closes, "Require an invite from now on"))))
+      return;
+    await send();
+    if (!isOpen || !closes.checked) return;
+    await call("PATCH", "/v1/settings", { body: { enrollment: "invite" } });
+    input("by-invite").checked = input("by-invite").defaultChecked = true;
   },
   async revert(send, name) {
     const { observations, users, verdicts, unconfirmed } = await send({ dryRun: true });
@@ -53,18 +38,12 @@ const actions = {
     await send({});
     tell(`The results of ${name} are being taken back.`, "done");
   },
-  async recheck(send, title) {
-    if (!(await ask(`Every account of “${title}” is looked up again. The answers stay until new ones come.`, "Check again"))) return;
-    tell(`${number((await send({})).requeued)} accounts wait for a new check.`, "done");
+  async recheck(send) {
+    tell(`${number((await send({})).requeued)} answers wait for a new check.`, "done");
   },
   async delete(send, title) {
-    if (
-      !(await ask(
-        `The rows and columns of “${title}” are erased for good. The accounts and their results stay, and those that wait are still checked.`,
-        "Delete",
-      ))
-    )
-      return;
+    const question = `The rows and columns of “${title}” are erased for good, and its checking stops. What is known about the accounts stays.`;
+    if (!(await ask(question, "Delete"))) return;
     await send();
     location.assign("/dashboard/datasets");
   },
@@ -75,10 +54,11 @@ export function enableButtons() {
   document.addEventListener("click", ({ target }) => {
     const button = target instanceof Element ? target.closest("[data-call]") : null;
     if (!(button instanceof HTMLElement)) return;
-    const { call: line = "", action = "", subject = "" } = button.dataset;
+    const { call: line = "", action = "", subject = "", body: usual, question } = button.dataset;
     const [method, path] = line.split(" ");
-    const send = (/** @type {object | undefined} */ body = undefined) => call(method, path, { body });
+    const send = (/** @type {object | undefined} */ body = usual ? JSON.parse(usual) : undefined) => call(method, path, { body });
     attempt(async () => {
+      if (question && !(await ask(question, button.textContent ?? ""))) return;
       await (action ? actions[action](send, subject) : send());
       if (action !== "leave" && action !== "delete") await refresh();
     });
@@ -103,13 +83,13 @@ export function enableSignIn(form) {
 export function enableInvites(form) {
   on(form, "submit", async () => {
     const vouch = input("vouch").checked;
-    let settings = await call("GET", "/v1/settings");
-    if (!settings.publicPage) settings = await call("PATCH", "/v1/settings", { body: { publicPage: true } });
+    const publicTitle = input("asker").value.trim();
+    const settings = await call("PATCH", "/v1/settings", { body: { publicPage: true, publicTitle } });
     const body = { uses: input("uses").valueAsNumber, expiresInSeconds: 86_400 * input("days").valueAsNumber, vouch };
     const invite = await call("POST", "/v1/invites", { body });
     const { services } = await call("GET", "/v1/trust").catch(() => ({ services: [] }));
     const notes = [
-      invite.localOnly && "It works on the node's own machine only. For others, start the node with --public-url.",
+      invite.localOnly && "It works on this computer only. For others, dmcheck must be started with --public-url.",
       invite.browsersWarn && "Browsers warn about the node's certificate. A proxy with --public-url ends that.",
       settings.enrollment === "open"
         ? "Anybody who finds the page can join without it, also after it has ended. You can change that under Volunteers."
@@ -118,8 +98,10 @@ export function enableInvites(form) {
     ];
     part("invite-notes").replaceChildren(...notes.filter(Boolean).map(note => element("li", {}, note)));
     form.querySelector(".note")?.remove();
-    const pageSwitch = document.getElementById("public-page");
-    if (pageSwitch instanceof HTMLInputElement) pageSwitch.checked = pageSwitch.defaultChecked = true;
+    if (document.getElementById("rules-form")) {
+      input("public-page").checked = input("public-page").defaultChecked = true;
+      input("public-title").value = input("public-title").defaultValue = publicTitle;
+    }
     part("invite").hidden = false;
     part("copy").textContent = "Copy";
     input("link").value = invite.link;
@@ -151,6 +133,7 @@ export function enableRules(form) {
     }
     for (const field of Object.values(texts)) field.defaultValue = field.value;
     for (const box of [page, byInvite, sampling]) box.defaultChecked = box.checked;
+    input("asker").value = texts.publicTitle.value;
     part("saved").textContent = "Saved.";
     await refresh();
   });

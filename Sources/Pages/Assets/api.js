@@ -1,5 +1,7 @@
 // What the console's scripts share: calls of the API with the session, elements, and the line for errors.
 
+import { element } from "./common.js";
+
 // Good news goes away by itself.
 const noticeSeconds = 8;
 let noticeTimer = 0;
@@ -13,18 +15,17 @@ export class Problem extends Error {
   }
 }
 
-/** JavaScript would round a long id. @param {string} json @returns {string} */
-const quoteNumbers = json => json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, token => (token[0] === '"' ? token : `"${token}"`));
+/** The node takes a plus sign for a blank only in some parameters. @param {URLSearchParams} query @returns {string} */
+export const queryText = query => String(query).replaceAll("+", "%20");
 
 /**
  * Returns the answer's JSON, or null if it has none.
  * @param {string} method
  * @param {string} path
- * @param {{ body?: object, signal?: AbortSignal, token?: string, keepsDigits?: boolean }} [options] A body that is a `Blob` is
- *   sent as a file. With `keepsDigits`, numbers come as the text that they were written as.
+ * @param {{ body?: object, signal?: AbortSignal, token?: string }} [options] A body that is a `Blob` is sent as a file.
  * @returns {Promise<any>}
  */
-export async function call(method, path, { body, signal, token, keepsDigits } = {}) {
+export async function call(method, path, { body, signal, token } = {}) {
   const headers = new Headers(token ? { Authorization: `Bearer ${token}` } : {});
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/octet-stream" : "application/json");
   const sent = fetch(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
@@ -32,10 +33,7 @@ export async function call(method, path, { body, signal, token, keepsDigits } = 
     signal?.throwIfAborted();
     throw new Problem(0, "The node cannot be reached.");
   });
-  const json = await response
-    .text()
-    .then(text => JSON.parse(keepsDigits ? quoteNumbers(text) : text))
-    .catch(() => null);
+  const json = await response.json().catch(() => null);
   signal?.throwIfAborted();
   if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
   if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`);
@@ -116,4 +114,27 @@ export function textTable(headings, rows, marked) {
     }
   }
   return table;
+}
+
+/**
+ * Asks in a dialog. Returns whether the person has agreed.
+ * @param {string} question
+ * @param {string} yes
+ * @param {HTMLElement[]} more Stands below the question.
+ * @returns {Promise<boolean>}
+ */
+export function ask(question, yes, ...more) {
+  const cancel = element("button", { type: "button", className: "quiet" }, "Cancel");
+  const buttons = element("div", { className: "buttons" }, element("button", { value: "yes" }, yes), cancel);
+  const form = element("form", { method: "dialog" }, element("p", {}, question), ...more, buttons);
+  const dialog = document.body.appendChild(element("dialog", { ariaLabel: yes }, form));
+  cancel.autofocus = !form.querySelector("[required]");
+  cancel.addEventListener("click", () => dialog.close());
+  dialog.showModal();
+  return new Promise(resolve => {
+    dialog.addEventListener("close", () => {
+      dialog.remove();
+      resolve(dialog.returnValue === "yes");
+    });
+  });
 }

@@ -127,6 +127,11 @@ export class Bluesky {
     return { profiles: body?.[key], cursor: body?.cursor, verdict: body && verdictOf(body, actor) };
   }
 
+  /** Any other method's valid body, or the error body of a 400. Undefined if Bluesky keeps failing for it. */
+  ask(method, query, isValid) {
+    return this.#get(method, query, isValid, strikesPerAccount);
+  }
+
   /**
    * Returns a valid body, or the error body of a 400. Anything else is tried again, and never becomes a verdict.
    * Returns undefined after `strikes` answers of 500 to this request alone.

@@ -1,11 +1,15 @@
-// The form for a new dataset: it shows how the node reads a file, and then sends the file.
+// The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
-import { call, find, input, on, Problem, part, textTable } from "./api.js";
+import { call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
+import { isAskedToCheck } from "./checking.js";
+import { element } from "./common.js";
+import { readPasted } from "./group.js";
+import { counted } from "./words.js";
 
 /**
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
  *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[] }} Reading
- * @typedef {{ columns: string[], column: number, otherSheets: number, reading?: Reading,
+ * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading,
  *   rows: { cells: string[], account?: string }[] }} Preview
  */
 
@@ -54,58 +58,108 @@ function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCe
 class UploadForm {
   #column = find("column", HTMLSelectElement);
   #ids = find("id-column", HTMLSelectElement);
+  #sheet = find("sheet", HTMLSelectElement);
   #reading = new AbortController();
+  /** @type {import("./group.js").Source | undefined} */
+  #source;
+  #hasBluesky = false;
+  #setting;
 
-  /** @returns {File | undefined} */
-  get #file() {
-    return input("file").files?.[0];
+  /** @param {DOMStringMap} setting */
+  constructor(setting) {
+    this.#setting = setting;
   }
 
   /** @param {string} column @returns {URLSearchParams} */
   #options(column) {
-    const sheet = input("sheet").value.trim();
+    const sheet = this.#sheet.value || input("sheet-name").value.trim();
     const choices = { column, sheet, idColumn: this.#ids.value, encoding: input("encoding").value.trim() };
     return new URLSearchParams(Object.entries(choices).filter(([, value]) => value));
   }
 
+  /** Ends the reading that is under way. @returns {AbortSignal} */
+  #beginReading() {
+    this.#reading.abort();
+    this.#reading = new AbortController();
+    return this.#reading.signal;
+  }
+
+  /** Start must not send what was there before. @returns {AbortSignal} */
+  forget() {
+    this.#source = undefined;
+    this.#sheet.replaceChildren();
+    for (const id of ["sheet-name", "encoding"]) input(id).value = "";
+    for (const id of ["preview", "sheets", "sheet-names", "encodings"]) part(id).hidden = true;
+    input("agreed").checked = false;
+    this.#say("");
+    return this.#beginReading();
+  }
+
   /** @returns {Promise<void>} */
-  takeFile() {
-    input("title").value = this.#file?.name.replace(/\.\w+(\.gz)?$/, "") ?? "";
-    input("sheet").value = "";
-    input("encoding").value = "";
-    part("sheets").hidden = true;
-    part("encodings").hidden = true;
+  async takeFile() {
+    const file = input("file").files?.[0];
+    this.forget();
+    find("pasted", HTMLTextAreaElement).value = "";
+    if (file) await this.#take({ file, title: file.name.replace(/\.\w+(\.gz)?$/, ""), remarks: [] });
+  }
+
+  /** @returns {Promise<void>} */
+  async takePasted() {
+    const text = find("pasted", HTMLTextAreaElement).value;
+    const signal = this.forget();
+    input("file").value = "";
+    if (!text.trim()) return this.#say("Please paste a link or some names first.", "waiting");
+    this.#say("Reading…");
+    const { bluesky = "", shortLinks = "" } = this.#setting;
+    try {
+      const source = await readPasted(text, { bluesky, shortLinks, signal, say: words => signal.aborted || this.#say(words) });
+      if (!signal.aborted) await this.#take(source);
+    } catch (error) {
+      if (!signal.aborted && error instanceof Error) this.#say(error.message, "failed");
+    }
+  }
+
+  /** @param {import("./group.js").Source} source @returns {Promise<void>} */
+  #take(source) {
+    this.#source = source;
+    input("title").value = this.#setting.replaces ? (document.querySelector("h1")?.textContent ?? "") : source.title.slice(0, 200);
     return this.preview("");
   }
 
   /** @param {string} column Its number; empty to let the node choose. @returns {Promise<void>} */
   async preview(column) {
-    this.#reading.abort();
-    this.#reading = new AbortController();
-    const { signal } = this.#reading;
+    const signal = this.#beginReading();
     // Start must not send one file with the column of another.
     if (!column) part("preview").hidden = true;
     if (!column) this.#ids.value = "";
-    if (!this.#file) return;
+    const file = this.#source?.file;
+    if (!file) return;
     this.#say("Reading…");
-    const body = await beginning(this.#file);
-    const read = (/** @type {string} */ number) => call("POST", `/v1/dataset-previews?${this.#options(number)}`, { body, signal });
+    const body = await beginning(file);
+    const read = (/** @type {string} */ number) =>
+      call("POST", `/v1/dataset-previews?${queryText(this.#options(number))}`, { body, signal });
     try {
-      this.#show(await read(column), true);
+      this.#show(await read(column), true, file.size / body.size);
     } catch (error) {
       if (signal.aborted || !(error instanceof Problem)) return;
+      part("preview").hidden = true;
       // A file whose column is unclear can be read with any column.
-      const unclear = error.status === 422 && !column ? await read("1").catch(() => null) : null;
-      if (unclear) this.#show(unclear, false);
-      else if (!signal.aborted) this.#say(error.message, "failed");
-      if (!unclear && this.#file.name.endsWith(".xlsx")) part("sheets").hidden = false;
+      const unclear = error.status === 422 ? await read("1").catch(() => null) : null;
+      if (signal.aborted) return;
+      if (unclear) this.#show(unclear, false, 1);
+      if (!unclear || column) this.#say(error.message, "failed");
+      if (!unclear && file.name.endsWith(".xlsx") && part("sheets").hidden) part("sheet-names").hidden = false;
       if (error.message.includes("encoding")) part("encodings").hidden = false;
     }
   }
 
-  /** @param {Preview} preview @param {boolean} isChosen @returns {void} */
-  #show({ columns, column, otherSheets, reading, rows }, isChosen) {
-    if (rows.length === 0) return this.#say("This file has no rows below its headings.", "failed");
+  /** @param {Preview} preview @param {boolean} isChosen @param {number} scale How many times larger the file is than its sample. @returns {void} */
+  #show({ columns, column, reading, rows, byPlatform = {} }, isChosen, scale) {
+    if (reading?.sheet && reading.otherSheets.length > 0 && this.#sheet.length === 0) {
+      this.#sheet.replaceChildren(...[reading.sheet, ...reading.otherSheets].map(name => new Option(name, name)));
+      [part("sheets").hidden, part("sheet-names").hidden] = [false, true];
+    }
+    if (rows.length === 0) return this.#say("There are no rows below the headings.", "failed");
     const headings = columns.map((heading, index) => heading || `column ${index + 1}`);
     const choices = () => headings.map((heading, index) => new Option(heading, String(index + 1)));
     this.#column.replaceChildren(...(isChosen ? [] : [new Option("Please choose", "")]), ...choices());
@@ -113,17 +167,34 @@ class UploadForm {
       const found = new Option(reading?.idColumn ? `${reading.idColumn} (found)` : "None found", "");
       this.#ids.replaceChildren(found, new Option("Go by the names", "none"), ...choices());
     }
-    const sentences = isChosen && reading ? findings(reading) : [];
-    part("findings").replaceChildren(...sentences.map(text => Object.assign(document.createElement("li"), { textContent: text })));
+    const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
+    if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
+    part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
     this.#column.value = isChosen ? String(column) : "";
     const cells = rows.map(row => [...(isChosen ? [row.account ?? "no account"] : []), ...row.cells]);
     part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
-    if (otherSheets > 0) part("sheets").hidden = false;
+    const [onX, onBluesky] = [byPlatform.x, byPlatform.bluesky].map(count => (isChosen ? Math.round((count ?? 0) * scale) : 0));
+    const about = scale > 1 ? "about " : "";
+    this.#hasBluesky = onBluesky > 0;
+    this.#showCost(onX, about);
     part("preview").hidden = false;
-    const valid = rows.filter(row => row.account).length;
-    if (isChosen) this.#say(`The column “${headings[column - 1]}” names an account in ${valid} of the first ${rows.length} rows.`);
-    else this.#say("It is not clear which column has the accounts. Please choose it.", "waiting");
+    if (!isChosen) return this.#say("It is not clear which column has the accounts. Please choose it.", "waiting");
+    const counts = [
+      onBluesky > 0 ? `${about}${counted(onBluesky, "account")} on Bluesky` : "",
+      onX > 0 ? `${about}${counted(onX, "account")} on X` : "",
+    ];
+    this.#say(`The column “${headings[column - 1]}” names ${counts.filter(Boolean).join(" and ") || "no account"}.`);
+  }
+
+  /** @param {number} accounts Those on X. @param {string} about @returns {void} */
+  #showCost(accounts, about) {
+    const dollars = (/** @type {number} */ count) => `${((count * Number(part("cost").dataset.cents)) / 100).toFixed(2)} USD`;
+    part("cost").hidden = accounts === 0;
+    input("agreed").required = accounts > 0;
+    part("price").textContent =
+      `X charges ${dollars(1)} for each account that is read: ${about}${dollars(accounts)} for these. ` +
+      `Follows and followers cost far more, because each account in a list is charged too: ${dollars(1000)} for one list of 1,000.`;
   }
 
   /** @param {string} text @param {string} [state] @returns {void} */
@@ -135,15 +206,23 @@ class UploadForm {
   /** @returns {Promise<void>} */
   async start() {
     const questions = new FormData(find("upload-form", HTMLFormElement)).getAll("ask");
-    if (part("preview").hidden) return;
+    const file = this.#source?.file;
+    if (part("preview").hidden || !file) return;
     if (questions.length === 0) return this.#say("Please tick at least one question.", "failed");
+    const { replaces, nodeWorks } = this.#setting;
     const options = this.#options(this.#column.value);
     options.set("ask", questions.join(","));
     options.set("title", input("title").value);
+    if (input("details").checked) options.set("details", "true");
     this.#say("Adding the rows. Please keep this page open.", "waiting");
     try {
-      const name = await freeName(input("title").value);
-      await call("PUT", `/v1/datasets/${name}?${options}`, { body: this.#file });
+      if (replaces) {
+        options.set("replace", "true");
+        options.set("about", (await call("GET", `/v1/datasets/${replaces}`)).about);
+      }
+      const name = replaces || (await freeName(input("title").value));
+      await call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
+      isAskedToCheck.set(this.#hasBluesky && nodeWorks !== "true");
       location.assign(`/dashboard/datasets/${name}`);
     } catch (error) {
       this.#say(error instanceof Error ? error.message : "", "failed");
@@ -153,9 +232,14 @@ class UploadForm {
 
 /** @param {HTMLElement} section @returns {void} */
 export function enableUpload(section) {
-  const form = new UploadForm();
+  const form = new UploadForm(section.dataset);
   input("file").addEventListener("change", () => form.takeFile());
-  for (const id of ["sheet", "encoding"]) input(id).addEventListener("change", () => form.preview(""));
+  part("read").addEventListener("click", () => form.takePasted());
+  part("pasted").addEventListener("input", event => {
+    if (event instanceof InputEvent && ["insertFromPaste", "insertFromDrop"].includes(event.inputType)) form.takePasted();
+    else form.forget();
+  });
+  for (const id of ["sheet", "sheet-name", "encoding"]) part(id).addEventListener("change", () => form.preview(""));
   for (const id of ["column", "id-column"]) {
     part(id).addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
   }

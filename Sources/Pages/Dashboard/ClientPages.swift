@@ -8,10 +8,10 @@ struct ClientPages {
 
     func all() async throws -> DashboardPage {
         async let groups = visit.ifAvailable {
-            Self.groups(try await visit.items(of: .clientGroups))
+            try await self.groups(visit.items(of: .clientGroups))
         }
         async let sampling = visit.ifAvailable {
-            Self.sampling(try await visit.ask(.trust))
+            try await self.sampling(visit.ask(.trust))
         }
         async let invites = InviteSections(visit: visit).all()
         let clients = try await visit.paged("All volunteers", .clients, cursor: "clients", table: clients)
@@ -25,12 +25,15 @@ struct ClientPages {
         async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: self.reverts)
         async let results = visit.paged(
             "Results", .observations(of: id), cursor: "results", table: Self.results)
-        async let activity = visit.paged("Activity", .clientActivity(id), cursor: "activity", table: HTML.events)
-        let trusted = client.reliability?.trustedFor.map { HTML.pill("trusted: \($0)", "good") } ?? []
+        async let activity = visit.paged("Activity", .clientActivity(id), cursor: "activity") {
+            await HTML.events($0, visit)
+        }
+        let trusted =
+            client.reliability?.trustedFor.map { HTML.pill("trusted: \(PlainWords.service($0))", "good") } ?? []
         return try await DashboardPage(
             title: client.name,
             labels: [Self.state(client.state)] + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
-            sections: [buttons(for: client)] + Self.evidence(client) + [reverts, results, activity])
+            sections: [buttons(for: client)] + evidence(client) + [reverts, results, activity])
     }
 
     private func buttons(for client: Client) -> HTML {
@@ -48,64 +51,69 @@ struct ClientPages {
         return "<div class=\"buttons\">\(all)</div>"
     }
 
-    private static func evidence(_ client: Client) -> [HTML] {
+    private func evidence(_ client: Client) async -> [HTML] {
         let reliability = client.reliability ?? Reliability()
         let invite = client.invite.map { " with invite \($0)" } ?? ""
         return [
             """
-            <p class="none">Client \(client.id) registered on \(HTML.time(client.firstRegisteredAt))\(invite). \
+            <p class="none">Volunteer number \(client.id) joined on \(HTML.time(client.firstRegisteredAt))\(invite). \
             Last seen on \(HTML.time(client.lastAccessAt)).</p>
             """,
             client.reason.map { "<p>Reason: \($0)</p>" } ?? "",
             .tiles([
-                ("reliability", score(Agreement(compared: reliability.compared, agreed: reliability.agreed))),
+                ("reliability", Self.score(Agreement(compared: reliability.compared, agreed: reliability.agreed))),
                 ("compared", HTML.number(reliability.compared)),
                 ("agreed", HTML.number(reliability.agreed)),
                 (
                     "known answers right",
-                    ratio(Agreement(compared: reliability.knownCompared, agreed: reliability.knownAgreed))
+                    Self.ratio(Agreement(compared: reliability.knownCompared, agreed: reliability.knownAgreed))
                 ),
-                ("open disputes", HTML.number(reliability.disputed)), ("results", HTML.number(resultCount(client))),
+                ("open disputes", HTML.number(reliability.disputed)),
+                ("results", HTML.number(Self.resultCount(client))),
             ]),
             .section(
                 "Compared with",
-                agreements(
+                await agreements(
                     reliability.partners.map { ($0.client, Agreement(compared: $0.compared, agreed: $0.agreed)) })),
         ]
     }
 
-    private static func groups(_ groups: [ClientGroup]) -> HTML {
-        let heads = ["clients", "quarantined", "agreed with each other", "with others", "shared invites"]
+    private func groups(_ groups: [ClientGroup]) async -> HTML {
+        let names = await VolunteerNames(groups.prefix(Visit.rows).flatMap { $0.clients.prefix(Visit.rows) }, visit)
+        let heads = ["volunteers", "quarantined", "agreed with each other", "with others", "shared invites"]
         let table = HTML.table(heads, groups) { group in
-            let invites: [HTML] = group.invites.map { "\($0.invite) (\($0.clients) clients)" }
+            let invites: [HTML] = group.invites.map { "\($0.invite) (\($0.clients) volunteers)" }
             let hidden = group.clients.count - Visit.rows
-            var members = group.clients.prefix(Visit.rows).map(HTML.client)
+            var members = group.clients.prefix(Visit.rows).map(names.link)
             if hidden > 0 { members.append("and \(hidden) more") }
             return [
                 .wrapping(members + (group.majority ? [.pill("the larger camp", "")] : [])),
                 "\(group.quarantined) of \(group.clients.count)",
-                "\(ratio(Agreement(group.inside)))",
-                "\(ratio(Agreement(group.outside)))", invites.isEmpty ? "–" : .wrapping(invites),
+                "\(Self.ratio(Agreement(group.inside)))",
+                "\(Self.ratio(Agreement(group.outside)))", invites.isEmpty ? "–" : .wrapping(invites),
             ]
         }
         let note = HTML.note(
-            "These clients agree mostly with each other. They may be one person, or share a faulty checker.")
+            "These volunteers agree mostly with each other. They may be one person, or share a faulty checker.")
         return groups.isEmpty ? table : "\(table)\(note)"
     }
 
-    private static func sampling(_ totals: TrustTotals) -> HTML {
+    private func sampling(_ totals: TrustTotals) async -> HTML {
         guard !totals.services.isEmpty else {
-            return .section("Sampling", .note("No service uses sampled trust or known answers."))
+            return .section("Sampling", .note("No samples are checked."))
         }
-        let heads = ["service", "trusted clients", "known answers", "waiting for a second client", "for a third"]
+        let heads = [
+            "question", "trusted volunteers", "known answers", "waiting for a second volunteer", "for a third",
+        ]
         let services = HTML.table(heads, totals.services) {
             [
-                "\($0.service.text)", "\($0.trustedClients)", "\($0.knownUsers)", "\($0.awaitingSecond)",
+                "\(PlainWords.service($0.service.text))", "\($0.trustedClients)", "\($0.knownUsers)",
+                "\($0.awaitingSecond)",
                 "\($0.awaitingThird)",
             ]
         }
-        return
-            "\(HTML.section("Sampling", services))\(HTML.section("Least reliable", agreements(totals.leastReliable.map { ($0.client.description, $0.agreement) })))"
+        let least: HTML = await agreements(totals.leastReliable.map { ($0.client.description, $0.agreement) })
+        return "\(HTML.section("Sampling", services))\(HTML.section("Least reliable", least))"
     }
 
     private func clients(_ clients: [Client]) -> HTML {
@@ -115,7 +123,7 @@ struct ClientPages {
             let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
             let cells: [HTML] = [
-                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
+                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a>",
                 "\(Self.state(client.state)) \(client.vouched == true ? HTML.pill("vouched for", "good") : "")",
                 "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : " (\(Self.ratio(agreement)))")",
                 "\(Self.resultCount(client))", .time(client.lastAccessAt), buttons(for: client),
@@ -124,18 +132,21 @@ struct ClientPages {
         }
     }
 
-    private static func agreements(_ entries: [(client: String, agreement: Agreement)]) -> HTML {
-        .table(["client", "agreement", "agreed"], entries) {
-            [.client($0.client), "<b>\(score($0.agreement))</b>", "\(ratio($0.agreement))"]
+    private func agreements(_ entries: [(client: String, agreement: Agreement)]) async -> HTML {
+        let names = await VolunteerNames(entries.map(\.client), visit)
+        return .table(["volunteer", "agreement", "agreed"], entries) {
+            [names.link($0.client), "<b>\(Self.score($0.agreement))</b>", "\(Self.ratio($0.agreement))"]
         }
     }
 
     private static func results(_ items: [Detailed<ClientObservation>]) -> HTML {
-        .observations(items, "user") { .user($0.screenName) }
+        .observations(items, "account") { .user($0.screenName) }
     }
 
     private func reverts(_ reverts: [Revert]) -> HTML {
-        .table(["revert", "started", "shards done", "results", "users", "undone"], reverts, id: { "revert-\($0.id)" }) {
+        .table(
+            ["revert", "started", "parts done", "results", "accounts", "undone"], reverts, id: { "revert-\($0.id)" }
+        ) {
             let undo: HTML = .button("Undo", call: "POST /v1/reverts/\($0.id)/undo", about: "revert \($0.id)")
             return [
                 "\($0.id)", .time($0.startedAt), "\($0.shardsDone) of \($0.shards)",
@@ -161,10 +172,6 @@ struct ClientPages {
     private static func ratio(_ agreement: Agreement) -> String {
         agreement.compared == 0 ? "–" : "\(HTML.number(agreement.agreed)) of \(HTML.number(agreement.compared))"
     }
-}
-
-extension Client {
-    fileprivate var name: String { displayName ?? screenName }
 }
 
 extension Agreement {

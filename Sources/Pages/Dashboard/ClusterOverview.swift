@@ -7,11 +7,16 @@ struct ClusterOverview {
     let cluster: Cluster
 
     static func page(_ visit: Visit) async throws -> DashboardPage {
-        async let storage = visit.ifAvailable { Self.storage(try await visit.source.totals()) }
+        async let work = visit.ifAvailable {
+            async let counts = visit.ask(.counts())
+            let totals: WorkTotals = try await visit.source.totals()
+            return
+                "\(HTML.section("Storage", Self.storage(totals)))\(try await WorkOverview(totals, ofDM: counts).details)"
+        }
         let overview: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
         return DashboardPage(
             title: "Cluster", labels: overview.status,
-            sections: overview.sections + [.section("Storage", try await storage)])
+            sections: overview.sections + [try await work])
     }
 
     private static func storage(_ totals: WorkTotals) -> HTML {
@@ -23,7 +28,14 @@ struct ClusterOverview {
         ])
     }
 
-    var status: [HTML] {
+    /// For the first page, which is silent while all is well.
+    var troubles: [HTML] {
+        guard !cluster.healthy || cluster.underReplicated > 0 else { return [] }
+        let text: String = cluster.healthy ? "some data has too few copies" : "not healthy"
+        return [.pill(text, cluster.healthy ? "busy" : "bad"), #"<a href="/dashboard/cluster">See the cluster</a>"#]
+    }
+
+    private var status: [HTML] {
         [
             .pill(cluster.healthy ? "healthy" : "not healthy", cluster.healthy ? "good" : "bad"),
             .pill(cluster.balanced ? "balanced" : "not balanced", cluster.balanced ? "good" : "busy"),

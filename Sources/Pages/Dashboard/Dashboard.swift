@@ -2,20 +2,49 @@ import API
 import HTTPServer
 import Values
 
+/// What the console must know about its node.
+package struct ConsoleSetup: Sendable {
+    /// Where the pages look accounts up, and where they resolve short links.
+    let bluesky: WebAddress
+    let shortLinks: WebAddress
+    /// Whether the node checks Bluesky accounts by itself.
+    let hasOwnVolunteer: Bool
+
+    package init(bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool) {
+        (self.bluesky, self.shortLinks, self.hasOwnVolunteer) = (bluesky, shortLinks, hasOwnVolunteer)
+    }
+
+    /// The same for scripts.
+    var attributes: HTML {
+        "data-bluesky=\"\(bluesky.base)\" data-short-links=\"\(shortLinks.base)\" data-node-works=\"\(String(hasOwnVolunteer))\""
+    }
+}
+
 /// The console: the pages for operators. They are rendered on the node. Their scripts make changes through the API.
 package enum Dashboard {
-    package static func pages(bluesky: WebAddress) -> [WebPage] {
+    package static func pages(_ setup: ConsoleSetup) -> [WebPage] {
         let search: QueryParameter = QueryParameter(
             "q", .text(.length(0...1000)), "a name, its beginning, or a profile's address")
         let service: QueryParameter = QueryParameter("service", .text(.serviceName), "dm on each platform if not given")
+        let replace = QueryParameter("replace", .text(.length(1...32)), "the dataset whose file is corrected")
+        let groupHosts: [WebAddress] = [setup.bluesky, setup.shortLinks]
         return [
-            page("/", "The dashboard") { try await overview($0) },
+            page("/", "The dashboard", asking: groupHosts) { try await overview($0, setup) },
             page("/dashboard/cluster", "Nodes, shards and storage") { try await ClusterOverview.page($0) },
-            page("/dashboard/datasets", "The datasets, and a form for a new one", cursors: ["datasets"]) {
-                try await DatasetPages(visit: $0).all()
+            page(
+                "/dashboard/datasets", "The datasets, and a form for a new one", query: [replace],
+                cursors: ["datasets"], asking: groupHosts
+            ) {
+                try await DatasetPages(visit: $0, setup: setup).all()
             },
-            page("/dashboard/datasets/{name}", "A dataset's progress and answers", bluesky: bluesky) {
-                try await DatasetPages(visit: $0).dataset($0.path(), bluesky: bluesky)
+            page(
+                "/dashboard/datasets/{name}", "A dataset's progress and answers", query: DatasetPages.viewParameters,
+                asking: [setup.bluesky]
+            ) {
+                try await DatasetPages(visit: $0, setup: setup).dataset($0.path())
+            },
+            page("/dashboard/duties", "Removing a person, backups and organisers") {
+                try await DutyPages(visit: $0).all()
             },
             page("/dashboard/users", "Search for users", query: [search, service], cursors: ["users"]) {
                 try await UserPages(visit: $0).search()
@@ -41,10 +70,12 @@ package enum Dashboard {
         ]
     }
 
-    /// - Parameter cursors: a query parameter for each paged section.
+    /// - Parameters:
+    ///   - cursors: a query parameter for each paged section.
+    ///   - hosts: those that the page may call besides its node.
     private static func page(
         _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
-        bluesky: WebAddress? = nil,
+        asking hosts: [WebAddress] = [],
         content: @escaping @Sendable (Visit) async throws -> DashboardPage
     ) -> WebPage {
         let cursors: [QueryParameter] = cursors.map {
@@ -59,7 +90,7 @@ package enum Dashboard {
             } catch let problem as HTTPProblem where problem.slug == .notFound {
                 (status, page.sections) = (404, [.note(problem.detail)])
             }
-            return page.answer(status, isSignedIn: visit.source.isSignedIn, bluesky: bluesky)
+            return page.answer(status, isSignedIn: visit.source.isSignedIn, asking: hosts)
         }
     }
 
@@ -75,13 +106,13 @@ package enum Dashboard {
             sections: (reasons + ["Send an operator's token to see more."]).map(HTML.note))
     }
 
-    private static func overview(_ visit: Visit) async throws -> DashboardPage {
+    private static func overview(_ visit: Visit, _ setup: ConsoleSetup) async throws -> DashboardPage {
         async let work = visit.ifAvailable {
             async let counts = visit.ask(.counts())
-            return "\(try await WorkOverview(visit.source.totals(), ofDM: counts).sections)"
+            return "\(try await WorkOverview(visit.source.totals(), ofDM: counts).summary)"
         }
-        async let datasets = DatasetPages(visit: visit).summary()
+        async let datasets = DatasetPages(visit: visit, setup: setup).summary()
         let cluster: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
-        return try await DashboardPage(title: "Overview", labels: cluster.status, sections: [datasets, work])
+        return try await DashboardPage(title: "Start", labels: cluster.troubles, sections: [datasets, work])
     }
 }

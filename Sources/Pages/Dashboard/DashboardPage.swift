@@ -15,17 +15,17 @@ struct DashboardPage {
     var isLive: Bool = true
 
     private static let places: KeyValuePairs<String, String> = [
-        "/": "Overview", "/dashboard/datasets": "Datasets", "/dashboard/clients": "Volunteers",
-        "/dashboard/users": "Accounts", "/dashboard/cluster": "Cluster",
+        "/": "Start", "/dashboard/datasets": "Datasets", "/dashboard/clients": "Volunteers",
+        "/dashboard/users": "Accounts", "/dashboard/duties": "Duties", "/dashboard/cluster": "Cluster",
     ]
 
     /// - Parameters:
     ///   - isSignedIn: `nil` for a page that does not know its visitor, and so has no menu.
-    ///   - bluesky: where the page may look accounts up.
-    func answer(_ status: Int, isSignedIn: Bool? = nil, bluesky: WebAddress? = nil) -> Answer {
+    ///   - hosts: those that the page may call besides its node.
+    func answer(_ status: Int, isSignedIn: Bool? = nil, asking hosts: [WebAddress] = []) -> Answer {
         let policy: String = """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
-            connect-src 'self'\(bluesky.map { " \($0.origin)" } ?? ""); base-uri 'none'; form-action 'self'; frame-ancestors 'none'
+            connect-src 'self'\(Set(hosts.map { " \($0.origin)" }).sorted().joined()); base-uri 'none'; form-action 'self'; frame-ancestors 'none'
             """
         return Answer.text(
             status, "text/html; charset=utf-8", Array(html(menu: isSignedIn.map(menu) ?? "").markup.utf8)
@@ -49,7 +49,8 @@ struct DashboardPage {
         <!doctype html><html lang="en"><head><meta charset="utf-8">
         <meta name="viewport" content="width=device-width, initial-scale=1"><title>\(title) · dmcheck</title>
         <link rel="icon" href="/assets/icon.svg"><link rel="stylesheet" href="/assets/style.css">
-        <link rel="stylesheet" href="/assets/console.css"><script type="module" src="/assets/console.js"></script></head>
+        <link rel="stylesheet" href="/assets/console.css"><link rel="stylesheet" href="/assets/dataset.css">
+        <link rel="stylesheet" href="/assets/picture.css"><script type="module" src="/assets/console.js"></script></head>
         <body><header><span class="brand"><img src="/assets/icon.svg" alt="">dmcheck</span>\(menu)</header>
         <main\(isLive ? " data-live" : "")><div class="title"><h1>\(title)</h1>\(labels)</div>
         <p id="notice" role="alert" data-own></p>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>

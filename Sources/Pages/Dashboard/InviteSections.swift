@@ -11,12 +11,14 @@ struct InviteSections {
         let turnsOn: HTML =
             settings?.publicPage == false ? "<p class=\"note\">This turns the page for volunteers on.</p>" : ""
         return """
-            <section id="inviting" class="card half" data-own><h2>Invite friends</h2><form id="invite-form"><div class="fields">
+            <section id="inviting" class="card half" data-own><h2>Invite friends</h2><form id="invite-form">
+            <label for="asker">Who is asking? Your friends read this first.</label>
+            <input id="asker" type="text" maxlength="200" required value="\(settings?.publicTitle ?? "")"><div class="fields">
             <div><label for="uses">People</label><input id="uses" type="number" min="1" max="\(String(CommonLimits.usesPerInvite))" value="20" required></div>
             <div><label for="days">Days</label><input id="days" type="number" min="1" max="\(String(CommonLimits.tokenSeconds / 86_400))" value="7" required></div></div>
-            <label class="check"><input id="vouch" type="checkbox">I vouch for them</label>
+            <label class="check"><input id="vouch" type="checkbox">I vouch for them: their answers count at once</label>
             <div class="buttons"><button>Make a link</button></div>\(turnsOn)</form>
-            <div id="invite" hidden><label for="link">The link, for a browser or for dmcheck work</label><div class="controls">
+            <div id="invite" hidden><label for="link">The link to send</label><div class="controls">
             <input id="link" type="text" readonly><button id="copy" type="button" class="quiet">Copy</button></div>
             <ul id="invite-notes" class="note"></ul></div></section>
             """
@@ -34,7 +36,9 @@ struct InviteSections {
                     "\($0.id)", .pill($0.state == "usedUp" ? "used up" : $0.state, $0.state == "open" ? "good" : ""),
                     "\($0.used) of \($0.uses)", .time($0.expiresAt), $0.vouch ? "yes" : "no",
                     $0.state == "open"
-                        ? .button("Withdraw", call: "DELETE /v1/invites/\($0.id)", about: "invite \($0.id)") : "",
+                        ? .button(
+                            "Withdraw", call: "DELETE /v1/invites/\($0.id)", action: "withdraw",
+                            about: "invite \($0.id)") : "",
                 ]
             }
         }

@@ -24,7 +24,8 @@ extension Visit {
     ///   - cursor: the query parameter that holds the section's cursor.
     ///   - others: other parameters for the links, each followed by `&`.
     func paged<Item>(
-        _ title: String, _ listing: Call<Page<Item>>, cursor: String, query others: String = "", table: ([Item]) -> HTML
+        _ title: String, _ listing: Call<Page<Item>>, cursor: String, query others: String = "",
+        table: ([Item]) async -> HTML
     ) async throws -> HTML {
         let content: HTML = try await ifAvailable {
             let page: Page<Item> = try await ask(listing.asking("limit", Self.rows).asking("cursor", query[cursor]))
@@ -32,7 +33,7 @@ extension Visit {
             if let next = page.nextCursor {
                 links.append("<a rel=\"next\" href=\"?\(others)\(cursor)=\(next)#\(cursor)\">Next page</a>")
             }
-            let rows: HTML = page.items.isEmpty && !links.isEmpty ? .note("none on this page") : table(page.items)
+            let rows: HTML = page.items.isEmpty && !links.isEmpty ? .note("none on this page") : await table(page.items)
             return "\(rows)<p class=\"links\">\(links)</p>"
         }
         return "<section id=\"\(cursor)\" class=\"card\"><h2>\(title)</h2>\(content)</section>"
@@ -48,11 +49,6 @@ extension Visit {
 extension HTML {
     static func user(_ name: String) -> HTML { "<a href=\"/dashboard/users/\(name)\">\(name)</a>" }
 
-    static func client(_ id: String) -> HTML { "<a href=\"/dashboard/clients/\(id)\">\(id)</a>" }
-
-    /// The style shortens the id. A click selects all of it.
-    static func lease(_ id: String) -> HTML { "<code class=\"lease\" title=\"\(id)\">\(id)</code>" }
-
     static func time(_ time: Date) -> HTML { "\(String(Timestamp(time).text.prefix(19)).replacing("T", with: " "))" }
 
     static func validTo(_ end: Date?) -> HTML { end.map(time) ?? pill("current", "good") }
@@ -61,13 +57,15 @@ extension HTML {
         var fields: [String: JSONValue] = more
         fields["flags"] = flags.map { .string($0.joined(separator: " ")) }
         return
-            "<b>\(verdict)</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields.isEmpty ? "" : details(fields))"
+            "<b>\(PlainWords.verdict(verdict))</b>\(conditional ? " (follows the checker)" as HTML : "")\(fields.isEmpty ? "" : details(fields))"
     }
 
     private static func details(_ details: [String: JSONValue]) -> HTML {
         wrapping(
             details.sorted { $0.key < $1.key }.map { name, value -> HTML in
-                if case .integer(let number) = value { "\(name): \(Int(number))" } else { "\(name): \(value.text)" }
+                let label: String = PlainWords.phrase(name)
+                if case .integer(let number) = value { return "\(label): \(Int(number))" }
+                return "\(label): \(name == "verdict" ? PlainWords.verdict(value.text) : value.text)"
             })
     }
 
@@ -75,25 +73,31 @@ extension HTML {
     static func observations(_ items: [Detailed<ClientObservation>], _ head: String, party: (ClientObservation) -> HTML)
         -> HTML
     {
-        table([head, "service", "result", "status", "time", "lease", "note"], items) { item in
+        table([head, "question", "result", "status", "time", "note"], items) { item in
             let status: HTML =
                 item.status == "unused" ? "unused" : pill(item.status, item.status == "current" ? "good" : "bad")
             return [
-                party(item.base), "\(item.service)",
+                party(item.base), "\(PlainWords.service(item.service))",
                 verdict(item.verdict, conditional: item.followsChecker, flags: item.flags, item.details), status,
-                time(item.at), lease(item.lease), item.note.map { wrapping(["\($0)"]) } ?? "",
+                time(item.at), item.note.map { wrapping(["\($0)"]) } ?? "",
             ]
         }
     }
 
-    static func events(_ events: [Event]) -> HTML {
-        table(["time", "event", "service", "client", "lease", "details"], events) { event in
+    static func events(_ events: [Event], _ visit: Visit) async -> HTML {
+        let names = await VolunteerNames(events.compactMap { $0.fields["client"]?.text }, visit)
+        return table(["time", "event", "question", "volunteer", "details"], events) { event in
             var rest: [String: JSONValue] = event.fields
+            rest["lease"] = nil
+            // An operator's reason for a quarantine is her own text.
+            if event.kind != "quarantined" {
+                rest["reason"] = rest["reason"].map { .string(PlainWords.phrase($0.text)) }
+            }
             func column(_ name: String, _ show: (String) -> HTML) -> HTML {
                 rest.removeValue(forKey: name).map { show($0.text) } ?? ""
             }
-            let named: [HTML] = [column("service") { "\($0)" }, column("client", client), column("lease", lease)]
-            return [time(event.at), "\(event.kind)"] + named + [details(rest)]
+            let named: [HTML] = [column("service") { "\(PlainWords.service($0))" }, column("client", names.link)]
+            return [time(event.at), "\(PlainWords.phrase(event.kind))"] + named + [details(rest)]
         }
     }
 }

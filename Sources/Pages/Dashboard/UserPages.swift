@@ -20,11 +20,11 @@ struct UserPages {
         let services = try await visit.items(of: .services)
         func query(_ service: String?) -> String { "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") }
         let choices = ([nil] + services.map(\.name)).map { (other: String?) -> HTML in
-            let label = other ?? "dm on each platform"
+            let label = other.map(PlainWords.service) ?? PlainWords.question("dm")
             return other == service ? "<b>\(label)</b>" : "<a href=\"?\(query(other))\">\(label)</a>"
         }
         let found = try await visit.paged(
-            prefix.isEmpty ? "All users" : "Names that begin with \(prefix)",
+            prefix.isEmpty ? "All accounts" : "Names that begin with \(prefix)",
             .users(service: service, prefix: prefix.isEmpty ? nil : prefix), cursor: "users",
             query: query(service) + "&",
             table: Self.users)
@@ -47,20 +47,22 @@ struct UserPages {
         do {
             record = try await visit.ask(.user(name.folded, partial: true))
         } catch let problem as HTTPProblem where problem.slug == .notFound {
-            let note = HTML.note("This name is not a user here. It can only appear in the lists of other users.")
+            let note = HTML.note("Nobody has asked about this account. It can only appear in the lists of others.")
             return DashboardPage(title: name.folded, sections: [note, try await relations(of: name, .in)])
         }
         async let reports = visit.ifAvailable { try await observations(of: record) }
         async let outgoing = relations(of: name, .out)
         async let incoming = relations(of: name, .in)
-        async let events = visit.paged("Events", .userEvents(name.folded), cursor: "events", table: HTML.events)
+        async let events = visit.paged("Events", .userEvents(name.folded), cursor: "events") {
+            await HTML.events($0, visit)
+        }
         return try await DashboardPage(
             title: name.folded,
             labels: (record.possiblyRenamed == true ? [.pill("possibly renamed", "busy")] : [])
                 + (record.currentName.map { [.pill("now \($0)", "busy")] } ?? []),
             sections: [
-                Self.summary(record), .section("Verdicts", Self.verdicts(record.verdicts)),
-                .section("Origin: what clients reported", reports), .section("Tasks", Self.tasks(record.tasks)),
+                Self.summary(record), .section("Verdicts", verdicts(record.verdicts)),
+                .section("What volunteers reported", reports), .section("Questions", Self.tasks(record.tasks)),
                 outgoing,
                 incoming, events,
             ])
@@ -71,22 +73,24 @@ struct UserPages {
         for task in record.tasks {
             items += try await visit.source.observations(of: record.screenName, in: task.service)
         }
-        return .observations(items.sorted { $0.at > $1.at }, "client") { .client($0.client) }
+        let names = await VolunteerNames(items.map(\.base.client), visit)
+        return .observations(items.sorted { $0.at > $1.at }, "volunteer") { names.link($0.client) }
     }
 
     private func relations(of name: ScreenName, _ direction: RelationDirection) async throws -> HTML {
         let title: String =
             switch direction {
-            case .out: "Relations: in this user's lists"
-            case .in: "Relations: lists that contain this user"
+            case .out: "In this account's lists"
+            case .in: "Lists that contain this account"
             }
         let word: String = direction.rawValue
         return try await visit.paged(title, .relations(of: name.folded, direction: word), cursor: word) { relations in
-            .table(["user", "service", "from", "until", "client", "lease"], relations) {
+            let names = await VolunteerNames(relations.map(\.client), visit)
+            return .table(["account", "question", "from", "until", "volunteer"], relations) {
                 [
-                    .user($0.screenName), "\($0.service)", .time($0.validFrom), .validTo($0.validTo),
-                    .client($0.client),
-                    .lease($0.lease),
+                    .user($0.screenName), "\(PlainWords.service($0.service))", .time($0.validFrom),
+                    .validTo($0.validTo),
+                    names.link($0.client),
                 ]
             }
         }
@@ -99,25 +103,31 @@ struct UserPages {
     }
 
     private static func users(_ users: [UserRow]) -> HTML {
-        .table(["user", "state", "account id"], users) {
-            [.user($0.screenName), "\($0.state)", "\($0.accountID ?? "–")"]
+        .table(["account", "state", "id"], users) {
+            [.user($0.screenName), "\(PlainWords.state(ofTask: $0.state))", "\($0.accountID ?? "–")"]
         }
     }
 
-    private static func verdicts(_ verdicts: [Detailed<VerdictPeriod>]) -> HTML {
-        .table(["service", "verdict", "from", "until", "clients"], verdicts.sorted { $0.validFrom > $1.validFrom }) {
+    private func verdicts(_ verdicts: [Detailed<VerdictPeriod>]) async -> HTML {
+        let names = await VolunteerNames(verdicts.flatMap(\.base.clients), visit)
+        return .table(
+            ["question", "verdict", "from", "until", "volunteers"], verdicts.sorted { $0.validFrom > $1.validFrom }
+        ) {
             [
-                "\($0.service)", .verdict($0.verdict, conditional: $0.conditional, flags: $0.flags, $0.details),
+                "\(PlainWords.service($0.service))",
+                .verdict($0.verdict, conditional: $0.conditional, flags: $0.flags, $0.details),
                 .time($0.validFrom),
-                .validTo($0.validTo), .wrapping($0.clients.map(HTML.client)),
+                .validTo($0.validTo), .wrapping($0.clients.map(names.link)),
             ]
         }
     }
 
     private static func tasks(_ tasks: [UserRecord.Task]) -> HTML {
-        .table(["service", "state", "priority", "attempt"], tasks) { task in
-            let state: HTML = task.reason.map { .pill("failed: \($0)", "bad") } ?? "\(task.state)"
-            return ["\(task.service)", state, "\(task.priority ?? "")", "\(task.attempt ?? 0)"]
+        .table(["question", "state", "priority", "attempt"], tasks) { task in
+            let state: HTML =
+                task.reason.map { .pill("failed: \(PlainWords.phrase($0))", "bad") }
+                ?? "\(PlainWords.state(ofTask: task.state))"
+            return ["\(PlainWords.service(task.service))", state, "\(task.priority ?? "")", "\(task.attempt ?? 0)"]
         }
     }
 }

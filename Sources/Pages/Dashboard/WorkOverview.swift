@@ -23,12 +23,19 @@ struct WorkOverview {
         }
     }
 
-    var sections: [HTML] {
-        [
-            "<section class=\"card\"><h2>\(heading)</h2>\(progress)\(otherWork)\(figures)</section>", waiting,
-            "<section class=\"card half\"><h2>Verdicts</h2>\(verdicts)</section>",
-            "<section class=\"card half\"><h2>Volunteers</h2>\(clients)</section>", byService, discovery,
+    /// For the first page.
+    var summary: [HTML] {
+        let checked: HTML =
+            marked == 0 ? "" : "<p class=\"none\">In all lists, \(counts.done) of \(marked) accounts are checked.</p>"
+        return [
+            "<section class=\"card half\"><h2>Verdicts</h2>\(checked)\(verdicts)</section>",
+            "<section class=\"card half\"><h2>Volunteers</h2>\(clients)</section>",
         ]
+    }
+
+    /// For the page about the cluster.
+    var details: [HTML] {
+        [.section(heading, "\(progress)\(otherWork)\(figures)"), waiting, byService, discovery]
     }
 
     private var isAboutDM: Bool {
@@ -124,7 +131,7 @@ struct WorkOverview {
 
     private var verdicts: HTML {
         .shares(
-            Values.Verdict.allCases.map { ($0.name, counts.byVerdict[$0.name] ?? 0, "done") },
+            Values.Verdict.allCases.map { (PlainWords.verdict($0.name), counts.byVerdict[$0.name] ?? 0, "done") },
             of: counts.byVerdict.values.reduce(0, +))
     }
 

@@ -9,6 +9,7 @@ extension GraphFormat {
         case .graphml: "application/graphml+xml"
         case .csv: TableFormat.csv.contentType
         case .ndjson: TableFormat.ndjson.contentType
+        case .html: "text/html; charset=utf-8"
         }
     }
 }
@@ -68,7 +69,7 @@ package struct GraphWriter: Sendable {
         self.format = format
         attributeCount = attributes.count
         switch format {
-        case .ndjson: break
+        case .ndjson, .html: break
         case .csv: header = Array("Source,Target\n".utf8)
         case .graphml:
             header += #"<?xml version="1.0" encoding="UTF-8"?>"#.utf8
@@ -106,6 +107,7 @@ package struct GraphWriter: Sendable {
     package func edge(from source: String, to target: String, into bytes: inout [UInt8]) {
         switch format {
         case .csv: bytes.append(row: [Cell(source), Cell(target)], width: 2, separator: .comma)
+        case .html: preconditionFailure("a picture is made of the whole graph, and not in pieces")
         case .ndjson:
             bytes.append(object: [Cell(source), Cell(target)], keys: ["source", "target"])
             bytes.append(.lineFeed)

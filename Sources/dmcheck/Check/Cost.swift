@@ -23,15 +23,9 @@ struct Cost {
             throw ValidationError(
                 "\(text); to agree, give --limit N, the most accounts to read, also in lists: --limit \(max(1, reads))")
         }
-        while true {
-            _ = Terminal.writeAll(Array("dmcheck: \(text). Go on? [y/n] ".utf8), to: STDERR_FILENO)
-            switch readLine()?.trimmingCharacters(in: .whitespaces).lowercased() {
-            case "y", "yes": return
-            case "n", "no", nil:
-                throw CommandFailure(
-                    "nothing was checked; --limit N checks a part of the accounts on \(platform.definition.title)")
-            default: continue
-            }
+        guard Terminal.agrees(to: "\(text). Go on?") else {
+            throw CommandFailure(
+                "nothing was checked; --limit N checks a part of the accounts on \(platform.definition.title)")
         }
     }
 }

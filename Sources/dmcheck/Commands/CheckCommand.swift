@@ -41,7 +41,9 @@ struct CheckCommand: AsyncParsableCommand {
     @OptionGroup var verdicts: VerdictChoice
 
     @Option(
-        help: ArgumentHelp("Who follows whom: .graphml, or .csv for the edges.", valueName: "file"), completion: .file()
+        help: ArgumentHelp(
+            "Who follows whom: .graphml, .html for a picture, or .csv for the edges.", valueName: "file"),
+        completion: .file()
     )
     var graph: String?
 

@@ -68,7 +68,7 @@ struct XLoginCommand: AsyncParsableCommand {
         Terminal.output(
             json
                 ? try JSONValue.object(["tokenFile": .string(checkerTokenFile)]).line
-                : "Logged in. Give dmcheck work these options: --checker x --checker-token-file \(checkerTokenFile.shellWord)"
+                : "Logged in. Give dmcheck work these options: --checker x --checker-token-file \(checkerTokenFile.shellWord) --limit 100"
         )
     }
 

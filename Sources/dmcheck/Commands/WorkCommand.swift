@@ -113,6 +113,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     func run() async throws {
         let environment = ProcessInfo.processInfo.environment
+        try confirmCost()
         let access = try await volunteer.open(node)
         // Scripts that name a node on loopback expect the demo. Everybody else has to ask for made-up verdicts.
         let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
@@ -127,6 +128,21 @@ struct WorkCommand: AsyncParsableCommand {
         } catch {
             await checker.close()
             throw error
+        }
+    }
+
+    /// Without a limit, a paying volunteer is asked on a terminal. Elsewhere it is only warned, so that scripts keep working.
+    private func confirmCost() throws {
+        guard let terms = checker?.platform, terms.centsPerUser > 0, limit == nil, limitPerDay == nil else { return }
+        let price = String(format: "%.2f USD", Double(terms.centsPerUser) / 100)
+        let risk: String =
+            "\(terms.platform.definition.title) charges you \(price) for each account that is read, also in a list, and "
+            + "nothing limits how many; --limit N and --limit-per-day N do"
+        guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else {
+            return Terminal.printError("dmcheck: warning: \(risk)")
+        }
+        guard Terminal.agrees(to: "\(risk). Go on without a limit?") else {
+            throw CommandFailure("nothing was checked; give --limit N")
         }
     }
 

@@ -20,6 +20,15 @@ package enum Terminal {
     /// Writes a line to standard output, or several.
     package static func output(_ line: String) { put(line + "\n") }
 
+    /// Asks on standard error until the answer is yes or no. The end of the input is no.
+    static func agrees(to question: String) -> Bool {
+        while true {
+            _ = writeAll(Array("dmcheck: \(question) [y/n] ".utf8), to: STDERR_FILENO)
+            let answer: String = readLine()?.trimmingCharacters(in: .whitespaces).lowercased() ?? "n"
+            if ["y", "yes", "n", "no"].contains(answer) { return answer.hasPrefix("y") }
+        }
+    }
+
     /// Writes text to standard output.
     static func put(_ text: String) { output(Array(text.shown(keepingLines: true).utf8)) }
 

@@ -24,6 +24,7 @@ package struct StartSettings: Hashable, Sendable {
     package var replicas: Int
     package var memory: Int
     package var blueskyURL: String?
+    package var blueskyLinkURL: String?
     package var insecureHTTP: Bool
     /// Peer addresses of members, `HOST:PORT`; none: an empty folder founds a cluster.
     package var join: [String]
@@ -41,7 +42,8 @@ package struct StartSettings: Hashable, Sendable {
 
     private static let keys: Set = [
         "data", "name", "http", "peer", "advertise", "zone", "weight", "shards", "replicas", "insecureHTTP", "join",
-        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "httpCertificate", "httpKey", "memory",
+        "joinTokenFile", "trustedProxy", "protectPages", "blueskyURL", "blueskyLinkURL", "httpCertificate", "httpKey",
+        "memory",
         "publicURL", "work", "expect", "clusterSecretFile", "operatorTokenFile",
     ]
 
@@ -78,6 +80,7 @@ package struct StartSettings: Hashable, Sendable {
         replicas = try await reader.number("replicas", in: CommonLimits.replicaCounts) ?? 3
         memory = try await reader.number("memory", in: CommonLimits.memoryBudgets) ?? CommonLimits.usualMemoryBudget
         blueskyURL = try await reader.text("blueskyURL")
+        blueskyLinkURL = try await reader.text("blueskyLinkURL")
         insecureHTTP = try await reader.flag("insecureHTTP") ?? false
         join = Self.addresses(in: try await reader.texts("join") ?? [])
         expect = try await reader.number("expect", in: Self.expectable)
@@ -219,6 +222,13 @@ extension StartSettings {
             }
             configuration.bluesky = address
         }
+        if let blueskyLinkURL, !blueskyLinkURL.isEmpty {
+            guard let address = WebAddress(blueskyLinkURL) else {
+                throw CommandFailure("blueskyLinkURL is '\(blueskyLinkURL)'; write it as \(WebAddress.rule)")
+            }
+            configuration.shortLinks = address
+        }
+        configuration.hasOwnVolunteer = work
         configuration.publicURL = try publicURL.map {
             guard let address = Self.publicAddress($0) else {
                 throw CommandFailure("publicURL is '\($0)'; write it as \(Self.publicRule)")

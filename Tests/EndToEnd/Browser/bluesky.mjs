@@ -1,4 +1,4 @@
-// A stand-in for Bluesky's public API, written from the lexicons of getProfile, getProfiles, getFollows and getFollowers.
+// A stand-in for Bluesky's public API, written from the lexicons of getProfile(s), getFollows, getFollowers, getList and getStarterPack.
 
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -29,6 +29,8 @@ export class BlueskyStandIn {
   times = [];
   /** The next answers to browsers, each `[status, text, headers]`. */
   faults = [];
+  /** Those of the one list, whose key is `list`. A starter pack has it, and has the short link `/go/Pack`. */
+  members = [];
   #byActor = new Map();
   #gate = null;
   server = createServer((request, response) => this.#serve(request, response));
@@ -74,7 +76,19 @@ export class BlueskyStandIn {
     return [200, { [key]: all.slice(start, end).map(profile), cursor: goesOn ? String(end) : undefined }];
   }
 
+  #listPage(searchParams) {
+    if (!/^at:\/\/did:.*\/list$/.test(searchParams.get("list"))) return [400, { error: "InvalidRequest", message: "List not found" }];
+    const start = Number(searchParams.get("cursor"));
+    const end = start + Number(searchParams.get("limit"));
+    const items = this.members.slice(start, end).map(member => ({ subject: profile(member) }));
+    return [200, { list: { name: "A pack", listItemCount: this.members.length }, items, cursor: end < this.members.length ? String(end) : undefined }];
+  }
+
   #answer({ pathname, searchParams }) {
+    const owner = this.accounts[1]?.did;
+    if (pathname === "/go/Pack") return [200, { url: `https://bsky.app/start/${owner}/pack` }];
+    if (pathname.endsWith("getStarterPack")) return [200, { starterPack: { list: { uri: `at://${owner}/app.bsky.graph.list/list` } } }];
+    if (pathname.endsWith("getList")) return this.#listPage(searchParams);
     if (pathname.includes("graph.")) return this.#page(pathname.endsWith("getFollows") ? "follows" : "followers", searchParams);
     const asked = answers.filter(({ user }) => [...searchParams.values()].includes(user.toLowerCase()));
     const alone = asked.findLast(row => row.failsBatch || searchParams.has("actor"));

@@ -67,7 +67,7 @@ export class Chromium {
     for (const domain of ["Runtime", "Log", "Page"]) await tab.send(`${domain}.enable`);
     await tab.send("Page.addScriptToEvaluateOnNewDocument", { source: preparation });
     await tab.send("Page.navigate", { url });
-    await until(`${url} is loaded`, () => tab.evaluate("location.host && document.readyState === 'complete'"));
+    await until(`${url} is loaded`, () => tab.evaluate("location.href !== 'about:blank' && document.readyState === 'complete'"));
     return tab;
   }
 
@@ -95,9 +95,15 @@ class Tab {
     });
   }
 
+  /** A page shows its controls before its scripts have run. */
+  #waitFor(selector) {
+    const probe = `document.readyState === "complete" && document.querySelector(${JSON.stringify(selector)}).checkVisibility()`;
+    return until(`${selector} is there`, () => this.evaluate(probe));
+  }
+
   /** Clicks as a mouse would, so the element also gets the focus. */
   async click(selector) {
-    await until(`${selector} is there`, () => this.evaluate(`document.querySelector(${JSON.stringify(selector)}).checkVisibility()`));
+    await this.#waitFor(selector);
     await this.evaluate(`{ const found = document.querySelector(${JSON.stringify(selector)}); found.focus(); found.click(); }`);
   }
 
@@ -111,6 +117,7 @@ class Tab {
   }
 
   async choose(selector, file) {
+    await this.#waitFor(selector);
     const { result } = await this.send("Runtime.evaluate", { expression: `document.querySelector(${JSON.stringify(selector)})` });
     await this.send("DOM.setFileInputFiles", { objectId: result.objectId, files: [file] });
   }

@@ -41,11 +41,13 @@ export async function checkDashboard(browser, base, call, checkLayout) {
   await prepare(call);
   const tab = await browser.open(base);
   const click = selector => tab.evaluate(`document.querySelector('${selector}').click()`);
-  await tab.shows("main", /over dailyBudget.*\s+followings\s+[1-9]/);
+  await tab.shows("main", /Accepts messages\s+[1-9]/);
   await checkLayout(tab, "overview");
+  await click('nav a[href$="/cluster"]');
+  await tab.shows("main", /over dailyBudget.*\s+followings\s+[1-9]/);
 
   await click('a[href$="/clients"]');
-  await tab.shows("main", /201\s+202\s+\d of 2[^(]+\(2 clients\)/);
+  await tab.shows("main", /helper201\s+helper202\s+\d of 2[^(]+\(2 volunteers\)/);
   await checkLayout(tab, "clients");
   await click('a[href$="/201"]');
   await tab.shows("main", /compared with[^]+202\s+100\.0%/i);

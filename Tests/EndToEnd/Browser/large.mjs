@@ -20,13 +20,16 @@ step("a filter searches for the last row");
 const browser = openBrowser();
 const tab = await browser.open(`${base}/dashboard/datasets/large`);
 await signIn(tab, token);
-await tab.shows("#found", /Rows 1 to 25/);
+await tab.shows("#rows", /Person 24/);
+step("the first rows are shown");
+await tab.shows("#found", /1,000,000 rows/);
+step("the rows are counted");
 await tab.evaluate("performance.clearResourceTimings()");
 await tab.fill("#search", `person ${rows - 1}`);
-await tab.shows("#found", /Searching/);
+await tab.shows("#found", /Going through/);
 const pages = ["", "/datasets", "/datasets/large", "/clients", "/users", "/users/user7.example.com", "/cluster"];
 const slowest = new Map(pages.map(page => [page ? `/dashboard${page}` : "/", 0]));
-while (await tab.evaluate("document.querySelector('#found').innerText.startsWith('Searching')")) {
+while (await tab.evaluate("document.querySelector('#found').innerText.startsWith('Going through')")) {
   for (const [path, before] of slowest) {
     const start = performance.now();
     const answer = await fetch(base + path, { headers });
@@ -36,8 +39,8 @@ while (await tab.evaluate("document.querySelector('#found').innerText.startsWith
 }
 await tab.shows("#rows", new RegExp(`Person ${rows - 1}`));
 step("it is found");
-const steps = "performance.getEntriesByType('resource').filter(({ name }) => name.includes('/rows')).map(({ duration }) => duration)";
-slowest.set("a step of the search", Math.max(...(await tab.evaluate(steps))));
+const steps = "performance.getEntriesByType('resource').filter(({ name }) => name.includes('/view')).map(({ duration }) => duration)";
+slowest.set("the search", Math.max(...(await tab.evaluate(steps))));
 for (const [what, milliseconds] of slowest) console.log(`${milliseconds.toFixed().padStart(6)} ms at most  ${what}`);
 await browser.close();
 process.exit(0);

@@ -75,6 +75,9 @@ writeFileSync(
 );
 await tab.choose("#file", `${folder}/list.csv`);
 await tab.click("#start");
+await tab.shows("#status", /Checking|Starting/);
+await tab.click("#check");
+await tab.fill("#asker", "The organiser");
 await tab.click("#invite-form button");
 const link = await until("there is a link", () => tab.evaluate("document.querySelector('#link').value"));
 assert.match(link, new RegExp(`^${base}/volunteer#invite=[\\w-]+,ca=public$`));
@@ -83,11 +86,11 @@ await friend.shows("#checked", /[1-9]/);
 const [status] = await once(run("distrust", binary, ["work", link, "--limit", "1"]), "exit");
 assert.equal(status, 1, "a terminal must not accept a certificate that its system does not trust");
 run("work", binary, ["work", link], { SSL_CERT_FILE: root });
-await tab.shows("#state", /100\.0%\s+2,999 of 2,999/);
+await tab.shows("#state", /100\.0%[\s\S]*2,999 of 2,999/);
 const operator = { authorization: `Bearer ${token}`, "content-type": "application/json" };
 const { items } = JSON.parse((await send(`${base}/v1/clients`, root, { headers: operator })).body);
 assert.deepEqual(
-  items.map(client => client.statistics.bucketsAssigned > 0),
+  items.filter(client => client.screenName !== "organiser").map(client => client.statistics.bucketsAssigned > 0),
   [true, true],
 );
 

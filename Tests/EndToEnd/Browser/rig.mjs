@@ -37,7 +37,13 @@ const platform = `http://127.0.0.1:${await listen(bluesky.server)}`;
 /** Starts a program, whose output goes to `NAME.log`. */
 export function run(name, program, options, variables = {}) {
   const log = openSync(`${folder}/${name}.log`, "a");
-  const own = { DMCHECK_BLUESKY_URL: platform, DMCHECK_X_URL: platform, DMCHECK_BLUESKY_RATE: "1000", XDG_STATE_HOME: folder };
+  const own = {
+    DMCHECK_BLUESKY_URL: platform,
+    DMCHECK_BLUESKY_LINK_URL: `${platform}/go`,
+    DMCHECK_X_URL: platform,
+    DMCHECK_BLUESKY_RATE: "1000",
+    XDG_STATE_HOME: folder,
+  };
   children.push(spawn(program, options, { env: { ...process.env, ...own, ...variables }, stdio: ["ignore", log, log] }));
   return children.at(-1);
 }

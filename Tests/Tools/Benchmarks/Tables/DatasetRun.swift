@@ -1,7 +1,7 @@
 import Foundation
 import LocalCluster
 
-/// Adds, shows and exports a large dataset and one of a tenth of its size, each on a new node. The cost must grow with
+/// Adds, shows, exports, sorts and counts a large dataset and one of a tenth of its size, each on a new node. The cost must grow with
 /// the rows and no faster, and memory must not grow with them.
 struct DatasetRun {
     private struct Cost {
@@ -9,6 +9,8 @@ struct DatasetRun {
         let export: Step
         let showSeconds: Double
         let nodeMegabytes: Double
+        /// The first view, which copies the table; then a sorted one, and one that counts by a column.
+        let viewSeconds: [Double]
     }
 
     /// A command, with the processor time of both the command and the node.
@@ -20,6 +22,14 @@ struct DatasetRun {
     private struct Shown: Decodable {
         let rows: Int
         let waiting: Int
+    }
+
+    private struct View: Decodable {
+        struct Row: Decodable { let cells: [String] }
+        struct Group: Decodable { let rows: Int }
+
+        let rows: [Row]
+        let groups: [Group]
     }
 
     let run: Run
@@ -46,6 +56,14 @@ struct DatasetRun {
         } + [
             Figure("nodePeakMemory", large.nodeMegabytes, "MB", goal: .atMost(200), "peak memory of the node"),
             Figure("showTime", large.showSeconds, "s", goal: .atMost(1), "dataset show, right after adding"),
+            Figure(
+                "firstViewOfTenth", small.viewSeconds[0], "s",
+                "the console's first view of \(tenth) rows, which copies them"),
+            Figure("sortTimeOfTenth", small.viewSeconds[1], "s", goal: .atMost(2), "sorting them"),
+            Figure("countTimeOfTenth", small.viewSeconds[2], "s", goal: .atMost(2), "counting them by a column"),
+            Figure("firstView", large.viewSeconds[0], "s", "the first view of \(rows) rows"),
+            Figure("sortTime", large.viewSeconds[1], "s", "sorting them"),
+            Figure("countTime", large.viewSeconds[2], "s", "counting them by a column"),
         ]
     }
 
@@ -60,13 +78,31 @@ struct DatasetRun {
         let add = try await step(["add", input], on: node)
         let show = try await step(["show", "people", "--json"], on: node).command
         let export = try await step(["export", "people", "-o", table], on: node)
+        let views: [Double] = try await viewSeconds(of: rows, on: node)
         let peak = Double(node.figures().peakResidentBytes) / 1e6
 
         run.note("comparing the table")
         let shown = try JSONDecoder().decode(Shown.self, from: show.output)
         guard shown.rows == rows, shown.waiting == rows else { throw LocalFailure("\(rows) rows count as \(shown)") }
         try sheet.compare(withTable: table) { _ in ["verdict": "", "flags": "notChecked"] }
-        return Cost(add: add, export: export, showSeconds: show.seconds, nodeMegabytes: peak)
+        return Cost(add: add, export: export, showSeconds: show.seconds, nodeMegabytes: peak, viewSeconds: views)
+    }
+
+    private func viewSeconds(of rows: Int, on node: NodeProcess) async throws -> [Double] {
+        run.note("sorting and counting")
+        let connection: OperatorConnection = try await run.connect(node, asOperator: true)
+        defer { connection.abandon() }
+        var (seconds, views): ([Double], [View]) = ([], [])
+        // The column rises with the rows, so each row is the largest so far. That is the most work for a sort.
+        for query in ["", "sort=Remark%203&descending=true", "by=Remark%204"] {
+            let start: ContinuousClock.Instant = .now
+            let answer: HTTPResponse = try await connection.call("GET", "/v1/datasets/people/view?\(query)")
+            seconds.append(start.duration(to: .now) / .seconds(1))
+            views.append(try JSONDecoder().decode(View.self, from: Data(answer.text.utf8)))
+        }
+        guard views[1].rows.first?.cells[2] == "\(3 * (rows - 1))", views[2].groups.reduce(0, { $0 + $1.rows }) == rows
+        else { throw LocalFailure("the view of \(rows) rows is sorted or counted wrongly") }
+        return seconds
     }
 
     private func step(_ arguments: [String], on node: NodeProcess) async throws -> Step {

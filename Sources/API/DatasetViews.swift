@@ -1,0 +1,171 @@
+import Foundation
+import Values
+
+package struct ViewDataset: APIOperation {
+    package static let endpoint: Endpoint<DatasetView> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/view", "The answer table, filtered, sorted and counted", access: .operator,
+        answers: .json(200, "Some rows, and the counts"), .text("text/csv", "With a format: all rows that match"),
+        .text("text/tab-separated-values", "Quoted like CSV"), .text("application/x-ndjson", "An object for each row"),
+        .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
+        problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows with all these flags, with commas") package var flags: String? = nil
+    @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
+    @QueryItem(.length(0...1000), note: "only the rows with this text in an own cell, a name or a bio")
+    package var q: String? = nil
+    @QueryItem(note: #"only the rows with these cells, as JSON: {"party":"Amber"}"#) package var cells: String? = nil
+    @QueryItem(note: "a heading; numbers come before texts, and empty cells last") package var sort: String? = nil
+    @QueryItem(note: "true: the largest first") package var descending: Bool = false
+    @QueryItem(note: "a heading by which the matching rows are counted") package var by: String? = nil
+    @QueryItem(.range(0...Int(Int32.max)), note: "matching rows to pass over") package var offset: Int? = nil
+    @QueryItem(.range(0...200), note: "25 if not given") package var limit: Int? = nil
+    @QueryItem(note: "true: answer at once, from the first rows alone") package var glimpse: Bool = false
+    @QueryItem(note: "stream all matching rows as a file") package var format: TableFormat? = nil
+}
+
+package struct ShowDatasetNetwork: APIOperation {
+    package static let endpoint: Endpoint<DatasetNetwork> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/network", "The follows among the dataset's accounts, for a picture",
+        access: .operator, answers: .json(200, "The best connected accounts"), problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+}
+
+package struct ShowDatasetCurve: APIOperation {
+    package static let endpoint: Endpoint<DatasetCurve> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/curve", "The dataset's answers over time, since it was added or rechecked",
+        access: .operator, answers: .json(200, "The curve"), problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+}
+
+package struct ShowDatasetWaits: APIOperation {
+    package static let endpoint: Endpoint<DatasetWaits> = Endpoint(
+        Self(), .GET, "/v1/datasets/{name}/waits", "Why the dataset's accounts wait, for programs", access: .operator,
+        answers: .json(200, "The reasons"), problems: [.notFound, .conflict])
+    @Path package var name: DatasetName = .blank
+}
+
+extension Call {
+    package static func datasetWaits(_ name: String) -> Self where Answer == DatasetWaits {
+        Self(ShowDatasetWaits()) { $0.$name = name }
+    }
+}
+
+/// A part of an answer table, and what is counted about the rest.
+package struct DatasetView: Model {
+    package struct Row: Model {
+        package var cells: [String] = []
+        package var account: String?
+
+        package static let schemaName: String = "DatasetViewRow"
+        package static let schemaNote: String = "account: its name or id:ID; absent if the row is invalid"
+        package init() {}
+    }
+
+    package struct Group: Model {
+        package var value: String?
+        package var rows: Int = 0
+        package var byVerdict: [String: Int] = [:]
+
+        package static let schemaName: String = "DatasetViewGroup"
+        package static let schemaNote: String = "value: absent for the sum of all further values"
+        package init() {}
+    }
+
+    package struct Choice: Model {
+        package var heading: String = ""
+        package var values: [String] = []
+
+        package static let schemaName: String = "DatasetViewChoice"
+        package static let schemaNote: String = "an own column with few values"
+        package init() {}
+    }
+
+    package var headings: [String] = []
+    package var accountColumn: String = ""
+    package var added: [String: String] = [:]
+    package var rows: [Row] = []
+    package var matching: Int = 0
+    package var total: Int = 0
+    package var groups: [Group] = []
+    package var choices: [Choice] = []
+    package var flags: [String: Int] = [:]
+    package var outdatedSince: Date?
+
+    package static let schemaNote: String =
+        "added: the heading of each added column; flags: of all rows; "
+        + "outdatedSince: answers that came after this time may be missing, while a large dataset is being checked"
+    package init() {}
+}
+
+/// What a picture of a dataset's follows needs.
+package struct DatasetNetwork: Model {
+    package struct Account: Model {
+        package var name: String = ""
+        package var accountID: String?
+        package var verdict: String?
+        package var followers: Int?
+        package var followedBy: Int = 0
+        package var cells: [String]?
+
+        package static let schemaName: String = "DatasetNetworkAccount"
+        package static let schemaNote: String =
+            "followers: on the platform, if known; followedBy: by accounts of the dataset; cells: under columns"
+        package init() {}
+    }
+
+    package var title: String = ""
+    package var accounts: Int = 0
+    package var follows: Int = 0
+    package var unreadLists: Int = 0
+    package var columns: [String] = []
+    package var nodes: [Account] = []
+    package var edges: [Int] = []
+    package var inside: [Account] = []
+    package var outside: [Account] = []
+
+    package static let schemaNote: String =
+        "accounts, follows: all, of which nodes and edges may be a part; edges: pairs of positions in nodes, the follower "
+        + "first; inside, outside: the most followed; unreadLists: accounts with a list that waits, failed or was skipped"
+    package init() {}
+}
+
+package struct DatasetCurve: Model {
+    package struct Point: Model {
+        package var at: Date = Date.distantPast
+        package var results: Int = 0
+
+        package static let schemaName: String = "DatasetCurvePoint"
+        package init() {}
+    }
+
+    package var points: [Point] = []
+    package var isEstimate: Bool = false
+
+    package static let schemaNote: String =
+        "results: answers so far, one for each account and question; isEstimate: from a sample of the rows"
+    package init() {}
+}
+
+package struct DatasetWaits: Model {
+    package enum Reason: String, Sendable {
+        case noVolunteer, paused, noService, unconfirmed, behind
+    }
+
+    package struct Wait: Model {
+        package var reason: String = ""
+        package var platform: String = ""
+        package var accounts: Int = 0
+        package var service: String?
+
+        package static let schemaName: String = "DatasetWait"
+        package static let schemaNote: String = "reason: noVolunteer, paused, noService, unconfirmed or behind"
+        package init() {}
+    }
+
+    package var waits: [Wait] = []
+    package var byPlatform: [String: Int] = [:]
+
+    package static let schemaNote: String = "byPlatform: all accounts, also those that do not wait"
+    package init() {}
+}

@@ -1,0 +1,91 @@
+import Checks
+import Coordinator
+
+/// Keeps the copies of the answer tables that were viewed last, for as long as they are true.
+///
+/// A copy is read again when the dataset's counts or the cluster's results have changed. There is one exception. While a large
+/// dataset is being checked, no copy would ever be used twice. It then serves for a while, and says since when it is behind.
+actor AnswerCopies {
+    /// What changes when an answer table does.
+    private struct State: Equatable {
+        let record: DatasetRecord
+        let progress: DatasetProgress
+        let results: UInt64
+    }
+
+    private struct Entry {
+        let state: State
+        let readAt: Timestamp
+        let copy: Task<AnswerCopy, any Error>
+        let begun: ContinuousClock.Instant = .now
+        /// How long the reading took; `nil` while it goes on.
+        var cost: Duration?
+    }
+
+    /// Each has 8 MiB of cache.
+    private static let capacity: Int = 2
+    /// A table that is read faster than this is never served behind.
+    private static let quick: Duration = .seconds(1)
+    /// A slower one may be behind for so many times its reading.
+    private static let patience: Int = 5
+    /// After this time and its patience, a copy is erased, and with it the cells of people who were deleted since.
+    private static let lifetime: Duration = .seconds(60)
+
+    private var entries: [Entry] = []
+
+    /// - Parameter mayBeBehind: `false` for a download.
+    func copy(of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess)
+        async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
+    {
+        let state = State(record: record, progress: progress, results: try await access.acceptedResults())
+        let entry: Entry =
+            entries.first { $0.state == state || mayBeBehind && Self.isRecentEnough($0, for: state) }
+            ?? read(state, with: access)
+        return (try await entry.copy.value, entry.state == state ? nil : entry.readAt)
+    }
+
+    private static func isRecentEnough(_ entry: Entry, for state: State) -> Bool {
+        let (before, now): (DatasetProgress, DatasetProgress) = (entry.state.progress, state.progress)
+        // A deletion shows at once, and so does the last answer.
+        guard entry.state.record == state.record, before.rows == now.rows,
+            before == now || now.accounts(where: \.isWaiting) > 0
+        else { return false }
+        let age: Duration = entry.begun.duration(to: .now)
+        let cost: Duration = entry.cost ?? age
+        return cost > quick && age < cost * patience
+    }
+
+    /// All callers share the task, so one who hangs up does not cancel it.
+    private func read(_ state: State, with access: DatasetAccess) -> Entry {
+        let task = Task.detached {
+            let copy = try AnswerCopy(of: state.record, in: access.environment.scratchFolder)
+            var rows = DatasetRows(of: state.record, with: access)
+            var page: [AnswerRow]? = try await rows.next()?.map(\.row)
+            while let stored = page {
+                async let storing: Void = copy.add(stored)
+                page = try await rows.next()?.map(\.row)
+                try await storing
+            }
+            return copy
+        }
+        let entry = Entry(state: state, readAt: access.environment.now(), copy: task)
+        entries = [entry] + entries.filter { $0.state.record.name != state.record.name }.prefix(Self.capacity - 1)
+        Task { [begun = entry.begun] in
+            // It holds no copy while it waits, so that one which is replaced is erased at once.
+            if let cost = await noteEnd(ofReadingAt: begun) {
+                try? await Task.sleep(for: Self.lifetime + cost * Self.patience)
+            }
+            entries.removeAll { $0.begun == begun }
+        }
+        return entry
+    }
+
+    /// Returns how long the reading took; `nil` if it has failed, which its callers are told.
+    private func noteEnd(ofReadingAt begun: ContinuousClock.Instant) async -> Duration? {
+        guard case .success = await entries.first(where: { $0.begun == begun })?.copy.result,
+            let place = entries.firstIndex(where: { $0.begun == begun })
+        else { return nil }
+        entries[place].cost = begun.duration(to: .now)
+        return entries[place].cost
+    }
+}

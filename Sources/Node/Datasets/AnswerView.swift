@@ -1,0 +1,164 @@
+import API
+import Checks
+import Foundation
+import ShardStore
+import Tables
+
+/// The rows of an answer table that somebody wants to see, in the order that they want. Memory does not grow with the table.
+struct AnswerView: Sendable {
+    let copy: AnswerCopy
+    var conditions = AnswerCopy.Conditions()
+    /// The text that a row must have in these columns.
+    var cells: [Int: String] = [:]
+    var sortColumn: Int?
+    var isDescending: Bool = false
+    var groupColumn: Int?
+
+    init(of copy: AnswerCopy) { self.copy = copy }
+
+    /// The matching rows at these positions, with the counts of all.
+    func page(_ positions: Range<Int>, scratchFolder: String) async throws -> DatasetView {
+        let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
+        var (view, groups) = (DatasetView(), Groups())
+        try await copy.scan(conditions) { rows in
+            for row in rows where keeps(row) {
+                view.matching += 1
+                try order.add(key(of: row), number: row.number)
+                if let groupColumn { groups.count(row.verdict, under: row.cells[groupColumn]) }
+            }
+        }
+        let numbers: [Int] = try order.next(positions.count, skipping: positions.lowerBound)
+        view.rows = try await copy.rows(numbered: numbers).map { row in
+            .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.account) }
+        }
+        (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
+        (view.headings, view.groups) = (copy.keys, groups.largest)
+        let added: [String] = copy.table.addedHeadings.map(\.column.rawValue)
+        view.added = Dictionary(uniqueKeysWithValues: zip(added, copy.keys.suffix(added.count)))
+        return view
+    }
+
+    /// Writes all matching rows as an answer table.
+    func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void) async throws {
+        let order = try RowOrder(keeping: .max, in: scratchFolder)
+        try await copy.scan(conditions) { rows in
+            for row in rows where keeps(row) { try order.add(key(of: row), number: row.number) }
+        }
+        let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
+        while case let numbers = try order.next(500), !numbers.isEmpty {
+            let rows = try await copy.rows(numbered: numbers)
+            let bytes: [UInt8] = try writer.add(rows.map(\.cells), looks: rows.map(\.look))
+            if !bytes.isEmpty { try await write(bytes) }
+        }
+        try await writer.finish(write)
+    }
+
+    private func keeps(_ row: AnswerCopy.Row) -> Bool {
+        cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
+    }
+
+    private func key(of row: AnswerCopy.Row) -> [UInt8] {
+        sortColumn.map { SortKey.of(row.cells[$0], isDescending: isDescending) } ?? []
+    }
+}
+
+/// Bytes that are in the order in which people expect their cells: numbers, then texts, then empty cells.
+private enum SortKey {
+    /// Texts that agree in so many bytes keep the order of their rows.
+    private static let textBytes: Int = 300
+
+    /// Letter case and accents do not count.
+    static func of(_ text: String, isDescending: Bool) -> [UInt8] {
+        guard !text.isEmpty else { return [2] }
+        let flip: UInt8 = isDescending ? 0xFF : 0
+        if text.utf8.allSatisfy({ (UInt8(ascii: "+")...UInt8(ascii: "9")).contains($0) }), let number = Double(text) {
+            // A long id differs from the next one only in digits that a `Double` loses.
+            let rest: UInt64 = number < 1e15 ? 0 : UInt64(text) ?? 0
+            let bits: UInt64 = number < 0 ? ~number.bitPattern : number.bitPattern | 1 << 63
+            return [0] + withUnsafeBytes(of: (bits.bigEndian, rest.bigEndian)) { $0.map { $0 ^ flip } }
+        }
+        let isASCII: Bool = text.utf8.allSatisfy { $0 < 0x80 }
+        let plain: String = (isASCII ? text : withoutAccents(text)).lowercased()
+        return [1] + plain.utf8.prefix(textBytes).map { $0 ^ flip } + [flip]
+    }
+
+    private static func withoutAccents(_ text: String) -> String {
+        let scalars = String(text.prefix(textBytes)).decomposedStringWithCanonicalMapping.unicodeScalars
+        return String(String.UnicodeScalarView(scalars.filter { !(0x300...0x36F).contains($0.value) }))
+    }
+}
+
+/// A temporary database that sorts the numbers of rows by keys. Rows with equal keys stay in their order.
+private final class RowOrder {
+    private let sql: StatementCache
+    private let wanted: Int
+    private var added: Int = 0
+    /// Enough rows come before this key, so that those from it on are not stored.
+    private var bound: [UInt8]?
+    private var last: (key: [UInt8], number: Int) = ([0], -1)
+
+    /// - Parameter wanted: only so many of the first rows will be read.
+    init(keeping wanted: Int, in folder: String) throws {
+        self.wanted = wanted
+        sql = try .scratch(
+            in: folder, tables: "CREATE TABLE sorted(key BLOB, number INTEGER, PRIMARY KEY(key, number)) WITHOUT ROWID;"
+        )
+    }
+
+    /// The numbers must rise.
+    func add(_ key: [UInt8], number: Int) throws {
+        // No key is empty, so that each comes after `last`.
+        let key: [UInt8] = key + [0]
+        if let bound, !key.lexicographicallyPrecedes(bound) { return }
+        try sql.run("INSERT INTO sorted VALUES(?, ?)", key, number)
+        added += 1
+        guard added / 2 > max(wanted, 500) else { return }
+        bound = try sql.value("SELECT key FROM sorted ORDER BY key, number LIMIT 1 OFFSET ?", wanted)
+        added = 0
+    }
+
+    func next(_ count: Int, skipping: Int = 0) throws -> [Int] {
+        let rows: [(key: [UInt8], number: Int)] = try sql.all(
+            "SELECT key, number FROM sorted WHERE (key, number) > (?, ?) ORDER BY key, number LIMIT ? OFFSET ?",
+            last.key, last.number, count, skipping
+        ) { try ($0[0], $0[1]) }
+        last = rows.last ?? last
+        return rows.map(\.number)
+    }
+}
+
+/// Counts verdicts by the value of a column.
+private struct Groups {
+    /// Values that are told apart, and those of them that are shown. All others are counted together.
+    private static let (counted, shown): (Int, Int) = (10_000, 100)
+    private static let longestValue: Int = 500
+
+    /// By the raw value of the verdict, which is 0 without one.
+    private var counts: [String?: [Int]] = [:]
+
+    mutating func count(_ verdict: Values.Verdict?, under value: String) {
+        let hasRoom: Bool =
+            value.utf8.count <= Self.longestValue && (counts.count < Self.counted || counts[value] != nil)
+        counts[hasRoom ? value : nil, default: Array(repeating: 0, count: 16)][Int(verdict?.rawValue ?? 0)] += 1
+    }
+
+    var largest: [DatasetView.Group] {
+        let all: [DatasetView.Group] = counts.map { value, counts in
+            var group = DatasetView.Group()
+            (group.value, group.rows) = (value, counts.reduce(0, +))
+            for verdict in Values.Verdict.allCases where counts[Int(verdict.rawValue)] > 0 {
+                group.byVerdict[verdict.name] = counts[Int(verdict.rawValue)]
+            }
+            return group
+        }
+        let named: [DatasetView.Group] = all.filter { $0.value != nil }.sorted {
+            ($1.rows, $0.value ?? "") < ($0.rows, $1.value ?? "")
+        }
+        var rest = DatasetView.Group()
+        for group in named.dropFirst(Self.shown) + all.filter({ $0.value == nil }) {
+            rest.rows += group.rows
+            rest.byVerdict.merge(group.byVerdict, uniquingKeysWith: +)
+        }
+        return named.prefix(Self.shown) + (rest.rows > 0 ? [rest] : [])
+    }
+}

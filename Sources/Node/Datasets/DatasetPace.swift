@@ -1,0 +1,108 @@
+import API
+import Checks
+import Coordinator
+
+/// How the work on one dataset goes: its answers over time, and what holds the rest up.
+struct DatasetPace {
+    /// Of a larger dataset, so many stretches of rows are read for the curve.
+    private static let (stretches, rowsPerStretch): (Int, Int) = (32, 256)
+    private static let steps: Int64 = 60
+    /// A volunteer holds nothing for a moment between two leases. After a result it counts as present for so long.
+    private static let presenceSeconds: Int = 15
+    /// So many times its own work must wait before a dataset is said to stand behind it.
+    private static let crowding: Int = 2
+
+    let record: DatasetRecord
+    let progress: DatasetProgress
+    let access: DatasetAccess
+
+    // MARK: The curve
+
+    func curve() async throws -> DatasetCurve {
+        guard try await access.hasJobs() else { return DatasetCurve() }
+        let asked: Timestamp = record.questions.compactMap { record.terms?.asked($0) }.min() ?? record.createdAt
+        let start: Timestamp = max(asked, record.lastRecheck(try await access.figures(of: record)) ?? asked)
+        let isSample: Bool = progress.rows > Self.stretches * Self.rowsPerStretch
+        let accounts: [[UserAddress]] = try await accounts(sampling: isSample)
+        let checks: [UserAddress: [PastCheck]] = try await AccountFinder(access: access).checks(
+            of: accounts.flatMap(\.self), since: start)
+        let times: [Timestamp] = accounts.flatMap { users in
+            let own: [PastCheck] = users.flatMap { checks[$0] ?? [] }.filter { $0.at >= start }
+            return record.questions.compactMap { question in own.filter { $0.question == question }.map(\.at).min() }
+        }
+        guard let last = times.max() else { return DatasetCurve() }
+        let end: Timestamp = progress.accounts(where: \.isWaiting) > 0 ? max(last, access.environment.now()) : last
+        let scale: Double = isSample ? Double(progress.accounts()) / Double(accounts.count) : 1
+        let points: [DatasetCurve.Point] = (0...Self.steps).map { step in
+            let at = Timestamp(
+                milliseconds: start.milliseconds + (end.milliseconds - start.milliseconds) * step / Self.steps)
+            return .with { ($0.at, $0.results) = (at.date, Int(Double(times.count { $0 <= at }) * scale)) }
+        }
+        return .with { ($0.points, $0.isEstimate) = (points, isSample) }
+    }
+
+    /// Each account once, as its users.
+    private func accounts(sampling: Bool) async throws -> [[UserAddress]] {
+        var found: Set<[UserAddress]> = []
+        for stretch in 0..<(sampling ? Self.stretches : 1) {
+            var rows = DatasetRows(of: record, from: progress.rows * stretch / Self.stretches, with: access)
+            while let page = try await rows.next() {
+                found.formUnion(page.map { $0.row.users.sorted() }.filter { !$0.isEmpty })
+                if sampling { break }
+            }
+        }
+        return Array(found)
+    }
+
+    // MARK: Waiting
+
+    func waits() async throws -> DatasetWaits {
+        var answer = DatasetWaits()
+        for platform in Platform.allCases {
+            let count: Int = progress.accounts { $0.platform == platform }
+            if count > 0 { answer.byPlatform[platform.rawValue] = count }
+        }
+        guard progress.accounts(where: \.isWaiting) > 0 else { return answer }
+        let reasons = try await WaitingReasons(
+            registry: access.run(RegistryReadCall()), totals: access.run(QueryCall.statistics()).totals)
+        answer.waits = Platform.allCases.flatMap { waits(on: $0, reasons) }
+        return answer
+    }
+
+    private func waits(on platform: Platform, _ reasons: WaitingReasons) -> [DatasetWaits.Wait] {
+        var waits: [DatasetWaits.Wait] = []
+        func note(_ reason: DatasetWaits.Reason, in service: ServiceName? = nil, where matches: (Standing) -> Bool) {
+            var wait = DatasetWaits.Wait()
+            (wait.reason, wait.platform, wait.service) = (reason.rawValue, platform.rawValue, service?.text)
+            wait.accounts = progress.accounts { $0.platform == platform && matches($0) }
+            if wait.accounts > 0 { waits.append(wait) }
+        }
+        var open: [Question] = []
+        for question in record.questions {
+            let name: ServiceName = question.service(on: platform)
+            switch reasons.registry.service(name).flatMap({ question.isAnswered(by: $0) ? $0.state : nil }) {
+            case .active: open.append(question)
+            case .paused: note(.paused, in: name) { $0.waits(for: question) }
+            case .revoked, nil: note(.noService, in: name) { $0.waits(for: question) }
+            }
+        }
+        func isOpen(_ standing: Standing) -> Bool {
+            !standing.needsSecondClient && open.contains(where: standing.waits)
+        }
+        let counts: [ShardCounts] = open.map { reasons.counts(of: $0.service(on: platform)) }
+        // Results do not say on which platform they are. One that costs money has no volunteer who comes by chance.
+        let isPresent: Bool =
+            platform.definition.terms.centsPerUser == 0
+            && reasons.totals.history.resultsPerSecond(window: Self.presenceSeconds, now: access.environment.now()) > 0
+        let own: Int = open.reduce(0) { sum, question in
+            sum + progress.accounts { $0.platform == platform && $0.waits(for: question) }
+        }
+        if !isPresent, counts.allSatisfy({ $0.leased == 0 }) {
+            note(.noVolunteer, where: isOpen)
+        } else if counts.reduce(-own, { $0 + $1.pending + $1.bucketed }) > Self.crowding * own {
+            note(.behind, where: isOpen)
+        }
+        note(.unconfirmed, where: \.needsSecondClient)
+        return waits
+    }
+}

@@ -1,0 +1,106 @@
+import API
+import Checks
+import Coordinator
+import HTTPServer
+import Tables
+
+/// What the console shows of a dataset: its table as somebody wants it, its network, and how its work goes.
+extension Endpoints {
+    private static let viewedRows: Int = 25
+
+    var datasetViews: [Route] {
+        [
+            Route(custom: ViewDataset.self, handler: view),
+            Route(ShowDatasetNetwork.self) { operation, call in
+                try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call)).network()
+            },
+            Route(ShowDatasetCurve.self) { try await pace(of: $0.name, $1).curve() },
+            Route(ShowDatasetWaits.self) { try await pace(of: $0.name, $1).waits() },
+        ]
+    }
+
+    private func pace(of name: DatasetName, _ call: Call) async throws -> DatasetPace {
+        let record: DatasetRecord = try await access(call).record(named: name)
+        guard case let progress?? = try await access(call).progress(of: [record]).first else {
+            throw HTTPProblem.unavailable("The dataset has just been replaced or deleted.")
+        }
+        return DatasetPace(record: record, progress: progress, access: access(call))
+    }
+
+    private func view(_ operation: ViewDataset, _ call: Call) async throws -> Answer {
+        let dataset: DatasetPace = try await pace(of: operation.name, call)
+        let (record, folder): (DatasetRecord, String) = (dataset.record, environment.scratchFolder)
+        let conditions = try AnswerCopy.Conditions(operation, of: record)
+        let copy: AnswerCopy
+        var outdatedSince: Timestamp?
+        if operation.glimpse, operation.format == nil {
+            copy = try AnswerCopy(of: record, in: folder)
+            var rows = DatasetRows(of: record, with: access(call))
+            try await copy.add(rows.next()?.map(\.row) ?? [])
+        } else {
+            // Others use the copy too, so it is never made of stale reads.
+            (copy, outdatedSince) = try await answerCopies.copy(
+                of: record, dataset.progress, mayBeBehind: operation.format == nil,
+                with: DatasetAccess(environment, caller: call.caller))
+        }
+        let view = try AnswerView(operation, conditions, of: copy)
+        guard let format = operation.format else {
+            let first: Int = operation.offset ?? 0
+            var page: DatasetView = try await view.page(
+                first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
+            (page.accountColumn, page.outdatedSince) = (copy.keys[record.accountColumn], outdatedSince?.date)
+            return Answer(200, page)
+        }
+        if format == .xlsx, dataset.progress.rows >= TableLimits.sheetRows,
+            try await view.page(0..<0, scratchFolder: folder).matching >= TableLimits.sheetRows
+        {
+            throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
+        }
+        return .stream(format.contentType) { try await view.write(format, scratchFolder: folder, to: $0) }
+    }
+}
+
+extension AnswerCopy.Conditions {
+    fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
+        self.init(verdicts: operation.only.flatMap(RowFilter.verdicts), changedSince: operation.changedSince)
+        text = operation.q.flatMap { $0.isEmpty ? nil : $0.lowercased() }
+        guard (operation.only == nil) == (verdicts == nil) else {
+            throw MalformedCall.notOneOf(RowFilter.verdicts.map(\.name), in: "only")
+        }
+        for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
+            guard let flag = AnswerFlag(rawValue: String(word)) else {
+                throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")
+            }
+            flags.insert(flag)
+        }
+        // An empty table would look like an answer.
+        if verdicts != nil || changedSince != nil, !record.questions.contains(.dm) {
+            throw Refusal.conflict(
+                "this filter goes by verdicts, and the dataset does not ask dm; leave the filter out")
+        }
+    }
+}
+
+extension AnswerView {
+    fileprivate init(_ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy) throws {
+        func column(_ heading: String, in field: String) throws -> Int {
+            guard let column = copy.keys.firstIndex(of: heading) else {
+                throw MalformedCall(.invalidRequest("\(field) names a column that the table lacks.", field: field))
+            }
+            return column
+        }
+        self.init(of: copy)
+        (self.conditions, isDescending) = (conditions, operation.descending)
+        sortColumn = try operation.sort.map { try column($0, in: "sort") }
+        groupColumn = try operation.by.map { try column($0, in: "by") }
+        guard let wanted = try? JSONCoding.decode([String: String].self, from: Array((operation.cells ?? "{}").utf8))
+        else { throw MalformedCall(.invalidRequest("cells must be a JSON object of texts.", field: "cells")) }
+        for (heading, text) in wanted { cells[try column(heading, in: "cells")] = text }
+    }
+}
+
+extension MalformedCall {
+    fileprivate static func notOneOf(_ words: [String], in field: String) -> Self {
+        Self(.invalidRequest("\(field) takes some of \(words.joined(separator: ", ")), with commas.", field: field))
+    }
+}

@@ -1,0 +1,103 @@
+// The organiser's own volunteer, in the tab of a dataset's page.
+
+import { call, on, part, tell } from "./api.js";
+import { Client, newCredential } from "./client.js";
+import { number, stored } from "./common.js";
+import { claim, Identities } from "./identity.js";
+
+/** Set by the form for a new dataset, so that its page begins to check. */
+export const isAskedToCheck = stored("sessionStorage", "dmcheck.organiser.starts");
+
+/** @param {HTMLElement} section @returns {void} */
+export function enableChecking(section) {
+  const identities = new Identities("dmcheck.organiser");
+  /** @type {import("./identity.js").Identity & { invite?: string } | undefined} */
+  let identity;
+  /** @type {Client | null} */
+  let client = null;
+  let checked = 0;
+  // The identity under which this tab works. It survives a reload, and so do the leases.
+  const working = stored("sessionStorage", "dmcheck.organiser.working");
+  let isReloading = false;
+
+  /** @param {string} state @param {string} [text] @returns {void} */
+  function show(state, text) {
+    part("check").textContent = client ? "Stop" : "Start checking";
+    // The style then hides the advice to start it.
+    document.body.classList.toggle("checking", Boolean(client));
+    part("status").dataset.state = state === "idle" ? "done" : state;
+    const usual = state === "idle" ? "Nothing is free for this tab now. It keeps asking." : "Checking accounts.";
+    const whole = (text ?? usual) + (checked > 0 ? ` ${number(checked)} checked here.` : "");
+    if (part("status").textContent !== whole) part("status").textContent = whole;
+  }
+
+  /** @param {string} state @param {string} text @returns {void} */
+  function stop(state, text) {
+    // The browser keeps its identity, which must not keep an operator's word for longer than it works.
+    if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
+    client?.stop();
+    client = null;
+    working.set(null);
+    show(state, text);
+  }
+
+  /** This section may be out of sight. @param {Error} error @returns {void} */
+  function fail(error) {
+    stop("failed", error.message);
+    tell(error.message);
+  }
+
+  /** @returns {Promise<void>} */
+  async function start() {
+    identity ??= await identities.takeFree();
+    if (!identity) {
+      identity = { ...newCredential(), name: "organiser" };
+      await claim(identity.id);
+    }
+    const own = identity;
+    const isNew = await call("GET", `/v1/clients/${own.id}`).then(
+      () => false,
+      () => true,
+    );
+    if (isNew && (await call("GET", "/v1/settings")).enrollment === "invite") {
+      own.invite = (await call("POST", "/v1/invites", { body: { uses: 1, expiresInSeconds: 600 } })).invite;
+    }
+    client = new Client(own, section.dataset.bluesky, {
+      async onRegistered() {
+        identities.keep(own);
+        await call("POST", `/v1/clients/${own.id}/vouch`);
+      },
+      onStatus: show,
+      onResults(/** @type {unknown} */ _, /** @type {number} */ count) {
+        checked += count;
+        show("working");
+      },
+    });
+    show("working", "Starting…");
+    working.set(own);
+    client.run().catch(fail);
+  }
+
+  /** @returns {Promise<void>} */
+  async function resume() {
+    if (isAskedToCheck.get()) {
+      isAskedToCheck.set(false);
+      return start();
+    }
+    // The page before the reload may hold the lock for another moment.
+    const earlier = working.get();
+    if (!earlier || !(await claim(earlier.id, 3)) || client) return;
+    identity = earlier;
+    await start();
+  }
+
+  on(part("check"), "click", async () => (client ? stop("stopped", "Stopped.") : start()));
+  document.addEventListener("click", ({ target }) => {
+    if (!client && target instanceof Element && target.closest("[data-starts-checking]")) part("check").click();
+  });
+  addEventListener("pageswap", event => {
+    isReloading = /** @type {any} */ (event).activation?.entry?.url === location.href;
+  });
+  addEventListener("pagehide", () => isReloading || stop("stopped", "Stopped."));
+  resume().catch(fail);
+}

@@ -1,0 +1,60 @@
+// Keeps what a dataset's page shows in step with its progress: the curve here, and the other parts through `follow`.
+
+import { call, part } from "./api.js";
+import { element } from "./common.js";
+import { showCurve } from "./curve.js";
+
+// While work goes on, a part rests so many times as long as its reading took. Then a large dataset leaves the node time to work.
+const restFactor = 4;
+// Above this, a part that reads every list or every history waits to be asked for.
+const manyRows = 20_000;
+
+/**
+ * Runs `read` now, and again whenever the dataset has changed. A reading that fails is repeated.
+ * @param {() => Promise<void>} read
+ * @param {(text: string) => void} say Is told why a reading has failed.
+ * @param {number} [restSeconds] The least rest while work goes on.
+ * @returns {void}
+ */
+export function follow(read, say, restSeconds = 0) {
+  let [shown, isReading, restsUntil] = ["", false, 0];
+  async function update() {
+    const { textContent, dataset } = part("state");
+    const state = JSON.stringify([
+      textContent,
+      part("waiting").textContent,
+      document.getElementById("sentence")?.textContent,
+      { ...dataset },
+    ]);
+    if (isReading || state === shown || (dataset.waiting !== "0" && performance.now() < restsUntil)) return;
+    const start = performance.now();
+    isReading = true;
+    try {
+      await read();
+      shown = state;
+    } catch (error) {
+      if (error instanceof Error && error.name !== "AbortError") say(error.message);
+    }
+    isReading = false;
+    restsUntil = performance.now() + Math.max(restFactor * (performance.now() - start), 1000 * restSeconds);
+  }
+  document.addEventListener("refreshed", update);
+  update();
+}
+
+/** Runs `begin` at once, or for a large dataset when a button is pressed. @param {HTMLElement} place @param {string} label @param {() => void} begin @returns {void} */
+export function beginUnlessLarge(place, label, begin) {
+  if (Number(part("state").dataset.rows) <= manyRows) begin();
+  else place.replaceChildren(element("div", { className: "buttons" }, element("button", { type: "button", onclick: begin }, label)));
+}
+
+/** @param {HTMLElement} plot @returns {void} */
+export function enableCurve(plot) {
+  async function read() {
+    const { points, isEstimate } = await call("GET", `${plot.dataset.path}/curve`);
+    showCurve(points);
+    part("estimate").hidden = !isEstimate;
+  }
+  // The page as a whole says when it cannot be updated.
+  follow(read, () => {});
+}

@@ -1,0 +1,54 @@
+import API
+import HTTPServer
+
+/// What an organiser owes to the people in her lists, and to her own work. `duties.js` carries it out.
+struct DutyPages {
+    let visit: Visit
+
+    static let removal: HTML = """
+        <form id="removal" data-own><label for="person">Remove a person from all datasets: their name, or the link to their profile</label>
+        <div class="controls"><input id="person" type="text" required maxlength="400" spellcheck="false">\
+        <button class="quiet">See who it is</button></div></form>
+        """
+
+    func all() async throws -> DashboardPage {
+        guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
+        let backup: HTML = """
+            <section id="backup" class="card half" data-own><h2>Backup</h2>
+            <p>One file with all datasets and answers. Keep it private, and on another computer.</p>
+            <div class="buttons"><button id="download-backup" type="button">Download a backup</button></div>
+            <p id="backup-state" role="status" class="note"></p></section>
+            """
+        let organisers: HTML = try await visit.ifAvailable { Self.table(try await visit.items(of: .operators)) }
+        return DashboardPage(
+            title: "Duties",
+            sections: [
+                "<section class=\"card half\"><h2>Remove a person</h2>\(Self.removal)</section>", backup,
+                "<section id=\"organisers\" class=\"card\"><h2>Organisers</h2>\(organisers)\(Self.newOrganiser)</section>",
+            ])
+    }
+
+    private static func table(_ operators: [Operator]) -> HTML {
+        .table(["organiser", "added", "last active", "actions"], operators, id: { "organiser-\($0.name)" }) {
+            let remove: HTML = .button(
+                "Remove", call: "DELETE /v1/operators/\($0.name)",
+                asking: "\($0.name) can no longer sign in. Commands that use this key stop working too.", about: $0.name
+            )
+            // The node's own commands and its volunteer use the first key.
+            return [
+                "\($0.name)", .time($0.createdAt), $0.lastUsedAt.map(HTML.time) ?? "never",
+                operators.count > 1 && $0.node == nil ? remove : "",
+            ]
+        }
+    }
+
+    private static let newOrganiser: HTML = """
+        <form id="new-organiser" data-own><label for="organiser">Add an organiser, who can see and do all that you can. Their name, in \
+        small letters and digits:</label><div class="controls">
+        <input id="organiser" type="text" required pattern="[a-z0-9][a-z0-9\\-]{0,31}"><button>Add</button></div>
+        <div id="keys" hidden><label for="organiser-link">A link that signs them in once, within ten minutes</label>
+        <div class="controls"><input id="organiser-link" type="text" readonly></div>
+        <label for="organiser-token">Their token, for signing in later. It is not shown again.</label>
+        <div class="controls"><input id="organiser-token" type="text" readonly></div><p id="reach" class="note"></p></div></form>
+        """
+}

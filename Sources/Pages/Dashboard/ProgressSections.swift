@@ -1,0 +1,188 @@
+import API
+import Foundation
+import Values
+
+/// How far a dataset is, and what the organiser can do where it waits or has gaps.
+struct ProgressSections {
+    let dataset: Dataset
+    let waits: DatasetWaits
+    let setup: ConsoleSetup
+
+    private var path: String { "/v1/datasets/\(dataset.name)" }
+    private var accountsOnX: Int { waits.byPlatform[Platform.x.rawValue] ?? 0 }
+
+    /// The answer in one sentence. Accounts without a verdict are not counted as if they had refused.
+    var sentence: HTML {
+        guard dataset.questions.contains(Question.dm.rawValue) else { return "" }
+        let (open, known): (Int, Int) = (dataset.byVerdict["dm"] ?? 0, dataset.byVerdict.values.reduce(0, +))
+        guard known > 0 else { return "<p id=\"sentence\">No account has its answer yet.</p>" }
+        let rest: HTML =
+            known < dataset.accounts
+            ? " <span>\(PlainWords.count(dataset.accounts - known, "more has", "more have")) no answer yet.</span>" : ""
+        return
+            "<p id=\"sentence\"><b>\(open) of \(known)</b> accept\(open == 1 ? "s" : "") messages from anybody.\(rest)</p>"
+    }
+
+    /// One bar for each question. The share is of answers, as on the page for volunteers.
+    var bars: HTML {
+        let bars: [HTML] = dataset.parts.map { question, part in
+            let notes: [String?] = [
+                part.waiting > 0 ? "\(HTML.number(part.waiting)) waiting" : nil,
+                part.failed > 0 ? "\(HTML.number(part.failed)) failed" : nil, part.coverage.flatMap(Self.words),
+            ]
+            return """
+                <div><p>\(PlainWords.question(question)) <b>\(part.done) of \(dataset.accounts)</b></p>\
+                \(HTML.bar([("done", part.done), ("failed", part.failed)], of: dataset.accounts))\
+                <p class="note">\(notes.compactMap(\.self).joined(separator: ", "))</p></div>
+                """
+        }
+        let left: String =
+            dataset.waiting == 0
+            ? "Done" : "Time left: " + (dataset.timeLeftSeconds.map(Self.roughly) ?? "not known yet")
+        return """
+            <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
+            data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)">\
+            <div><p><b>\(dataset.shareAnswered)</b> answered</p><p id="time-left">\(left)</p></div>\(bars)</section>
+            """
+    }
+
+    private static func words(_ coverage: Dataset.Coverage) -> String? {
+        guard coverage.expected + coverage.read > 0 else { return nil }
+        return "\(HTML.number(coverage.read)) of \(HTML.number(coverage.expected)) follows read"
+            + (coverage.hidden > 0 ? ", \(HTML.number(coverage.hidden)) hidden at their owners' wish" : "")
+    }
+
+    private static func roughly(_ seconds: Double) -> String {
+        switch seconds {
+        case ..<60: "under 1 min"
+        case ..<7200: "about \(HTML.number(Int((seconds / 60).rounded()))) min"
+        case ..<172_800: "about \(HTML.number(Int((seconds / 3600).rounded()))) hours"
+        default: "about \(HTML.number(Int((min(seconds, 1e9) / 86_400).rounded()))) days"
+        }
+    }
+
+    /// `progress.js` draws the curve.
+    var history: HTML {
+        let notes: [String?] = [
+            dataset.oldestReusedAt.map {
+                "Answers from earlier checks: \(HTML.number(dataset.reused ?? 0)). The oldest is from \(Timestamp($0).text.prefix(10))."
+            },
+            dataset.invalid > 0 ? "Rows without an account: \(HTML.number(dataset.invalid))." : nil,
+            dataset.blocked > 0 ? "Rows left out as blocked: \(HTML.number(dataset.blocked))." : nil,
+        ]
+        return """
+            <section id="history" class="card half"><h2>Answers over time</h2><div id="plot" data-own data-path="\(path)">
+            <p id="no-curve" class="note">The curve begins with the first new answer.</p>
+            <div id="curve" role="img" hidden><div class="axis values"><span id="curve-top"></span><span id="curve-middle"></span><span>0</span></div>
+            <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="grid" d="M0 0H100M0 50H100M0 100H100"/>\
+            <polygon id="curve-area"/><polyline id="curve-line"/></svg>
+            <div class="axis times"><span id="curve-start"></span><span id="curve-end"></span></div></div>
+            <p id="estimate" class="note" hidden>The curve is estimated from a sample of the rows.</p></div>
+            <p class="note">\(notes.compactMap(\.self).joined(separator: " "))</p></section>
+            """
+    }
+
+    // MARK: Advice
+
+    var advice: HTML {
+        let failed: HTML =
+            dataset.failed == 0
+            ? ""
+            : Self.advice(
+                "failures", "\(PlainWords.count(dataset.failed, "account", "accounts")) could not be checked.", recheck)
+        return "<div id=\"waiting\">\(waits.waits.map(advice))\(skippedLists)\(failed)</div>"
+    }
+
+    private static func advice(_ id: String, _ text: String, _ remedy: HTML = "") -> HTML {
+        "<div id=\"\(id)\" class=\"advice\"><p>\(text)</p>\(remedy)</div>"
+    }
+
+    private func advice(for wait: DatasetWaits.Wait) -> HTML {
+        let platform: Platform = Platform(rawValue: wait.platform) ?? .bluesky
+        let id: String = "\(wait.reason)-\(wait.service ?? wait.platform)"
+        let who: String =
+            "\(PlainWords.count(wait.accounts, "account", "accounts")) on \(platform.definition.title) "
+            + (wait.accounts == 1 ? "waits" : "wait")
+        let question: String = PlainWords.service(wait.service ?? "")
+        let inThisTab: HTML = #"<button type="button" data-starts-checking>Check in this tab</button>"#
+        switch DatasetWaits.Reason(rawValue: wait.reason) {
+        case .noVolunteer where platform == .x:
+            // Lists cost more than their owners, but no more is ever spent than the limit allows.
+            return """
+                <div id="\(id)" class="advice"><p>\(who). X charges \(PlainWords.price(of: 1, on: .x)) for each account that is \
+                read, also in a list. These commands read at most \(wait.accounts), for at most \
+                \(PlainWords.price(of: wait.accounts, on: .x))\(dataset.questions == ["dm"] ? "" : "; lists need a higher limit"):</p>
+                <pre>dmcheck login x --client-id ID --checker-token-file x.token
+                dmcheck work --checker x --checker-token-file x.token --limit \(String(wait.accounts))</pre>\(StartForm.termsOfX)</div>
+                """
+        case .noVolunteer where setup.hasOwnVolunteer:
+            return Self.advice(id, "\(who). This computer takes them in a moment, if it can reach Bluesky.")
+        case .noVolunteer: return Self.advice(id, "\(who), and nobody is checking them now.", inThisTab)
+        case .paused:
+            let resume: HTML = .button(
+                "Resume", call: "POST /v1/services/\(wait.service ?? "")/resume", about: question)
+            return Self.advice(id, "\(who), because “\(question)” is paused.", resume)
+        case .noService: return Self.advice(id, "\(who) in vain: “\(question)” has been turned off for good here.")
+        case .unconfirmed:
+            return Self.advice(
+                id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.",
+                platform == .bluesky ? inThisTab : "")
+        case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
+        case nil: return ""
+        }
+    }
+
+    private var skippedLists: HTML {
+        guard let coverage = dataset.coverage, coverage.skippedLists > 0 else { return "" }
+        let limit: Int = dataset.maxConnections ?? 0
+        let missing: Int = max(0, coverage.expected - coverage.read - coverage.hidden)
+        let cost: String =
+            accountsOnX > 0 ? " On X that can cost \(PlainWords.price(of: missing, on: .x))." : " That is free."
+        let button: HTML = .button(
+            "Read the skipped lists", call: "PATCH \(path)", body: #"{"maxConnections":\#(CommonLimits.longestList)}"#,
+            asking: "Up to \(HTML.number(missing)) more follows are read.\(cost)", about: dataset.title)
+        return Self.advice(
+            "skipped",
+            "\(PlainWords.count(coverage.skippedLists, "list was", "lists were")) skipped as longer than \(HTML.number(limit)), "
+                + "so follows are missing.", limit < CommonLimits.longestList ? button : "")
+    }
+
+    // MARK: More work
+
+    var recheck: HTML {
+        .button(
+            "Check again", call: "POST \(path)/rechecks", action: "recheck", asking: recheckQuestion,
+            about: dataset.title)
+    }
+
+    private var recheckQuestion: String {
+        "Every account of “\(dataset.title)” is looked up again. The answers stay until new ones come.\(costOfRecheck)"
+    }
+
+    var costOfRecheck: String {
+        guard accountsOnX > 0 else { return "" }
+        return " X charges \(PlainWords.price(of: accountsOnX, on: .x)) for each check"
+            + (dataset.questions == ["dm"] ? "." : ", and more for the lists.")
+    }
+
+    var askForFollows: HTML {
+        let cost: String =
+            accountsOnX > 0 ? "X charges \(PlainWords.price(of: 1, on: .x)) for each follow." : "That is free."
+        return .button(
+            "Find out whom they follow", call: "PATCH \(path)", body: #"{"ask":"followings"}"#,
+            asking: "The follows of every account are read, which takes longer than the first check. \(cost)",
+            about: dataset.title)
+    }
+}
+
+extension Dataset {
+    /// A cluster that is being upgraded does not count by question. Its accounts then stand for each.
+    fileprivate var parts: [(question: String, part: QuestionProgress)] {
+        questions.map { name in
+            let whole: QuestionProgress = .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) }
+            return (name, Question(rawValue: name).flatMap { byQuestion?[$0] } ?? whole)
+        }
+    }
+
+    var shareAnswered: String { HTML.percent(parts.reduce(0) { $0 + $1.part.done }, of: accounts * questions.count) }
+}

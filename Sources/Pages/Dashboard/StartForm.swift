@@ -1,0 +1,62 @@
+import API
+import Values
+
+/// The form that makes a dataset of a file, a link or names. `upload.js` fills its preview.
+struct StartForm {
+    let setup: ConsoleSetup
+    /// The dataset whose corrected file is loaded.
+    var replaced: Dataset?
+
+    var html: HTML {
+        let asked: [String] = replaced?.questions ?? [Question.dm.rawValue]
+        let choices: [HTML] = Question.allCases.map(\.rawValue).map { name in
+            """
+            <label class="check"><input type="checkbox" name="ask" value="\(name)"\(asked.contains(name) ? " checked" : "")>\
+            \(PlainWords.question(name))</label>
+            """
+        }
+        let heading: HTML =
+            replaced == nil
+            ? "<h2>Which accounts do you want to check?</h2>"
+            : """
+            <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers and their \
+            history, and new ones are checked.</p>
+            """
+        return """
+            <section id="upload" class="card" data-own \(setup.attributes) data-replaces="\(replaced?.name ?? "")">\(heading)
+            <form id="upload-form"><div class="sources">
+            <label id="drop" for="file">Drop a spreadsheet here, or choose one.<input id="file" type="file">
+            <small>Excel (.xlsx), CSV, TSV or JSON. Only organisers see its columns.</small></label>
+            <div><label for="pasted">Or paste names, or the link to a Bluesky list, starter pack, followers or follows</label>
+            <textarea id="pasted" rows="3" spellcheck="false" placeholder="@alice.bsky.social @bob.example.com"></textarea>
+            <div class="buttons"><button id="read" type="button" class="quiet">Read</button></div></div></div>
+            <p id="reading" role="status"></p><div class="fields">
+            <div id="sheets" hidden><label for="sheet">Sheet</label><select id="sheet"></select></div>
+            <div id="sheet-names" hidden><label for="sheet-name">Name of the sheet</label><input id="sheet-name" type="text"></div>
+            <div id="encodings" hidden><label for="encoding">Encoding, such as Windows-1250</label><input id="encoding" type="text"></div></div>
+            <div id="preview" hidden><div class="fields">
+            <div><label for="column">Column of accounts</label><select id="column" required></select></div>
+            <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>
+            <div><label for="title">Title</label><input id="title" type="text" maxlength="200" required></div></div>
+            <ul id="findings" class="note"></ul>
+            <div id="first-rows" class="wide" tabindex="0"></div>
+            <fieldset id="questions"><legend>Questions</legend>\(choices)
+            <label class="check"><input id="details" type="checkbox"\(replaced?.details == true ? " checked" : "")>Add names, bios and counts</label></fieldset>
+            \(Self.costOfX)<div class="buttons"><button id="start">Start</button></div></div></form></section>
+            """
+    }
+
+    private static var costOfX: HTML {
+        """
+        <div id="cost" class="advice" hidden data-cents="\(String(Platform.x.definition.terms.centsPerUser))">
+        <p id="price"></p>\(termsOfX)
+        <label class="check"><input id="agreed" type="checkbox">I have read the price and the terms</label></div>
+        """
+    }
+
+    static let termsOfX: HTML = """
+        <p>Only somebody who runs dmcheck with their own X developer account can check them, and that person pays. \
+        <a href="https://github.com/xdevplatform/docs/blob/main/developer-terms/policy.mdx">X's developer policy</a> forbids \
+        pooling several people's keys for one list, passing on more than ids, and bulk messages.</p>
+        """
+}

@@ -1,0 +1,161 @@
+// One person's way in a real browser, from `dmcheck start --open` and no other command. Scripts/test-browser runs this.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { until } from "./chromium.mjs";
+import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, step } from "./rig.mjs";
+
+const hostile = "</script><img src=x onerror=alert(1)>";
+const [http, peer] = await freePorts(2);
+const base = `http://127.0.0.1:${http}`;
+const options = ["--data", `${folder}/data`, "--http", `127.0.0.1:${http}`, "--peer", `127.0.0.1:${peer}`, "--shards", "2"];
+run("node", binary, ["start", "--open", ...options], { BROWSER: "true" });
+
+bluesky.add(132, 1000);
+const [star, shy, ...people] = bluesky.accounts.slice(1);
+shy.labels = [{ val: "!no-unauthenticated" }];
+for (const [index, person] of people.entries()) person.follows = [star, ...people.slice(0, index % 5).filter(other => other !== person)];
+bluesky.members = [shy, ...people, people[0]];
+const partyOf = person => ["Amber", "Teal & Co", hostile][people.indexOf(person) % 3];
+const open = people.filter(({ verdict }) => verdict === "dm");
+
+const browser = openBrowser();
+await browser.send("Browser.setDownloadBehavior", { behavior: "allow", downloadPath: `${folder}/downloads` });
+const tab = await browser.open(
+  await until("there is a link", () => /http\S+signin\S+/.exec(readFileSync(`${folder}/node.log`, "utf8"))[0]),
+);
+const saved = ending => {
+  const name = () => readdirSync(`${folder}/downloads`).find(file => file.endsWith(ending));
+  return until(`${ending} is saved`, () => name() && `${folder}/downloads/${name()}`);
+};
+const texts = (selector, page = tab) => page.evaluate(`[...document.querySelectorAll('${selector}')].map(found => found.textContent)`);
+async function paste(text, answer) {
+  await tab.fill("#pasted", text);
+  await tab.click("#read");
+  await tab.shows("#upload", answer);
+}
+
+step("what cannot be read is refused, and X is priced first");
+await paste(`https://bsky.app/profile/${star.name}/post/3k/liked-by`, /cannot be read\. These links work/);
+await paste(`https://bsky.app/profile/${shy.name}/followers`, /asks not to be shown/);
+await paste(`https://bsky.app/profile/${star.name}/follows`, /group is empty/);
+await paste(`https://bsky.app/profile/${star.name}/lists/gone`, /does not have this list/);
+await paste("https://x.com/i/lists/12", /dmcheck check https:\/\/x\.com\/i\/lists\/12 .*--limit 500/);
+await paste("@ann @bob\nAnna Smith", /names 2 accounts on X[\s\S]*“Anna Smith”[\s\S]*0\.02 USD for these[\s\S]*developer policy/);
+assert.equal(await tab.evaluate("document.querySelector('#upload-form').checkValidity()"), false);
+
+step("a starter pack's short link becomes a dataset, which is checked");
+await paste("https://go.bsky.app/Pack", new RegExp(`${people.length} members read[\\s\\S]*1 more left out`));
+await tab.click("#start");
+await tab.shows("#sentence", new RegExp(`^${open.length} of ${people.length} accept messages from anybody\\.$`));
+
+step("a corrected file adds a column and a question");
+writeFileSync(`${folder}/corrected.csv`, `Bluesky,party\n${people.map(person => `${person.name},${partyOf(person)}`).join("\n")}`);
+await tab.click("a[href*=replace]");
+await tab.shows("#upload", /corrected file/);
+await tab.choose("#file", `${folder}/corrected.csv`);
+await tab.click("[value=followings]");
+await tab.click("#start");
+const among = people.reduce((sum, { follows }) => sum + follows.length - 1, 0);
+await tab.shows("#state", /100\.0%/);
+
+step("the view is counted, is in the address, and is what a download has");
+const teal = open.filter(person => partyOf(person) === "Teal & Co").map(({ name }) => name);
+await tab.shows("#groups", new RegExp(`Teal & Co\\s+43\\s+${teal.length} `));
+await tab.fill("#only", "dm");
+await tab.fill("#choice-0", "=Teal & Co");
+for (const order of ["ascending", "descending"]) {
+  await tab.click("#rows th button");
+  await tab.shows(`#rows [aria-sort=${order}]`, /Bluesky/);
+}
+await tab.reload();
+await tab.shows("#found", new RegExp(`^${teal.length} of ${people.length} rows match`));
+assert.deepEqual(await texts("#rows td:first-child a"), teal.sort().reverse());
+await tab.click("[data-format=csv]");
+const lines = readFileSync(await saved("answers.csv"), "utf8")
+  .trim()
+  .split(/\r?\n/);
+assert.deepEqual(
+  lines.slice(1).map(line => line.split(",")[0]),
+  teal,
+);
+await tab.click("#clear");
+
+step("the network is drawn and saved, and every cell stays text");
+async function checkPicture(page) {
+  await page.shows("#network-summary", new RegExp(`^${people.length} accounts, with ${among} follows among them\\.$`));
+  await page.shows("#inside li", new RegExp(`${people[0].name}\\s+${people.filter(one => one.follows.includes(people[0])).length}`));
+  await page.shows("#outside li", new RegExp(`${star.name}\\s+${people.length}`));
+  await page.fill("#network-colour", "0");
+  assert.ok((await texts("#network-legend li", page)).includes(`${hostile} (43)`));
+  assert.equal(await page.evaluate("document.querySelectorAll('main img').length"), 0);
+}
+await tab.reload();
+await checkPicture(tab);
+await tab.click("#save-picture");
+const picture = readFileSync(await saved(".svg"), "utf8");
+assert.equal(picture.match(/M[-\d. ]+L/g).length, among);
+assert.ok(picture.includes("&lt;/script&gt;&lt;img") && !picture.includes("<img"));
+await tab.fill("#network-search", people[7].name);
+await tab.shows("#network-found", /Followed by 0 in this list/);
+
+step("a recheck shows what has changed, and can be scheduled");
+const [turned, leaver] = [open.at(-1), people[9]];
+turned.allowIncoming = "none";
+const left = leaver.follows.pop();
+await tab.click("#schedule [data-action=recheck]");
+await tab.click("dialog button");
+await tab.shows("#changed-rows", new RegExp(`^1 changed answer, 1 unfollow[\\s\\S]*${leaver.name}\\s+No longer follows ${left.name}`));
+leaver.follows.push(left);
+await tab.click("summary");
+await tab.click("#changed");
+await tab.shows("#rows tbody", new RegExp(`^${turned.name}\\s+Does not accept[^\\n]*\\n?$`));
+await tab.fill("#every", "604800");
+await tab.click("#schedule button");
+await tab.shows("#checks", /The next begins on/);
+
+step("a person is removed, after seeing who it is");
+await tab.fill("#person", `https://bsky.app/profile/${turned.name}`);
+await tab.click("#removal button");
+await tab.shows("dialog", new RegExp(`It is ${turned.name}, with the id ${turned.did}`));
+await tab.click("dialog button");
+await tab.shows("#found", new RegExp(`^0 of ${people.length - 1} rows match`));
+
+step("a backup can be restored, and a second organiser signs in");
+await tab.click("a[href$=duties]");
+await tab.shows("h1", /Duties/);
+await tab.click("#download-backup");
+execFileSync(binary, ["restore", await saved(".backup"), "--data", `${folder}/restored`], { stdio: "ignore" });
+await tab.fill("#organiser", "ben");
+await tab.click("#new-organiser button");
+const link = await until("there is a link", () => tab.evaluate("document.querySelector('#organiser-link').value"));
+await (await browser.open(link, "", true)).shows("main", /A pack/);
+await tab.shows("#organisers", /ben/);
+await checkLayout(tab, "duties");
+
+step("withdrawing an invite offers to require invites");
+await tab.evaluate(`import("/assets/api.js").then(({ call }) => call("PATCH", "/v1/settings", { body: { enrollment: "open" } }))`);
+const friends = await browser.open(`${base}/dashboard/clients`);
+await friends.fill("#asker", "The Daily Example");
+await friends.click("#invite-form button");
+await friends.click("[data-action=withdraw]");
+await friends.shows("dialog", /Require an invite/);
+await friends.click("dialog button");
+await until("invites are required", () =>
+  friends.evaluate("fetch('/v1/settings').then(answer => answer.json()).then(found => found.enrollment === 'invite')"),
+);
+
+step("check writes the same picture into a file that needs no network");
+const check = run("check", binary, ["check", `${folder}/corrected.csv`, "--ask", "dm,followings", "--graph", `${folder}/follows.html`]);
+await until("check has ended", () => check.exitCode !== null);
+assert.equal(check.exitCode, 0);
+const file = await browser.open(`file://${folder}/follows.html`);
+await checkPicture(file);
+assert.deepEqual(await file.evaluate("performance.getEntriesByType('resource')"), []);
+await checkLayout(file, "network-file");
+assert.deepEqual(browser.errors, []);
+
+await browser.close();
+step("passed");
+process.exit(0);
