@@ -88,8 +88,9 @@ let package = Package(
             dependencies: ["CSQLite", "Files"],
             swiftSettings: strict
         ),
+        .target(name: "TrustRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
         .target(
-            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore", "Values"],
+            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore", "TrustRules", "Values"],
             swiftSettings: strict
         ),
         .target(
@@ -277,7 +278,11 @@ let package = Package(
             name: "ShardStoreTests", dependencies: ["ShardStore"], path: "Tests/Unit/ShardStoreTests",
             swiftSettings: unoptimized),
         .testTarget(
-            name: "ChecksTests", dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore"],
+            name: "TrustRulesTests", dependencies: ["Coding", "TrustRules", "Values"],
+            path: "Tests/Unit/TrustRulesTests", swiftSettings: unoptimized),
+        .testTarget(
+            name: "ChecksTests",
+            dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore", "TrustRules"],
             path: "Tests/Unit/ChecksTests",
             swiftSettings: unoptimized),
         .testTarget(

@@ -48,16 +48,7 @@ package enum Limits {
     /// wrong.
     package static let agreeingMismatches = 2
 
-    /// Partners that are remembered for one client, and sent in one event.
-    static let partnersPerClient = 32
-    /// A client's latest leases that are weighed one by one. Older ones are summed.
-    static let periodsPerClient = 32
-    /// Clients that must have outvoted a client in a crowd before it is quarantined. A wrong known answer counts as one.
-    static let accusers = 6
-    /// The clients at work are counted up to this number. A client remembers a majority of fewer as its partners.
-    static let countedCrew: Int = 2 * partnersPerClient
-    /// A crowd is this many clients at work, or among a shard's ``recentLeases``.
-    static let crowd = 12
+    /// The newest leases of a shard among which independent clients are counted.
     static let recentLeases = 64
     /// A client is at work for this long after it has registered or asked for a lease.
     static let presenceSeconds: Int = 3600

@@ -1,3 +1,5 @@
+import TrustRules
+
 /// Handles events from user shards about this shard's clients. Each event takes effect exactly once.
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {

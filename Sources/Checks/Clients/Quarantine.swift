@@ -1,3 +1,5 @@
+import TrustRules
+
 // A quarantined client gets no leases until an operator reinstates it. Two rules lead there: the client malfunctions,
 // or its results are unreliable. An operator can also order it.
 

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import TrustRules
 
 /// An event from one shard to another. It takes effect exactly once.
 package enum OutboxEvent: Hashable, Sendable, Coded {

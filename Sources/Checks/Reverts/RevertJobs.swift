@@ -1,5 +1,6 @@
 import Coding
 import ShardStore
+import TrustRules
 
 /// A pass over a client's leases in one shard.
 private struct RevertJob: PackedRecord {
@@ -160,7 +161,7 @@ final class RevertJobs {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
         let crew: Crew = statuses.crew(of: marking.service, at: context.now)
-        let isCrewSmall: Bool = context.hasRoots && statuses.crewSize(at: context.now) < Limits.countedCrew
+        let isCrewSmall: Bool = context.hasRoots && statuses.crewSize(at: context.now) < TrustLimits.countedCrew
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in

@@ -1,3 +1,5 @@
+import TrustRules
+
 /// Lets results count that wait for a confirmation, without a new look-up. It takes the need for one out of the stored
 /// observation, so the verdict is derived like any other.
 ///

@@ -1,3 +1,5 @@
+import TrustRules
+
 /// Mixes users that wait for confirmation, known answers and new users into one bucket for a grant.
 struct BucketMixer {
     let order: GrantOrder

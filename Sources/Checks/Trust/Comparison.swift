@@ -1,4 +1,5 @@
 import HashRing
+import TrustRules
 
 /// Compares the rows of one report with other clients' results and with known answers. It says how many clients must
 /// agree with each row, and collects the evidence. Nothing is written before ``save(leases:channels:)``.
@@ -98,10 +99,10 @@ final class Comparison {
     func save(leases: LeasesTable, channels: Channels) throws {
         for (uid, task) in shown { try trust.known.show(uid, to: lease.client, as: task) }
         guard !evidence.isEmpty else { return }
-        let voices = try trust.voices(in: service)
+        let independent = try trust.independentClients(in: service)
         for id in evidence.keys.sorted() {
             guard var found = evidence[id], let compared = try leases.find(id) else { continue }
-            (found.granted, found.voices) = (compared.granted, voices)
+            (found.granted, found.independentClients) = (compared.granted, independent)
             found.isRoutine = found.total.disagreed == 0 && crew.trusted.contains(compared.client)
             let event: OutboxEvent =
                 crew.hasRoot ? .measured(client: compared.client, found) : .compared(client: compared.client, found)

@@ -1,30 +1,6 @@
 import Coding
 import ShardStore
-
-/// The clients that have reported on the users of a held bucket.
-struct Voters: Hashable, PackedRecord {
-    struct Voter: Hashable, PackedRecord {
-        var client: ClientID
-        /// Where it asked from; `nil` if that is unknown, or if its result needs no confirmation.
-        var network: Source?
-
-        static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(client: coder.next(\.client), network: coder.next(\.network))
-        }
-    }
-
-    var all: [Voter]
-    /// Whether they disagree, or several of their results are conditional.
-    var isDisputed: Bool
-    /// Whether one of them was trusted when it reported, while a vouched client was at work.
-    var isSpotCheck: Bool = false
-
-    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
-            all: coder.next(\.all), isDisputed: coder.next(\.isDisputed),
-            isSpotCheck: coder.trailing { $0.isSpotCheck ? true : nil } ?? false)
-    }
-}
+import TrustRules
 
 /// Stores the network of each sampled lease, and the voters of each held bucket.
 final class Confirmations {
@@ -54,24 +30,24 @@ final class Confirmations {
         try sql.value("SELECT network FROM lease_networks WHERE service = ? AND lease = ?", service, lease.number)
     }
 
-    /// How many clients that may confirm each other have had leases lately, up to ``Limits/crowd``. The stricter rules
+    /// How many clients that may confirm each other have had leases lately, up to ``TrustLimits/crowd``. The stricter rules
     /// against collusion need a crowd: they would stall a few volunteers.
     ///
     /// - Parameter crew: the clients of the whole cluster. They are taken to share networks as much as those seen here.
     func independentClients(in service: Service, crew: Int) throws -> Int {
         var clients: Set<Int64> = []
         var networks: Set<Int64> = []
-        var voices = 0
+        var independent = 0
         let crowd: Int? = try sql.scan(
             "SELECT client, network FROM lease_networks WHERE service = ? ORDER BY lease DESC LIMIT ?", service.name,
             Limits.recentLeases
         ) { row in
             clients.insert(try row[0])
             networks.insert(try row[1])
-            voices = service.settings.distinctNetworks ? min(clients.count, networks.count) : clients.count
-            return voices < Limits.crowd ? nil : voices
+            independent = service.settings.distinctNetworks ? min(clients.count, networks.count) : clients.count
+            return independent < TrustLimits.crowd ? nil : independent
         }
-        return crowd ?? min(Limits.crowd, max(voices, crew * voices / max(1, clients.count)))
+        return crowd ?? min(TrustLimits.crowd, max(independent, crew * independent / max(1, clients.count)))
     }
 
     func add(_ found: Voters, of bucket: TaskKey) throws {

@@ -1,3 +1,5 @@
+import TrustRules
+
 /// The users that have a result and wait for another client.
 ///
 /// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
@@ -115,99 +117,41 @@ final class HeldUsers {
         guard !entries.isEmpty else { return [] }
 
         let crew: Crew = trust.statuses.crew(of: service.name, at: context.now)
-        if crew.vouched.contains(order.client) { return offers(toVouched: order, among: entries, crew, limit: limit) }
-        let trusted: Set<ClientID> = crew.trusted
+        if crew.vouched.contains(order.client) { return share(of: order, among: entries, crew).offers(limit: limit) }
         // In a crowd, the results of one lease are spread over several clients.
         let portion = max(1, settings.bucketSize / Limits.confirmersPerLease)
         let doesCrowdMatter = entries.contains {
             $0.waiting > portion || trust.confirmations.voters[$0.first]?.isDisputed == true
         }
-        let isCrowded = try doesCrowdMatter && trust.voices(in: service) >= Limits.crowd
+        let isCrowded = try doesCrowdMatter && trust.independentClients(in: service) >= TrustLimits.crowd
+        let confirmer = Confirmer(
+            order.client, network: order.network, crew: crew, settings: settings,
+            isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty)
         var offers: [Offer] = []
         var room = limit
         for entry in entries {
             guard room > 0 else { break }
-            guard let voters = trust.confirmations.voters[entry.first], isIndependent(order, of: voters, settings),
+            let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
+            guard let voters = trust.confirmations.voters[entry.first], confirmer.mayConfirm(voters, after: seconds),
                 !buckets.isBarred(order, from: entry)
             else { continue }
-            let seconds = Int(context.now.milliseconds - entry.epoch) / 1000
-            let trustedVoters = voters.all.count { trusted.contains($0.client) }
-            if crew.hasRoot, settings.trust == .sampled {
-                guard isAllowed(order.client, toConfirm: voters, after: seconds, crew, settings) else { continue }
-            } else if needsTrustedThird(voters, after: seconds, settings), !trusted.contains(order.client),
-                isCrowded && trust.statuses.contested.isEmpty || trusted.count > trustedVoters
-            {
-                continue
-            }
             let count = min(entry.waiting, isCrowded ? portion : room, room)
-            let isDue = voters.isDisputed || trustedVoters == 0 || seconds >= Limits.spotCheckSeconds
+            let isDue = voters.isDisputed || !voters.includeAny(of: crew.trusted) || seconds >= Limits.spotCheckSeconds
             offers.append(Offer(bucket: entry.first, count: count, isDue: isDue))
             room -= count
         }
         return offers
     }
 
-    /// A vouched client gets what tells most. That is a sample of each dispute and spot check, and then the results of
-    /// newcomers, who earn their trust with them. Whatever else waits comes last.
-    private func offers(toVouched order: GrantOrder, among entries: [ReadyBuckets.Entry], _ crew: Crew, limit: Int)
-        -> [Offer]
-    {
-        var (samples, newcomers, rest): ([Offer], [Offer], [Offer]) = ([], [], [])
+    private func share(of order: GrantOrder, among entries: [ReadyBuckets.Entry], _ crew: Crew) -> VouchedShare {
+        var share = VouchedShare()
         for entry in entries where !buckets.isBarred(order, from: entry) {
             guard let voters = trust.confirmations.voters[entry.first],
-                !voters.all.contains(where: { $0.client == order.client })
+                let priority = VouchedPriority(of: voters, for: order.client, in: crew)
             else { continue }
-            let offer: Offer = Offer(bucket: entry.first, count: entry.waiting, isDue: true)
-            if isForRoot(voters, crew) {
-                samples.append(Offer(bucket: entry.first, count: min(entry.waiting, Limits.vouchedSample), isDue: true))
-            } else if voters.all.contains(where: {
-                crew.trusted.contains($0.client) || crew.quarantined.contains($0.client)
-            }) {
-                rest.append(offer)
-            } else {
-                newcomers.append(offer)
-            }
+            share.add(entry, as: priority)
         }
-        var room: Int = limit
-        return (samples.isEmpty && newcomers.isEmpty ? rest : samples + newcomers).compactMap { offer in
-            let count: Int = min(offer.count, room)
-            room -= count
-            return count > 0 ? Offer(bucket: offer.bucket, count: count, isDue: true) : nil
-        }
-    }
-
-    /// Whether it tells about a client that others rely on. Once a voter is quarantined, there is nothing more to learn.
-    private func isForRoot(_ voters: Voters, _ crew: Crew) -> Bool {
-        (voters.isDisputed || voters.isSpotCheck) && !voters.all.contains { crew.quarantined.contains($0.client) }
-    }
-
-    /// While a vouched client is at work, only trusted ones confirm. Disputes and spot checks are kept for the vouched ones
-    /// for one lease duration.
-    private func isAllowed(
-        _ client: ClientID, toConfirm voters: Voters, after seconds: Int, _ crew: Crew, _ settings: ServiceSettings
-    ) -> Bool {
-        guard voters.all.contains(where: { $0.network != nil && !crew.quarantined.contains($0.client) }) else {
-            return true
-        }
-        let isKept: Bool = isForRoot(voters, crew) && seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
-        return crew.trusted.contains(client) && !isKept
-    }
-
-    private func isIndependent(_ order: GrantOrder, of voters: Voters, _ settings: ServiceSettings) -> Bool {
-        let isVoter = voters.all.contains { $0.client == order.client }
-        // After sampling was turned off, one client may finish what it began.
-        guard settings.trust == .sampled else { return !isVoter || settings.redundancy == 1 }
-        let isNeighbour = voters.all.contains {
-            $0.network == order.network && !trust.statuses.quarantined.contains($0.client)
-        }
-        return !isVoter && !(isNeighbour && settings.distinctNetworks)
-    }
-
-    /// A dispute is kept for trusted clients for one lease duration. Then anybody may settle it (I6).
-    private func needsTrustedThird(_ voters: Voters, after seconds: Int, _ settings: ServiceSettings) -> Bool {
-        voters.isDisputed && settings.trust == .sampled
-            && seconds < min(settings.leaseSeconds, settings.maxWaitSeconds / 2)
-            && !voters.all.contains { trust.statuses.quarantined.contains($0.client) }
+        return share
     }
 
     func count(into totals: inout ServiceTrust, lane: Lane) {

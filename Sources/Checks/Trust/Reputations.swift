@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardStore
+import TrustRules
 
 /// The evidence about the clients of a home shard. Every change of a client's ``TrustStatus`` is sent to all shards.
 final class Reputations {
@@ -105,18 +106,31 @@ final class Reputations {
                 reputation.tracks[index].dismissAccusers(among: statuses.quarantined, settings: settings)
                 reputation.roots[credit: index] += (hasRoot ? evidence.total : evidence.withKnown).agreed
             }
-            let rivalry: Rivalry = rivalry(of: reputation)
-            finding = reputation.tracks[index].add(
-                evidence, to: reputation.reliability, settings: settings, others: statuses,
+            let regime = Regime(
                 rootCredit: hasRoot ? reputation.roots[credit: index] : nil,
-                rivalry: context.hasRoots && rivalry.isCrewSmall ? rivalry : nil)
+                crew: context.hasRoots ? smallCrew(rivalry(of: reputation)) : nil)
+            let background = TrackRecord.Background(
+                settings: settings, known: reputation.reliability.known, partners: reputation.reliability.partners,
+                trusted: statuses.trusted(for: evidence.service), quarantined: statuses.quarantined)
+            finding = reputation.tracks[index].add(evidence, under: regime, background)
             if !reputation.tracks[index].hasCredit { reputation.roots[credit: index] = 0 }
         }
         return finding
     }
 
     private func rivalry(of reputation: Reputation) -> Rivalry {
-        Rivalry(among: reputation.reliability.partners, statuses, at: context.now)
+        Rivalry(among: reputation.reliability.partners, quarantined: statuses.quarantined, majority: statuses.majority)
+    }
+
+    private func smallCrew(_ rivalry: Rivalry) -> SmallCrew? {
+        SmallCrew(
+            size: statuses.crewSize(at: context.now), workers: statuses.workers(at: context.now), rivalry: rivalry)
+    }
+
+    private func camp(of reputation: Reputation) -> Camp {
+        guard context.hasRoots else { return .none }
+        let rivalry: Rivalry = rivalry(of: reputation)
+        return smallCrew(rivalry)?.camp ?? Crowd().camp(of: rivalry)
     }
 
     /// Lets the shards count a client among the crew, unless enough others are counted.
@@ -125,7 +139,7 @@ final class Reputations {
         let status: RootStatus = try find(client)?.roots.status ?? RootStatus()
         let isFresh: Bool = status.seenAt.map { $0.adding(seconds: Limits.presenceSeconds / 4) > context.now } ?? false
         guard !isFresh || isAsking && !status.hasAskedForWork,
-            statuses.crewSize(at: context.now, within: Limits.presenceSeconds / 2) < Limits.countedCrew
+            statuses.crewSize(at: context.now, within: Limits.presenceSeconds / 2) < TrustLimits.countedCrew
         else { return }
         try update(client) { ($0.roots.status.seenAt, $0.roots.status.hasAskedForWork) = (context.now, isAsking) }
     }
@@ -177,24 +191,20 @@ final class Reputations {
     func withdrawBorrowedTrust(of client: ClientID) throws -> Timestamp? {
         guard let reputation = try find(client), !reputation.isQuarantined else { return nil }
         let fallen: Agreement = statuses.withFallenRoots(among: reputation.reliability.partners)
-        var (own, borrowed): (Int, Int) = (max(0, reputation.reliability.known.agreed - fallen.agreed), 0)
         // The comparisons with vouched clients are among those with known answers.
-        for partner in reputation.reliability.partners where !statuses.isVouched(partner.client) {
-            if statuses.quarantined.contains(partner.client) {
-                borrowed += partner.agreed
-            } else {
-                own += partner.agreed
-            }
-        }
+        let support = Support(
+            known: max(0, reputation.reliability.known.agreed - fallen.agreed),
+            partners: reputation.reliability.partners.filter { !statuses.isVouched($0.client) },
+            quarantined: statuses.quarantined)
         let tracks: [Int] = reputation.tracks.indices.filter {
-            let needed: Int = context.settings(reputation.tracks[$0].service).trustAfter
-            return reputation.tracks[$0].isTrusted && own < needed && borrowed * 2 >= needed
+            let track: TrackRecord = reputation.tracks[$0]
+            return track.isTrusted && support.isTrustBorrowed(trustAfter: context.settings(track.service).trustAfter)
         }
         guard !tracks.isEmpty else { return nil }
         try update(client) { changed in
             for index in tracks {
-                changed.tracks[index].withdrawTrust(keeping: own)
-                changed.roots[credit: index] = min(own, changed.roots[credit: index])
+                changed.tracks[index].withdrawTrust(keeping: support.own)
+                changed.roots[credit: index] = min(support.own, changed.roots[credit: index])
             }
         }
         return reputation.clearedAt
@@ -205,9 +215,8 @@ final class Reputations {
     func victims() throws -> [(client: ClientID, service: ServiceName)] {
         try statuses.quarantined.sorted().compactMap { client in
             guard let reputation = try find(client) else { return nil }
-            let rivalry: Rivalry = rivalry(of: reputation)
-            let doubted: Set<ClientID> =
-                statuses.quarantined.union(rivalry.isCrewSmall && !rivalry.isOutnumbered ? statuses.contested : [])
+            let hasOnlyRivals: Bool = smallCrew(rivalry(of: reputation))?.isOutnumbered == false
+            let doubted: Set<ClientID> = statuses.quarantined.union(hasOnlyRivals ? statuses.contested : [])
             let excused: Int = statuses.withFallenRoots(among: reputation.reliability.partners).disagreed
             return reputation.tracks.first { $0.isAccused(mostlyBy: doubted, excused: excused) }.map {
                 (client, $0.service)
@@ -229,10 +238,10 @@ final class Reputations {
     /// None of its work since then counts as confirmed.
     func startOfCollusion(of client: ClientID) throws -> Timestamp? {
         guard let reputation = try find(client), reputation.tracks.contains(where: \.isUnreliable) else { return nil }
-        let support = reputation.reliability.partners.reduce(reputation.reliability.known.agreed) {
-            $0 + (statuses.quarantined.contains($1.client) ? -$1.agreement.agreed : $1.agreement.agreed)
-        }
-        return support < 0 ? reputation.clearedAt : nil
+        let support = Support(
+            known: reputation.reliability.known.agreed, partners: reputation.reliability.partners,
+            quarantined: statuses.quarantined)
+        return support.isCollusion ? reputation.clearedAt : nil
     }
 
     func setInvite(_ invite: InviteID, of client: ClientID) throws {
@@ -277,7 +286,7 @@ final class Reputations {
             || reputation.tracks.indices.contains {
                 reputation.roots[credit: $0] >= max(1, context.settings(reputation.tracks[$0].service).trustAfter)
             }
-        let camp: Rivalry.Camp = context.hasRoots ? rivalry(of: reputation).camp : .none
+        let camp: Camp = camp(of: reputation)
         reputation.roots.status.camp = isRooted && camp == .contested ? .none : camp
         reputation.reliability.disputes = reputation.tracks.reduce(0) { $0 + $1.disputes }
         try sql.run(

@@ -1,4 +1,5 @@
 import Coding
+import TrustRules
 
 /// An operator's word about a client. The raw values are stored: never renumber them.
 package enum Vouching: UInt8, Hashable, Sendable, CodedByProxy {
@@ -33,7 +34,7 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
     var seenAt: Timestamp?
     var hasAskedForWork: Bool = false
     /// A client that the roots back is never contested.
-    var camp: Rivalry.Camp = .none
+    var camp: Camp = .none
 
     package init() {}
 
@@ -56,14 +57,4 @@ package struct RootStatus: Hashable, Sendable, PackedRecord {
         status.hasLeft = try coder.next(\.hasLeft)
         return status
     }
-}
-
-/// The clients that a shard relies on in one service, at one time.
-struct Crew {
-    /// Whether a vouched client is at work. Then no verdict is made without a trusted client.
-    let hasRoot: Bool
-    let vouched: Set<ClientID>
-    /// With the vouched ones. While one is at work, only trust that was earned against the roots counts.
-    let trusted: Set<ClientID>
-    let quarantined: Set<ClientID>
 }

@@ -1,5 +1,6 @@
 import Coding
 import ShardStore
+import TrustRules
 
 /// Whether a client is trusted or quarantined. Its home shard decides this.
 package struct TrustStatus: Hashable, Sendable, PackedRecord {

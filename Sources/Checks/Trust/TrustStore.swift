@@ -30,8 +30,8 @@ final class TrustStore {
         try context.store("reviews", keys.map(\.rawValue))
     }
 
-    /// How many clients work for a service, up to ``Limits/crowd``. One shard sees too few leases to tell that alone.
-    func voices(in service: Service) throws -> Int {
+    /// How many clients work for a service, up to ``TrustLimits/crowd``. One shard sees too few leases to tell that alone.
+    func independentClients(in service: Service) throws -> Int {
         let crew: Int = service.settings.trust == .sampled ? statuses.crewSize(at: context.now) : 0
         return try confirmations.independentClients(in: service, crew: crew)
     }

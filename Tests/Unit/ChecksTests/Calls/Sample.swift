@@ -1,5 +1,6 @@
 import Checks
 import HashRing
+import TrustRules
 
 /// Values of every kind from which samples are put together: the extremes of each field, and every case of each small
 /// enumeration.

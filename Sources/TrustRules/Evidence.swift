@@ -1,10 +1,11 @@
 import Coding
+import Values
 
 extension [ClientAgreement] {
     /// Adds comparisons with a partner. A full list drops the partner with the fewest comparisons.
-    mutating func add(_ agreement: Agreement, with partner: ClientID) {
+    package mutating func add(_ agreement: Agreement, with partner: ClientID) {
         if let index = firstIndex(where: { $0.client == partner }) { return self[index].agreement += agreement }
-        if count >= Limits.partnersPerClient,
+        if count >= TrustLimits.partnersPerClient,
             let rarest = indices.min(by: { self[$0].agreement.compared < self[$1].agreement.compared })
         {
             remove(at: rarest)
@@ -15,11 +16,11 @@ extension [ClientAgreement] {
 
 /// What one report showed about the results of one lease. It goes to the home shard of the lease's client.
 package struct Evidence: Hashable, Sendable, PackedRecord {
-    let service: ServiceName
+    package let service: ServiceName
     /// When the lease was granted. Evidence arrives in any order, and this time sorts it.
     package var granted = Timestamp(milliseconds: 0)
-    /// How many clients work for the service; see ``TrustStore/voices(in:)``.
-    package var voices = 0
+    /// How many clients that may confirm each other work for the service, up to ``TrustLimits/crowd``.
+    package var independentClients = 0
     /// Whether it only confirms a trusted client, so that its delivery can wait.
     package var isRoutine = false
     /// Results that were compared with a verdict of several clients.
@@ -35,7 +36,7 @@ package struct Evidence: Hashable, Sendable, PackedRecord {
 
     package init(service: ServiceName) { self.service = service }
 
-    var total: Agreement {
+    package var total: Agreement {
         var total = withVerdicts
         total += withKnown
         return total
@@ -44,7 +45,7 @@ package struct Evidence: Hashable, Sendable, PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var evidence = try Self(service: coder.next(\.service))
         evidence.granted = try coder.next(\.granted)
-        evidence.voices = try coder.next(\.voices)
+        evidence.independentClients = try coder.next(\.independentClients)
         evidence.isRoutine = try coder.next(\.isRoutine)
         evidence.withVerdicts = try coder.next(\.withVerdicts)
         evidence.withKnown = try coder.next(\.withKnown)
@@ -57,7 +58,7 @@ package struct Evidence: Hashable, Sendable, PackedRecord {
 
 extension [ClientID] {
     /// Adds accusers, as long as more of them make a difference.
-    mutating func addAccusers(_ clients: some Sequence<ClientID>) {
-        for client in clients where count < Limits.accusers && !contains(client) { append(client) }
+    package mutating func addAccusers(_ clients: some Sequence<ClientID>) {
+        for client in clients where count < TrustLimits.accusers && !contains(client) { append(client) }
     }
 }
