@@ -36,4 +36,6 @@ package enum StateVersion {
     package static let shortLeases: UInt32 = 8
     /// Added cluster secrets, the names of removed nodes, invite links that outlast a removal, and the last backup's time.
     package static let clusterSecret: UInt32 = 8
+    /// From this version on, the cause of a throttle or a quarantine is stored as a value, not as a sentence.
+    package static let typedCauses: UInt32 = 8
 }

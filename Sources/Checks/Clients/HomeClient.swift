@@ -21,7 +21,7 @@ struct HomeClient: Hashable {
     var secret: SecretHash
     var capability: Capability
     /// Why it is throttled or quarantined.
-    var reason: String?
+    var sanction: Sanction?
     var throttledUntil: Timestamp?
     /// Incremented by every registration, including repeated ones, so that a delayed unregistration cannot end a newer
     /// registration.
@@ -87,6 +87,8 @@ struct HomeClient: Hashable {
     /// count as attempts.
     var isProven: Bool { counters.done > 0 && counters.conclusive > 0 }
 
+    var cause: SanctionCause? { sanction?.cause }
+
     /// Whether the client can authenticate.
     var isRegistered: Bool {
         switch status {
@@ -121,14 +123,14 @@ struct HomeClient: Hashable {
         // An unregistered client shows the reason of a quarantine that applies when it registers again.
         let isSanctioned = state == .unregistered ? throttledUntil == nil : state != .active
         return ClientRecord(
-            id: id, screenName: screenName, state: state, reason: isSanctioned ? reason : nil,
+            id: id, screenName: screenName, state: state, reason: isSanctioned ? cause?.sentence : nil,
             firstRegisteredAt: firstRegisteredAt, lastRegisteredAt: lastRegisteredAt, lastAccessAt: lastAccessAt,
             capability: capability, statistics: statistics)
     }
 
     /// Registers the client again. A throttle or a quarantine outlasts unregistering: only an operator lifts it.
     mutating func resume() {
-        status = if throttledUntil != nil { .throttled } else if reason != nil { .quarantined } else { .active }
+        status = if throttledUntil != nil { .throttled } else if sanction != nil { .quarantined } else { .active }
     }
 
     func isThrottled(at now: Timestamp) -> Bool {
@@ -149,7 +151,7 @@ extension HomeClient: PackedRecord {
         var client = try Self(
             id: ClientID(rawValue: 0), screenName: coder.next(\.screenName), secret: coder.next(\.secret),
             capability: Capability(), at: Timestamp(milliseconds: 0))
-        client.reason = try coder.next(\.reason)
+        client.sanction = try coder.next { $0.sanction?.fields.sentence }.map(Sanction.sentence)
         client.throttledUntil = try coder.next(\.throttledUntil)
         client.generation = try coder.next(\.generation)
         client.endsInReset = try coder.next(\.endsInReset)
@@ -172,7 +174,10 @@ extension HomeClient: PackedRecord {
         client.conduct.refusedFrom = try coder.next(\.conduct.refusedFrom)
         client.conduct.strikeAt = try coder.next(\.conduct.strikeAt)
         client.counters.conclusive = try coder.next(\.counters.conclusive)
-        client.capability.byID = try coder.trailing { $0.capability.byID ? true : nil } ?? false
+        client.capability.byID =
+            try coder.trailing { $0.capability.byID || $0.sanction?.fields.typed != nil ? $0.capability.byID : nil }
+            ?? false
+        if let cause = try coder.trailing({ $0.sanction?.fields.typed }) { client.sanction = .typed(cause) }
         return client
     }
 }

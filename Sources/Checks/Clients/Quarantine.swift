@@ -19,7 +19,7 @@ extension ClientStore {
         guard rule.enabled, ended >= rule.minimumBuckets, dead * 1000 > ended * rule.deadShareThousandths else {
             return
         }
-        try addStrike(id, "\(dead) of \(ended) buckets died")
+        try addStrike(id, .bucketsDied(dead, ended: ended))
     }
 
     /// A request was refused because the window is used up: the client asks faster than it can check.
@@ -37,10 +37,10 @@ extension ClientStore {
         }
         guard rule.enabled, refused > rule.windowFactor * cap else { return }
         try update(id) { $0.conduct.refused = 0 }
-        try addStrike(id, "asked \(refused) times in one window after its users were used up")
+        try addStrike(id, .askedTooOften(times: refused))
     }
 
-    private func addStrike(_ id: ClientID, _ reason: String) throws {
+    private func addStrike(_ id: ClientID, _ cause: SanctionCause) throws {
         guard var client = try clients.find(id), client.status == .active || client.status == .throttled else {
             return
         }
@@ -53,16 +53,16 @@ extension ClientStore {
             client.conduct.strikes += 1
             client.conduct.strikeAt = context.now
         }
-        client.reason = reason
+        client.sanction = Sanction(cause, in: context)
         if client.conduct.strikes >= Self.strikesUntilQuarantine {
             client.status = .quarantined
             client.throttledUntil = nil
-            try activity.add("quarantined", of: id, at: context.now, details: [Self.reason(reason)])
+            try activity.add("quarantined", of: id, at: context.now, details: [Self.reason(cause.sentence)])
         } else {
             let isNew = !client.isThrottled(at: context.now)
             client.status = .throttled
             client.throttledUntil = context.now.adding(seconds: window)
-            if isNew { try activity.add("throttled", of: id, at: context.now, details: [Self.reason(reason)]) }
+            if isNew { try activity.add("throttled", of: id, at: context.now, details: [Self.reason(cause.sentence)]) }
         }
         try clients.save(client)
     }
@@ -91,14 +91,9 @@ extension ClientStore {
             try activity.add("trustLost", of: id, at: context.now, service: evidence.service)
             try requeueUnconfirmed(of: id, since: since)
         case .unreliable(let since):
-            _ = try quarantine(id, reason: Self.unreliable(in: evidence.service))
+            _ = try quarantine(id, for: .unreliable(evidence.service))
             try requeueUnconfirmed(of: id, since: since)
         }
-    }
-
-    /// The client sees the reason, so it has no figures.
-    private static func unreliable(in service: ServiceName) -> String {
-        "the agreement of its results for \(service) is too low"
     }
 
     /// Revises the judgements that rest on a client which is now quarantined. Its allies lose the trust that they earned
@@ -115,8 +110,7 @@ extension ClientStore {
 
     func reinstateVictims() throws {
         // An operator's own order stands.
-        for (id, service) in try reputations.victims()
-        where try clients.find(id)?.reason == Self.unreliable(in: service) {
+        for (id, service) in try reputations.victims() where try clients.find(id)?.cause == .unreliable(service) {
             _ = try reinstate(id)
         }
     }
@@ -132,16 +126,15 @@ extension ClientStore {
 
 /// What an operator can order.
 extension ClientStore {
-    func quarantine(_ id: ClientID, reason: String) throws -> Outcome {
+    func quarantine(_ id: ClientID, for cause: SanctionCause) throws -> Outcome {
         guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         try update(id) { client in
             if client.isRegistered { client.status = .quarantined }
-            client.reason = reason
+            client.sanction = Sanction(cause, in: context)
             client.throttledUntil = nil
         }
         try reputations.quarantine(id)
-        try activity.add(
-            "quarantined", of: id, at: context.now, details: [.init(name: "reason", value: .text(reason))])
+        try activity.add("quarantined", of: id, at: context.now, details: [Self.reason(cause.sentence)])
         return .done
     }
 
@@ -152,9 +145,7 @@ extension ClientStore {
             try activity.add(vouching == .withdrawn ? "unvouched" : "vouched", of: id, at: context.now)
         }
         // The operator's word outweighs that of other clients.
-        if vouching == .given,
-            context.configuration.services.contains(where: { client.reason == Self.unreliable(in: $0.name) })
-        {
+        if vouching == .given, case .unreliable(let service) = client.cause, context.service(service) != nil {
             return try reinstate(id)
         }
         return .done
@@ -164,7 +155,7 @@ extension ClientStore {
         guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         try update(id) { client in
             if client.isRegistered { client.status = .active }
-            client.reason = nil
+            client.sanction = nil
             client.throttledUntil = nil
             client.conduct = HomeClient.Conduct()
         }

@@ -142,7 +142,8 @@ extension ClientStore {
             client.lastAccessAt = context.now
         }
         try activity.count(
-            "fault", .init(name: "fault", value: .text("\(fault)")), times: count, of: id, at: context.now, lease: lease
+            "fault", .init(name: "fault", value: .text(fault.storedName)), times: count, of: id, at: context.now,
+            lease: lease
         )
         return .done
     }
@@ -211,7 +212,7 @@ extension ClientStore {
         guard open.isEmpty else { return .ending(generation: generation, open: open) }
         client.status = client.endsInReset ? .reset : .unregistered
         if client.endsInReset {
-            client.reason = nil
+            client.sanction = nil
             client.throttledUntil = nil
             try reputations.clear(id, keepingVouch: false)
         }

@@ -38,7 +38,7 @@ extension ClientStore {
         }
         if service.state == .revoked { return .refused(.revokedService) }
         if client.status == .quarantined {
-            return .refused(.quarantined(reason: client.reason ?? "quarantined by an operator"))
+            return .refused(.quarantined(reason: client.cause?.sentence ?? "quarantined by an operator"))
         }
         if client.isThrottled(at: context.now), let until = client.throttledUntil {
             let wait = (until.milliseconds - context.now.milliseconds + 999) / 1000

@@ -248,7 +248,7 @@ extension ShardMachine {
             guard let client = try home.clients.find(work.client) else { return .refused(.unknownClient) }
             return try home.reverts.start(work, of: client)
         case .undoRevert(let id): return try home.reverts.undo(id)
-        case .quarantine(let id, let reason): return try home.quarantine(id, reason: reason)
+        case .quarantine(let id, let reason): return try home.quarantine(id, for: .stated(reason))
         case .reinstate(let id): return try home.reinstate(id)
         case .vouch(let id, let vouching): return try home.vouch(vouching, for: id)
         case .keepSources(let records): return try home.keep(records)

@@ -128,6 +128,7 @@ final class ShardContext {
     /// Whether state version 8 is in force.
     var notesDowntime: Bool { configuration.stateVersion >= StateVersion.downtime }
     var hasJobs: Bool { configuration.stateVersion >= StateVersion.jobs }
+    var hasTypedCauses: Bool { configuration.stateVersion >= StateVersion.typedCauses }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

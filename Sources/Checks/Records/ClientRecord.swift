@@ -46,6 +46,16 @@ package enum ClientFault: UInt8, Hashable, Sendable, CaseIterable, CodedByProxy 
     case unknownBucket = 3
     /// A report whose whole body was refused.
     case malformed = 4
+
+    /// Its name in the activity log. Replicas store and compare it, so it never changes.
+    var storedName: String {
+        switch self {
+        case .unassignedUser: "unassignedUser"
+        case .notOwnBucket: "notOwnBucket"
+        case .unknownBucket: "unknownBucket"
+        case .malformed: "malformed"
+        }
+    }
 }
 
 /// A client as the API shows it.
