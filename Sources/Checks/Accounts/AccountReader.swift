@@ -1,26 +1,24 @@
 /// Answers the steps of finding out which account a name means.
-final class AccountReader {
+struct AccountReader: ShardPart {
     /// The newest places in lists that are searched for the id of a name.
     private static let searchedPlaces: Int = 250
 
-    private let lists: ListSource
-    private let identities: Identities
+    let stores: Stores
 
-    init(lists: ListSource, identities: Identities) {
-        self.lists = lists
-        self.identities = identities
-    }
+    private var lists: ListSource { ListSource(stores: stores) }
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     func answer(_ query: AccountQuery) throws -> AccountMatches {
         var matches: AccountMatches = AccountMatches()
-        matches.mayBeListed = lists.graph.isInUse
+        matches.mayBeListed = graph.isInUse
         switch query {
         case .named(let name):
-            if let user = try lists.users.find(name) { try describe(user, in: &matches) }
-            matches.pointers = try identities.pointers(from: lists.graph.key(name))
+            if let user = try users.find(name) { try describe(user, in: &matches) }
+            matches.pointers = try identities.pointers(from: graph.key(name))
         case .pointedAt(let uid, let name):
-            guard let user = try lists.users.find(uid: uid), user.name != nil,
-                try name.id.map({ $0 == user.account }) ?? lists.sightings.allNames(of: user).contains(name)
+            guard let user = try users.find(uid: uid), user.name != nil,
+                try name.id.map({ $0 == user.account }) ?? currentName.allNames(of: user).contains(name)
             else { break }
             try describe(user, in: &matches)
         case .listed(let name): matches.mention = try bearer(of: name)
@@ -31,10 +29,10 @@ final class AccountReader {
     private func describe(_ user: UserRow, in matches: inout AccountMatches) throws {
         let twins: [TwinNews] = try identities.twins(of: user).map(\.news)
         let own: [ScreenName] = [user.name].compactMap(\.self)
-        let checked: Timestamp = try lists.sightings.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
-        matches.mention = try lists.sightings.mention(of: user, orSeenAt: checked)
+        let checked: Timestamp = try sightings.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
+        matches.mention = try currentName.mention(of: user, orSeenAt: checked)
         matches.keys = own + twins.map(\.key)
-        let owners: [ListOwner] = try lists.graph.isInUse ? lists.graph.lists.owners(of: user.uid) : []
+        let owners: [ListOwner] = try graph.isInUse ? graph.lists.owners(of: user.uid) : []
         let hasLists: Bool = try owners.contains { try ListHistory($0, in: lists)?.isReplaced == false }
         func newestList(_ twin: TwinNews) -> Int64 {
             twin.answers.filter { $0.length != nil }.compactMap(\.checkedAt?.milliseconds).max() ?? 0
@@ -45,7 +43,6 @@ final class AccountReader {
 
     /// The account with an id that a counting list last showed under the name.
     private func bearer(of name: ScreenName) throws -> Mention? {
-        let graph: Graph = lists.graph
         let key: NameKey = graph.key(name)
         var best: Mention?
         var end: KeyPlace = .last

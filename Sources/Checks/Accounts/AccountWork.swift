@@ -4,45 +4,25 @@ import HashRing
 /// the users with one id know of each other.
 ///
 /// Users are never merged, because one false id would then join two people for good.
-final class AccountWork {
-    private let context: ShardContext
-    private let channels: Channels
-    private let users: UsersTable
-    private let identities: Identities
-    private let found: FoundIdentities
-    private let sightings: SightingReader
-    private let answers: AnswerReader
-    private let datasets: Datasets
-    private let graph: Graph
-    private let graphWork: GraphWork
-    private let erasure: Erasure
-    private let discovery: Discovery
-    private let deleting: DeletingUsers
+final class AccountWork: ShardPart {
+    let stores: Stores
     /// The ids of the users below it are announced.
     private var announced: Int64
     private var savedAnnounced: Int64
 
-    init(
-        context: ShardContext, channels: Channels, users: UsersTable, identities: Identities, found: FoundIdentities,
-        sightings: SightingReader, answers: AnswerReader, datasets: Datasets, graph: Graph, graphWork: GraphWork,
-        erasure: Erasure, discovery: Discovery, deleting: DeletingUsers
-    ) throws {
-        self.context = context
-        self.channels = channels
-        self.users = users
-        self.identities = identities
-        self.found = found
-        self.sightings = sightings
-        self.answers = answers
-        self.datasets = datasets
-        self.graph = graph
-        self.graphWork = graphWork
-        self.erasure = erasure
-        self.discovery = discovery
-        self.deleting = deleting
-        announced = try context.load("announced") ?? 1
+    init(stores: Stores) throws {
+        self.stores = stores
+        announced = try stores.context.load("announced") ?? 1
         savedAnnounced = announced
     }
+
+    private var found: FoundIdentities { FoundIdentities(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
+    private var answers: AnswerReader { AnswerReader(stores: stores) }
+    private var graphWork: GraphWork { GraphWork(stores: stores) }
+    private var erasure: Erasure { Erasure(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
     /// Whether the ids of further users can be announced now. After an upgrade that takes many entries.
     var hasWork: Bool {
@@ -119,14 +99,14 @@ final class AccountWork {
         }
         identities.point(.id, from: ScreenName(id: id), to: user.uid)
         guard user.marks.contains(.renamed) else { return }
-        for other in try sightings.allNames(of: user) where other != name {
+        for other in try currentName.allNames(of: user) where other != name {
             identities.point(.name, from: other, to: user.uid)
         }
     }
 
     private func news(of user: UserRow) throws -> TwinNews? {
         guard let key = user.name, user.account != nil else { return nil }
-        let last: (found: ScreenName, at: Timestamp)? = try sightings.lastName(of: user)
+        let last: (found: ScreenName, at: Timestamp)? = try currentName.lastName(of: user)
         return try TwinNews(
             key: key,
             mention: Mention(name: last?.found, account: user.account, at: last?.at ?? Timestamp(milliseconds: 0)),

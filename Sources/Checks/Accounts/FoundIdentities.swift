@@ -1,38 +1,13 @@
 /// Brings a user's row in line with what its checks have found: its id, and whether it is renamed.
-final class FoundIdentities {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let observations: ObservationStore
-    private let datasets: Datasets
-    private let identities: Identities
-    private let sightings: SightingReader
-    private let keys: UserKeys
-    private let marker: TaskMarker
-    private let marking: DatasetMarking
-    private let mismatches: MismatchRules
+struct FoundIdentities: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        observations: ObservationStore, datasets: Datasets, identities: Identities, sightings: SightingReader,
-        keys: UserKeys, marker: TaskMarker, marking: DatasetMarking, mismatches: MismatchRules
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.observations = observations
-        self.datasets = datasets
-        self.identities = identities
-        self.sightings = sightings
-        self.keys = keys
-        self.marker = marker
-        self.marking = marking
-        self.mismatches = mismatches
-    }
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
+    private var keys: UserKeys { UserKeys(stores: stores) }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var marking: DatasetMarking { DatasetMarking(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     /// Takes a new verdict. It is the newest, so no other has to be read.
     func take(_ sighting: Sighting, of user: UserRow) throws {
@@ -68,7 +43,7 @@ final class FoundIdentities {
             }
             if user.account == nil, let id = try sightings.foundID(of: user) { try setID(id, of: &user) }
         }
-        try setName(sightings.lastName(of: user)?.found ?? user.ownName, of: user)
+        try setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
         identities.noteChange(of: user.uid)
     }
 
@@ -143,7 +118,7 @@ final class FoundIdentities {
     }
 
     private func recheckDoubted(_ user: UserRow) throws {
-        for service in tasks.queues.services {
+        for service in queues.services {
             guard let current = try users.find(uid: user.uid),
                 let last = try tasks.latest(of: current, service: service)
             else { continue }
@@ -152,7 +127,7 @@ final class FoundIdentities {
             guard sources.contains(where: { current.past.doubtedLeases.contains($0.leaseNumber) }),
                 context.refusal(for: marking) == nil
             else { continue }
-            _ = try marker.recheck(current, marking, tasks.queues.queue(marking))
+            _ = try marker.recheck(current, marking, queues.queue(marking))
         }
     }
 }

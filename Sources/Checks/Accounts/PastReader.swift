@@ -1,18 +1,10 @@
 /// Answers a ``PastQuery``. The work for one answer is bounded.
-final class PastReader {
-    private let context: ShardContext
-    private let lists: ListSource
-    private let identities: Identities
-    private let datasets: Datasets
-    private let needs: DatasetNeeds
+struct PastReader: ShardPart {
+    let stores: Stores
 
-    init(context: ShardContext, lists: ListSource, identities: Identities, datasets: Datasets, needs: DatasetNeeds) {
-        self.context = context
-        self.lists = lists
-        self.identities = identities
-        self.datasets = datasets
-        self.needs = needs
-    }
+    private var lists: ListSource { ListSource(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
 
     func answer(_ query: PastQuery) throws -> PastResult {
         var result = PastResult()
@@ -22,7 +14,7 @@ final class PastReader {
         case .checks(let uids, let since, let asOf):
             var count: Int = 0
             for uid in uids where count < Limits.relationsPerScan {
-                result.checks.append(try lists.users.find(uid: uid).map { try checks(of: $0, since, asOf) } ?? [])
+                result.checks.append(try users.find(uid: uid).map { try checks(of: $0, since, asOf) } ?? [])
                 count += result.checks.last?.count ?? 0
             }
         case .periods(let uid, let question, let after, let onlyChanged, let chunk):
@@ -38,7 +30,7 @@ final class PastReader {
 
     private func users(named name: ScreenName, keptIn dataset: DatasetID?) throws -> NamedUsers {
         var found = NamedUsers(candidates: try identities.pointers(from: name))
-        guard dataset != nil || !found.candidates.isEmpty, let holder = try lists.users.find(name) else { return found }
+        guard dataset != nil || !found.candidates.isEmpty, let holder = try users.find(name) else { return found }
         let address = UserAddress(shard: context.shard, uid: holder.uid)
         if !found.candidates.isEmpty, !found.candidates.contains(address) { found.candidates.append(address) }
         for (id, number) in try datasets.tables.rows(ofUser: holder.uid) where id == dataset {
@@ -50,21 +42,21 @@ final class PastReader {
 
     private func moved(_ row: DatasetRow) throws -> MovedRow? {
         guard let name = row.writtenName, row.binding == .bound, let key = row.user?.screenName,
-            let user = try lists.users.find(key),
+            let user = try users.find(key),
             try !needs.isLost(RowUser(user: row.user, writtenName: name), at: user),
             // A row with only the name is known to mean the user if that was seen under it.
-            try row.user?.accountID == nil || lists.sightings.allNames(of: user).contains(name)
+            try row.user?.accountID == nil || currentName.allNames(of: user).contains(name)
         else { return nil }
         return MovedRow(writtenName: name, uid: user.uid)
     }
 
     private func state(of uid: Int64, asOf: Timestamp?) throws -> UserState? {
-        guard let user = try lists.users.find(uid: uid), let key = user.name else { return nil }
+        guard let user = try users.find(uid: uid), let key = user.name else { return nil }
         let last: Observation? = try Question.allCases.compactMap {
-            try lists.observations.findings(of: user, on: $0, asOf: asOf).lastDecision { $0.row.verdict != .unknown }
+            try observations.findings(of: user, on: $0, asOf: asOf).lastDecision { $0.row.verdict != .unknown }
         }.max { $0.at < $1.at }
         var mention = Mention(name: nil, account: user.account)
-        if let (name, at) = try lists.sightings.lastName(of: user, asOf: asOf) {
+        if let (name, at) = try currentName.lastName(of: user, asOf: asOf) {
             (mention.name, mention.at) = (name, at)
         }
         // At that time nobody had the name. The account that has taken it since was not gone.
@@ -86,7 +78,7 @@ final class PastReader {
         var all: [PastCheck] = try Question.allCases.flatMap { question -> [PastCheck] in
             guard let service = needs.service(for: question, about: user) else { return [] }
             var reader = CheckReader(
-                upTo: try lists.tasks.latest(of: user, service: service.name), in: lists.observations)
+                upTo: try tasks.latest(of: user, service: service.name), in: observations)
             var found: [PastCheck] = []
             func isEnough(_ check: PastCheck) -> Bool {
                 check.at < since && check.name != nil && (question == .dm || check.isWholeList)
@@ -115,15 +107,15 @@ final class PastReader {
         throws -> ([ListedPeriods], next: Int?)
     {
         // At time 0 no twin has replaced a list, so the history is the user's own.
-        guard let user = try lists.users.find(uid: uid), let key = user.name,
-            let service = needs.service(for: question, about: user), lists.graph.listServices.contains(service.name),
-            let owner = try lists.graph.lists.owner(lists.graph.ownerID(uid, service.name)),
+        guard let user = try users.find(uid: uid), let key = user.name,
+            let service = needs.service(for: question, about: user), graph.listServices.contains(service.name),
+            let owner = try graph.lists.owner(graph.ownerID(uid, service.name)),
             let history = try ListHistory(owner, in: lists, asOf: Timestamp(milliseconds: 0))
         else { return ([], nil) }
         var (found, next, read): ([ListedPeriods], Int, Int) = ([], first, 0)
-        while let chunk = try lists.graph.relations.chunk(of: owner, from: next) {
+        while let chunk = try graph.relations.chunk(of: owner, from: next) {
             guard read < Limits.relationsPerScan else { return (found, next) }
-            for other in try chunk.entries.flatMap({ try history.accounts(in: $0, of: lists.graph) }) {
+            for other in try chunk.entries.flatMap({ try history.accounts(in: $0, of: graph) }) {
                 let times: [Timestamp] = try history.relations(to: other, as: key)
                     .flatMap { [$0.validFrom, $0.validTo] }.compactMap(\.self)
                 guard isWanted(times) else { continue }

@@ -1,5 +1,3 @@
-import HashRing
-
 /// What the observations of one verdict say about who their user is. An id or a name counts only if all of them have it.
 struct Sighting {
     let account: AccountID?
@@ -26,24 +24,16 @@ extension UserRow {
     func name(for found: FoundName?) -> ScreenName? { found.flatMap { $0.other ?? ownName } }
 }
 
-/// Derives a user's id and names from its observations, as verdicts are derived. So a revert takes them back.
-final class SightingReader {
-    private let tasks: TaskStore
-    private let observations: ObservationStore
-    private let identities: Identities
-
-    init(tasks: TaskStore, observations: ObservationStore, identities: Identities) {
-        self.tasks = tasks
-        self.observations = observations
-        self.identities = identities
-    }
+/// Derives a user's id from its observations, as verdicts are derived. So a revert takes them back.
+struct SightingReader: ShardPart {
+    let stores: Stores
 
     /// The newest verdict of any service for which `find` has a result. Each service is read back to its first.
-    private func newest<Found>(
+    func newest<Found>(
         of user: UserRow, counting counts: (Observation) -> Bool, _ find: (Sighting) -> Found?
     ) throws -> (found: Found, at: Timestamp)? {
         var best: (found: Found, at: Timestamp)?
-        for service in tasks.queues.services {
+        for service in queues.services {
             var checks: CheckReader = CheckReader(upTo: try tasks.latest(of: user, service: service), in: observations)
             reading: while let check = try checks.next() {
                 for agreeing in check.decisions(counting: counts).reversed() {
@@ -73,12 +63,7 @@ final class SightingReader {
         } != nil
     }
 
-    // MARK: Names
-
-    /// The last name that this user's own checks have found.
-    func lastName(of user: UserRow, asOf: Timestamp? = nil) throws -> (found: ScreenName, at: Timestamp)? {
-        try newest(of: user, counting: { $0.counts(for: user, asOf: asOf) }) { user.name(for: $0.name) }
-    }
+    // MARK: The account
 
     /// The time of the last verdict, and whether the account existed.
     func lastCheck(of user: UserRow) throws -> (found: Bool, at: Timestamp)? {
@@ -87,7 +72,7 @@ final class SightingReader {
 
     /// Whether the last verdict found no account, or one whose name is broken.
     func isWithoutName(_ user: UserRow) throws -> Bool {
-        let decisions: [Observation] = try tasks.queues.services.compactMap {
+        let decisions: [Observation] = try queues.services.compactMap {
             try Findings(of: user, for: $0, in: observations).decision
         }
         guard let last = decisions.max(by: { $0.at < $1.at }) else { return false }
@@ -110,64 +95,5 @@ final class SightingReader {
     /// Whether a twin of the user is in the dataset.
     func hasTwin(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
         try identities.twins(of: user).contains { $0.news.datasets.contains(dataset) }
-    }
-
-    /// The user's own name, and every other that a check has found. O(the user's tasks).
-    func allNames(of user: UserRow) throws -> [ScreenName] {
-        var names: [ScreenName] = [user.ownName].compactMap(\.self)
-        let _: (found: Void, at: Timestamp)? = try newest(of: user, counting: { $0.counts(for: user, asOf: nil) }) {
-            if let name = $0.name?.other, !names.contains(name) { names.append(name) }
-            return nil
-        }
-        return names
-    }
-
-    /// The account under the last name that is known, also from the user's twins.
-    ///
-    /// - Parameter time: when it was last seen, for a user that nothing says is renamed. That saves reading its checks.
-    func mention(of user: UserRow, asOf: Timestamp? = nil, orSeenAt time: Timestamp? = nil) throws -> Mention {
-        var mention: Mention = Mention(name: user.ownName, account: user.account)
-        if let time, asOf == nil, !mayHaveNewName(user) {
-            mention.at = time
-            return mention
-        }
-        if let (name, at) = try lastName(of: user, asOf: asOf) { (mention.name, mention.at) = (name, at) }
-        for (_, news) in try identities.twins(of: user)
-        where news.mention.at > mention.at && asOf.map({ news.mention.at <= $0 }) ?? true {
-            mention = news.mention
-        }
-        return mention
-    }
-
-    func mayHaveNewName(_ user: UserRow) -> Bool {
-        !user.marks.isDisjoint(with: [.renamed, .twins]) || user.name?.isID == true
-    }
-
-    /// The last name that was found, if it is not the user's key.
-    func newName(of user: UserRow) throws -> ScreenName? {
-        guard mayHaveNewName(user), case let mention = try mention(of: user), mention.at.milliseconds > 0 else {
-            return nil
-        }
-        return mention.name == user.name ? nil : mention.name
-    }
-
-    /// The name under which listings show the user; `nil` if it has none.
-    func listedName(of user: UserRow) throws -> ScreenName? {
-        try user.name?.isID == true ? newName(of: user) : user.name
-    }
-
-    /// Whether another account has been found under the name that is the key of this user of `shard`.
-    func isNameTaken(from user: UserRow, in shard: ShardID) throws -> Bool {
-        guard let name = user.name, identities.isInUse else { return false }
-        let own: [UserAddress] =
-            try [UserAddress(shard: shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
-        return try identities.pointers(from: name).contains { !own.contains($0) }
-    }
-
-    /// Whether listings have the account under this name already, because of another user.
-    func isListedByTwin(_ user: UserRow, as name: ScreenName) throws -> Bool {
-        try identities.twins(of: user).contains { _, news in
-            news.key == name || news.key.isID && user.name.map { news.key < $0 } == true
-        }
     }
 }

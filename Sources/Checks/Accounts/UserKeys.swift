@@ -1,25 +1,9 @@
 /// Decides under which key an account is stored when its name is, or was, another user's.
-final class UserKeys {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let buckets: BucketStore
-    private let graph: Graph
-    private let datasets: Datasets
-    private let identities: Identities
-    private let sightings: SightingReader
+struct UserKeys: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, buckets: BucketStore, graph: Graph, datasets: Datasets,
-        identities: Identities, sightings: SightingReader
-    ) {
-        self.context = context
-        self.users = users
-        self.buckets = buckets
-        self.graph = graph
-        self.datasets = datasets
-        self.identities = identities
-        self.sightings = sightings
-    }
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// The user that a row of a dataset stands for. One name with two ids is two users.
     func user(forRow named: UserReference) throws -> UserReference {
@@ -33,7 +17,7 @@ final class UserKeys {
         }
         let own: UserReference = try userHere(with: id)
         if try users.find(own.screenName) != nil { return own }
-        let isFree: Bool = try sightings.newName(of: holder) != nil || sightings.isWithoutName(holder)
+        let isFree: Bool = try currentName.newName(of: holder) != nil || sightings.isWithoutName(holder)
         return holder.account == nil || isFree ? named : own
     }
 
@@ -60,7 +44,7 @@ final class UserKeys {
     func freeFormerName(for named: UserReference) throws -> Bool {
         guard context.hasAccounts, !named.screenName.isID, var user = try users.find(named.screenName),
             let id = user.account, named.accountID?.isSameAccount(as: id) != true,
-            try sightings.newName(of: user) != nil || sightings.isWithoutName(user)
+            try currentName.newName(of: user) != nil || sightings.isWithoutName(user)
         else { return false }
         try free(&user)
         return true

@@ -1,16 +1,8 @@
 /// Chooses the bucket for a grant. It forms or splits one if no ready bucket fits.
-final class BucketChoice {
-    private let context: ShardContext
-    private let buckets: BucketStore
-    private let observations: ObservationsTable
-    private let forming: BucketForming
+struct BucketChoice: ShardPart {
+    let stores: Stores
 
-    init(context: ShardContext, buckets: BucketStore, observations: ObservationsTable, forming: BucketForming) {
-        self.context = context
-        self.buckets = buckets
-        self.observations = observations
-        self.forming = forming
-    }
+    private var forming: BucketForming { BucketForming(stores: stores) }
 
     /// Picks a random bucket from the oldest epoch that has one for this client, or else forms a new bucket. Users that
     /// were set apart come first for proven clients and last for others. The `skipped` buckets are left out.
@@ -92,7 +84,7 @@ final class BucketChoice {
         buckets.forgetNames(in: bucket.first)
         try buckets.table.saveShortened(front)
         try buckets.table.add(rest)
-        if bucket.observed || bucket.waiting < bucket.count { try observations.split(bucket.first, at: cut) }
+        if bucket.observed || bucket.waiting < bucket.count { try observations.table.split(bucket.first, at: cut) }
         if bucket.observed {
             for (client, until) in buckets.exclusions.excluded(from: rest.first, rest.count, at: context.now)
             where until == Exclusions.forEver {

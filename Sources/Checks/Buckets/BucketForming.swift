@@ -1,24 +1,16 @@
 /// Makes buckets of the tasks that wait in a queue.
-final class BucketForming {
-    private let context: ShardContext
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-
-    init(context: ShardContext, tasks: TaskStore, buckets: BucketStore) {
-        self.context = context
-        self.tasks = tasks
-        self.buckets = buckets
-    }
+struct BucketForming: ShardPart {
+    let stores: Stores
 
     /// Forms full buckets, and buckets of any size for urgent tasks. The work is bounded and continues after the next
     /// log entry.
     func formDue() throws {
         var budget = Limits.bucketsPerEntry
-        for queue in tasks.queues.all where queue.waiting > 0 {
+        for queue in queues.all where queue.waiting > 0 {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             let size = service.settings.bucketSize
             while budget > 0,
-                tasks.queues[queue.id].waiting >= size || (queue.lane == .urgent && tasks.queues[queue.id].waiting > 0)
+                queues[queue.id].waiting >= size || (queue.lane == .urgent && queues[queue.id].waiting > 0)
             {
                 guard try form(queue.id, size: size) != nil else { break }
                 budget -= 1
@@ -33,12 +25,12 @@ final class BucketForming {
     func form(_ id: Int, size: Int, for client: ClientID? = nil) throws -> Bucket? {
         let range = try waitingTasks(id, size: size, for: client)
         guard let first = range.first, let last = range.last else { return nil }
-        let settings = context.settings(tasks.queues[id].service)
+        let settings = context.settings(queues[id].service)
         let neighbours = zip(range, range.dropFirst()).allSatisfy { $1.uid == $0.uid + 1 }
         var bucket = Bucket(
             first: first.key, state: .ready, redundancy: settings.redundancy,
             hasEarlier: range.contains { $0.previous != nil }, uid: neighbours ? first.uid : 0,
-            epoch: context.currentEpoch(of: tasks.queues[id].service), formed: context.now,
+            epoch: context.currentEpoch(of: queues[id].service), formed: context.now,
             outcomes: range.map { task in
                 switch task.mark {
                 case .waiting: PositionOutcome.waiting.byte
@@ -49,9 +41,9 @@ final class BucketForming {
             })
         if bucket.hasEarlier { try inherit(range, &bucket) }
         let waiting = bucket.waiting
-        tasks.queues[id].formed = last.key.number + 1
-        tasks.queues[id].waiting -= waiting
-        tasks.queues.count(tasks.queues[id].service) {
+        queues[id].formed = last.key.number + 1
+        queues[id].waiting -= waiting
+        queues.count(queues[id].service) {
             $0.pending -= waiting
             $0.bucketed += waiting
         }
@@ -62,16 +54,16 @@ final class BucketForming {
 
     /// The tasks of the next bucket, from the first waiting task to the `size`-th.
     private func waitingTasks(_ id: Int, size: Int, for client: ClientID?) throws -> [Task] {
-        let largest = context.largestBucket(of: tasks.queues[id].service)
-        let limit = min(max(1, size), largest, tasks.queues[id].waiting)
+        let largest = context.largestBucket(of: queues[id].service)
+        let limit = min(max(1, size), largest, queues[id].waiting)
         let looks = client != nil && !buckets.exclusions.isEmpty
         var range: [Task] = []
         var live = 0
         var end = 0
         var kept: Bool?
-        var number = tasks.queues[id].formed
-        reading: while live < limit, number < tasks.queues[id].next {
-            let chunk = min(tasks.queues[id].next - number, limit)
+        var number = queues[id].formed
+        reading: while live < limit, number < queues[id].next {
+            let chunk = min(queues[id].next - number, limit)
             for task in try tasks.table.tasks(from: TaskKey(queue: id, number: number), count: chunk) {
                 number = task.key.number + 1
                 if task.mark != .waiting {

@@ -1,30 +1,12 @@
 /// Carries out the commands and queries about datasets.
-final class DatasetCalls {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let datasets: Datasets
-    private let marking: DatasetMarking
-    private let passes: DatasetPasses
-    private let needs: DatasetNeeds
-    private let identities: Identities
-    private let answers: AnswerReader
-    private let lists: ListSource
+struct DatasetCalls: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, datasets: Datasets, marking: DatasetMarking, passes: DatasetPasses,
-        needs: DatasetNeeds, identities: Identities, answers: AnswerReader,
-        lists: ListSource
-    ) {
-        self.context = context
-        self.users = users
-        self.datasets = datasets
-        self.marking = marking
-        self.passes = passes
-        self.needs = needs
-        self.identities = identities
-        self.answers = answers
-        self.lists = lists
-    }
+    private var marking: DatasetMarking { DatasetMarking(stores: stores) }
+    private var passes: DatasetPasses { DatasetPasses(stores: stores) }
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+    private var answers: AnswerReader { AnswerReader(stores: stores) }
+    private var lists: ListSource { ListSource(stores: stores) }
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
         guard context.configuration.stateVersion >= command.stateVersion else { return .refused(.notConfigured) }

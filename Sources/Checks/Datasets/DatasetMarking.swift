@@ -1,40 +1,16 @@
 /// Gives the rows of a dataset their users, and has those checked, in steps of bounded size.
 ///
 /// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
-final class DatasetMarking {
+struct DatasetMarking: ShardPart {
     /// What asking has done. Of several questions, the first of these counts.
     enum Effect: Comparable { case requeued, running, kept }
 
-    private let context: ShardContext
-    private let users: UsersTable
-    private let queues: TaskQueues
-    private let observations: ObservationStore
-    private let graph: Graph
-    private let datasets: Datasets
-    private let needs: DatasetNeeds
-    private let marker: TaskMarker
-    private let adding: AddingUsers
-    private let keys: UserKeys
-    private let identities: Identities
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, queues: TaskQueues, observations: ObservationStore, graph: Graph,
-        datasets: Datasets, needs: DatasetNeeds, marker: TaskMarker, adding: AddingUsers, keys: UserKeys,
-        identities: Identities
-    ) {
-        self.context = context
-        self.users = users
-        self.queues = queues
-        self.observations = observations
-        self.graph = graph
-        self.datasets = datasets
-        self.needs = needs
-        self.marker = marker
-        self.adding = adding
-        self.keys = keys
-        self.identities = identities
-    }
-
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var adding: AddingUsers { AddingUsers(stores: stores) }
+    private var keys: UserKeys { UserKeys(stores: stores) }
     private var tables: DatasetTables { datasets.tables }
 
     /// Adds the accounts of the next rows as users, and marks those without an answer that meets the terms.

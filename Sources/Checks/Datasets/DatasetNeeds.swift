@@ -2,25 +2,11 @@
 ///
 /// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has an
 /// answer that meets the dataset's terms.
-final class DatasetNeeds {
-    private let context: ShardContext
-    private let datasets: Datasets
-    private let observations: ObservationStore
-    private let identities: Identities
-    private let sightings: SightingReader
-    private let graph: Graph
+struct DatasetNeeds: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, datasets: Datasets, observations: ObservationStore, identities: Identities,
-        sightings: SightingReader, graph: Graph
-    ) {
-        self.context = context
-        self.datasets = datasets
-        self.observations = observations
-        self.identities = identities
-        self.sightings = sightings
-        self.graph = graph
-    }
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     func service(for question: Question, about user: UserRow) -> Service? {
         user.name.flatMap { context.service(answering: question, on: $0.platform) }
@@ -88,7 +74,7 @@ final class DatasetNeeds {
         guard user.account != nil else {
             return try terms.maxAgeSeconds(on: name.platform) != nil && sightings.lastCheck(of: user)?.found == false
         }
-        let mention: Mention = try sightings.mention(of: user)
+        let mention: Mention = try currentName.mention(of: user)
         guard mention.name == name, mention.at.milliseconds > 0 else { return true }
         return !terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }
     }
@@ -100,7 +86,7 @@ final class DatasetNeeds {
             return user.account.map { !id.isSameAccount(as: $0) } ?? (row.writtenName != nil)
         }
         guard let name = row.writtenName, name != user.ownName else { return false }
-        return try !sightings.allNames(of: user).contains(name)
+        return try !currentName.allNames(of: user).contains(name)
     }
 
     // MARK: Counts

@@ -19,16 +19,10 @@ struct DatasetPass: NumberedRecord {
 
 /// Keeps the datasets of a shard at their terms. New terms, a new period and a new limit each begin a ``DatasetPass``. That is
 /// a durable job, so it goes on after a restart or an election.
-final class DatasetPasses {
-    private let context: ShardContext
-    private let datasets: Datasets
-    private let marking: DatasetMarking
+struct DatasetPasses: ShardPart {
+    let stores: Stores
 
-    init(context: ShardContext, datasets: Datasets, marking: DatasetMarking) {
-        self.context = context
-        self.datasets = datasets
-        self.marking = marking
-    }
+    private var marking: DatasetMarking { DatasetMarking(stores: stores) }
 
     /// Takes terms from the catalog, unless it has them or newer ones.
     func adopt(_ terms: DatasetTerms, of id: DatasetID) {

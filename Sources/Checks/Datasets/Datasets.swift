@@ -254,23 +254,23 @@ final class Datasets {
 
     /// Drops the datasets that a backup does not hold whole: those that were added, replaced or deleted while its
     /// shards were copied. The others get the catalog's terms.
-    static func reconcile(_ stores: [ShardParts]) throws {
-        let current: [ShardParts] = stores.filter(\.datasets.context.hasDatasets)
+    static func reconcile(_ shards: [ShardParts]) throws {
+        let current: [ShardParts] = shards.filter(\.datasets.context.hasDatasets)
         let published: [DatasetID] = try current.flatMap { try $0.datasets.catalog.publishedIDs() }
-        let whole = Set(published.filter { id in stores.allSatisfy { $0.datasets.whole(id) != nil } })
+        let whole = Set(published.filter { id in shards.allSatisfy { $0.datasets.whole(id) != nil } })
         let known: [DatasetID] = try current.flatMap {
             try $0.datasets.catalog.allIDs() + $0.datasets.tables.parts(includingErased: true).map(\.id)
         }
         let records: [DatasetRecord] = try current.flatMap { try $0.datasets.catalog.publishedRecords() }
-        for store in current {
+        for shard in current {
             for id in Set(known).subtracting(whole).sorted() {
-                try store.datasets.catalog.delete(id)
-                try store.datasets.drop(id)
+                try shard.datasets.catalog.delete(id)
+                try shard.datasets.drop(id)
             }
-            for record in records where store.datasets.context.hasJobs {
-                if let terms = record.terms { store.datasetPasses.adopt(terms, of: record.id) }
+            for record in records where shard.datasets.context.hasJobs {
+                if let terms = record.terms { shard.datasetPasses.adopt(terms, of: record.id) }
             }
-            try store.datasets.finishEntry(in: store.observations, store.datasetNeeds)
+            try shard.datasets.finishEntry(in: shard.observations, shard.datasetNeeds)
         }
     }
 }

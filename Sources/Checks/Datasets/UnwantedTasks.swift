@@ -1,21 +1,11 @@
 /// Withdraws the waiting tasks that a dataset has left behind, unless something else asks for them.
 ///
 /// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.
-final class UnwantedTasks {
-    private let users: UsersTable
-    private let observations: ObservationStore
-    private let datasets: Datasets
-    private let needs: DatasetNeeds
-    private let marker: TaskMarker
+struct UnwantedTasks: ShardPart {
+    let stores: Stores
 
-    init(users: UsersTable, observations: ObservationStore, datasets: Datasets, needs: DatasetNeeds, marker: TaskMarker)
-    {
-        self.users = users
-        self.observations = observations
-        self.datasets = datasets
-        self.needs = needs
-        self.marker = marker
-    }
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
 
     func finishEntry() throws {
         let (left, returned) = datasets.takeLeftBehind()

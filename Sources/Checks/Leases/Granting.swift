@@ -60,42 +60,14 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
 }
 
 /// Leases a bucket to a client.
-final class Granting {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let refusals: Refusals
-    private let observations: ObservationStore
-    private let trust: TrustStore
-    private let leaseReader: LeaseReader
-    private let choice: BucketChoice
-    private let held: HeldUsers
-    private let acceptance: Acceptance
-    private let needs: DatasetNeeds
-    private let graph: Graph
+struct Granting: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        refusals: Refusals, observations: ObservationStore, trust: TrustStore, leaseReader: LeaseReader,
-        choice: BucketChoice, held: HeldUsers, acceptance: Acceptance, needs: DatasetNeeds, graph: Graph
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.refusals = refusals
-        self.observations = observations
-        self.trust = trust
-        self.leaseReader = leaseReader
-        self.choice = choice
-        self.held = held
-        self.acceptance = acceptance
-        self.needs = needs
-        self.graph = graph
-    }
+    private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
+    private var choice: BucketChoice { BucketChoice(stores: stores) }
+    private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var acceptance: Acceptance { Acceptance(stores: stores) }
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
 
     /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
     func grant(_ order: GrantOrder) throws -> Outcome {
@@ -104,7 +76,7 @@ final class Granting {
         }
         if try refusals.contains(order.lease) { return .nothingToGrant }
         guard context.now <= order.notAfter, context.service(order.service)?.state == .active,
-            let queue = tasks.queues.find(Marking(service: order.service, lane: order.lane)),
+            let queue = queues.find(Marking(service: order.service, lane: order.lane)),
             var bucket = try suitableBucket(for: order, from: queue) ?? bucketGivenBack(by: order, from: queue)
         else {
             try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
@@ -116,7 +88,7 @@ final class Granting {
         try buckets.table.save(bucket)
         let waiting = bucket.waiting
         let taskCount = waiting - bucket.outcomes.count { PositionOutcome(byte: $0) == .known }
-        tasks.queues.count(order.service) {
+        queues.count(order.service) {
             $0.bucketed -= taskCount
             $0.leased += taskCount
         }
@@ -142,7 +114,7 @@ final class Granting {
     }
 
     private func fixListLimits(of lease: Lease, _ bucket: Bucket, in name: ServiceName) throws {
-        guard context.hasJobs, tasks.datasets.isInUse, let service = context.service(name), service.schema == .users
+        guard context.hasJobs, datasets.isInUse, let service = context.service(name), service.schema == .users
         else {
             return
         }
@@ -193,10 +165,6 @@ final class Granting {
     private func bucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
         guard let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order)
         else { return try choice.choose(order, from: queue) }
-        return try BucketMixer(
-            order: order, service: service, queue: queue, context: context, users: users, tasks: tasks,
-            buckets: buckets,
-            observations: observations, trust: trust, choice: choice, held: held
-        ).bucket()
+        return try BucketMixer(order: order, service: service, queue: queue, stores: stores).bucket()
     }
 }

@@ -17,31 +17,11 @@ package struct LeaseDeadline: Hashable, Sendable, NumberedRecord {
 }
 
 /// Ends a lease, and decides what becomes of the users that it leaves without a verdict.
-final class LeaseEnding {
-    private let context: ShardContext
-    private let channels: Channels
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let graph: Graph
-    private let marker: TaskMarker
-    private let held: HeldUsers
+struct LeaseEnding: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, channels: Channels, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
-        leases: LeasesTable, graph: Graph, marker: TaskMarker, held: HeldUsers
-    ) {
-        self.context = context
-        self.channels = channels
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.graph = graph
-        self.marker = marker
-        self.held = held
-    }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var held: HeldUsers { HeldUsers(stores: stores) }
 
     /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
@@ -51,7 +31,7 @@ final class LeaseEnding {
         var observed = isObserved(bucket, how)
         if observed { bucket.observed = true }
         let left = bucket.waiting
-        tasks.queues.count(service) {
+        queues.count(service) {
             $0.leased -= left
             $0.bucketed += left
         }
@@ -86,7 +66,7 @@ final class LeaseEnding {
         } else {
             bucket.state = .ready
             buckets.offer(bucket)
-            tasks.datasets.noteReturn(of: bucket)
+            datasets.noteReturn(of: bucket)
         }
         try buckets.table.save(bucket)
         lease.state = how
@@ -165,7 +145,7 @@ final class LeaseEnding {
             bucket[position] = .moved
             try marker.appendUrgent(user, service)
         }
-        tasks.queues.count(service) {
+        queues.count(service) {
             $0.bucketed -= raised.count
             $0.pending += raised.count
         }

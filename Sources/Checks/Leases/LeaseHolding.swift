@@ -1,27 +1,9 @@
 /// What can happen to a live lease besides a report: it is renewed, given back or cancelled, or it expires.
-final class LeaseHolding {
-    private let context: ShardContext
-    private let channels: Channels
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let refusals: Refusals
-    private let leaseReader: LeaseReader
-    private let ending: LeaseEnding
+struct LeaseHolding: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, channels: Channels, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        refusals: Refusals, leaseReader: LeaseReader, ending: LeaseEnding
-    ) {
-        self.context = context
-        self.channels = channels
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.refusals = refusals
-        self.leaseReader = leaseReader
-        self.ending = ending
-    }
+    private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
+    private var ending: LeaseEnding { LeaseEnding(stores: stores) }
 
     /// Refuses `id` permanently unless it was granted. A granted lease is not affected.
     func fence(_ id: LeaseID, client: ClientID) throws -> Outcome {

@@ -1,25 +1,6 @@
 /// Checks a client's access to a lease, and shows a lease as its holder sees it.
-final class LeaseReader {
-    private let context: ShardContext
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let trust: TrustStore
-    private let tombstones: Tombstones
-    private let graph: Graph
-
-    init(
-        context: ShardContext, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable, trust: TrustStore,
-        tombstones: Tombstones, graph: Graph
-    ) {
-        self.context = context
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.trust = trust
-        self.tombstones = tombstones
-        self.graph = graph
-    }
+struct LeaseReader: ShardPart {
+    let stores: Stores
 
     /// The result of checking a client's access to a lease.
     enum Holding {
@@ -73,7 +54,7 @@ final class LeaseReader {
     func shownOrder(of lease: Lease, count: Int) -> [Int] {
         var order = Array(0..<count)
         guard context.service(tasks.service(of: lease.first)).map(trust.measuresClients) == true else { return order }
-        let seed = UInt64(truncatingIfNeeded: tombstones.shortHash(lease.id.bytes))
+        let seed = UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes))
         for index in order.indices { order.swapAt(index, Int((seed &+ UInt64(index)).mixed % UInt64(index + 1))) }
         return order
     }
@@ -95,7 +76,7 @@ final class LeaseReader {
         var users: [UserReference] = []
         users.reserveCapacity(bucket.count)
         var uids: [Int64] = []
-        let needsUIDs: Bool = lease.reported || tasks.datasets.asksForDetails
+        let needsUIDs: Bool = lease.reported || datasets.asksForDetails
         for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
             guard var user = all[position].user else { continue }
             // The user gave up its name after the grant.
@@ -113,8 +94,8 @@ final class LeaseReader {
 
     /// Known answers have no dataset. They go with the others, so that this does not give them away.
     private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
-        guard tasks.datasets.asksForDetails else { return [] }
-        let wanted: [Bool] = try uids.map { try tasks.datasets.detailsSince(of: $0) != nil }
+        guard datasets.asksForDetails else { return [] }
+        let wanted: [Bool] = try uids.map { try datasets.detailsSince(of: $0) != nil }
         return wanted.contains(true) ? zip(wanted, uids).map { $0 || $1 < 0 } : []
     }
 

@@ -34,7 +34,7 @@ enum ShardSchema {
 
     private static let version7: [String] = [
         RelationsTable.tables, SkippedLists.table, DeletedNames.accountsTable, UsersTable.pastsTable, Identities.tables,
-        TrustStatuses.rootsTable, Withdrawals.table, RevertOrders.reviewsTable, ClientsTable.namesTable,
+        TrustStatuses.rootsTable, DoubtsTable.table, RevertOrders.reviewsTable, ClientsTable.namesTable,
     ]
 
     private static let users = """

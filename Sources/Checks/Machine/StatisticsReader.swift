@@ -1,31 +1,13 @@
 /// Reads the counts of a service and the totals of a shard.
-final class StatisticsReader {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let trust: TrustStore
-    private let held: HeldUsers
-    private let discovery: Discovery
+struct StatisticsReader: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        trust: TrustStore, held: HeldUsers, discovery: Discovery
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.trust = trust
-        self.held = held
-        self.discovery = discovery
-    }
+    private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
 
     /// One service's tasks by state, users by verdict, and oldest waiting time.
     func counts(_ service: ServiceName) throws -> ShardCounts {
-        let kept = tasks.queues.counts[service] ?? ServiceCounts()
+        let kept = queues.counts[service] ?? ServiceCounts()
         var counts = ShardCounts()
         counts.unmarked = users.totals.userCount(of: context.platform(of: service)) - kept.marked
         counts.pending = kept.pending
@@ -36,7 +18,7 @@ final class StatisticsReader {
         counts.deleted = users.totals.deleted
         counts.possiblyRenamed = users.totals.possiblyRenamed
         counts.byVerdict = kept.byVerdict.verdictCounts
-        counts.oldestWaiting = try tasks.queues.all.filter { $0.service == service }.compactMap(oldestWaiting).min()
+        counts.oldestWaiting = try queues.all.filter { $0.service == service }.compactMap(oldestWaiting).min()
         counts.discovery = try discovery.counts(of: service)
         return counts
     }
@@ -52,7 +34,7 @@ final class StatisticsReader {
         statistics.trust.services = context.configuration.services.filter(trust.measuresClients).map(trustTotals)
         var sum = ShardCounts()
         var byVerdict = Verdict.zeroCounts
-        for service in tasks.queues.counts.keys.sorted() {
+        for service in queues.counts.keys.sorted() {
             let counts = try counts(service)
             statistics.services.append(ShardStatistics.ServiceCounts(service: service, counts: counts))
             sum.leased += counts.leased

@@ -2,32 +2,14 @@ import HashRing
 
 /// The steps of ``Discovery`` in the shard of the users that a list names. It asks for budget, then adds and marks
 /// them.
-final class DiscoveredUsers {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let graph: Graph
-    private let marker: TaskMarker
-    private let adding: AddingUsers
-    private let discovery: Discovery
-    private let keys: UserKeys
-    private let withdrawals: Withdrawals
+struct DiscoveredUsers: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, graph: Graph, marker: TaskMarker,
-        adding: AddingUsers, discovery: Discovery, keys: UserKeys, withdrawals: Withdrawals
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.graph = graph
-        self.marker = marker
-        self.adding = adding
-        self.discovery = discovery
-        self.keys = keys
-        self.withdrawals = withdrawals
-    }
-
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var adding: AddingUsers { AddingUsers(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var keys: UserKeys { UserKeys(stores: stores) }
+    private var withdrawals: Withdrawals { Withdrawals(stores: stores) }
     private var ledger: DiscoveryLedger { graph.ledger }
 
     func receive(_ findings: [GraphEvent.Finding], from source: ShardID) throws {
@@ -97,8 +79,8 @@ final class DiscoveredUsers {
         for service in targets {
             let marking = Marking(service: service, lane: .normal)
             guard let user = try users.find(reference.screenName) else { continue }
-            try tasks.datasets.noteOrder(for: user, in: service)
-            guard try marker.mark(user, marking, tasks.queues.queue(marking)) else { continue }
+            try datasets.noteOrder(for: user, in: service)
+            guard try marker.mark(user, marking, queues.queue(marking)) else { continue }
             try graph.lists.add(graph.ownerID(user.uid, service), depth: depth)
         }
     }

@@ -6,19 +6,10 @@ import HashRing
 /// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.
 /// 3. They add as many as the budget allows: ``DiscoveredUsers/admit(_:allowed:)``.
 /// 4. The list's shard records the outcome of each name: ``record(_:)``.
-final class Discovery {
-    private let context: ShardContext
-    private let tasks: TaskStore
-    private let graph: Graph
-    private let lists: ListSource
+struct Discovery: ShardPart {
+    let stores: Stores
 
-    init(context: ShardContext, tasks: TaskStore, graph: Graph, lists: ListSource) {
-        self.context = context
-        self.tasks = tasks
-        self.graph = graph
-        self.lists = lists
-    }
-
+    private var lists: ListSource { ListSource(stores: stores) }
     private var ledger: DiscoveryLedger { graph.ledger }
 
     // MARK: In the list's shard
@@ -46,7 +37,7 @@ final class Discovery {
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
         // While clients have other work, lists wait a moment. Many of them then share one event to each shard.
-        let waiting = tasks.queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
+        let waiting = queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
         let due = context.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
         ledger.flow.due = min(due, ledger.flow.due ?? due)
     }
@@ -174,16 +165,16 @@ final class Discovery {
         let seconds: Int = Int(context.now.milliseconds / 1000) - Limits.resumingSeconds
         ledger.flow.resumedDay = seconds / DiscoveryLedger.secondsPerDay
         for service in resumingServices where try ledger.totals(of: service)[.dailyBudget] > 0 {
-            try graph.jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(tasks.queues.number(of: service))))
+            try graph.jobs.save(GraphJob(kind: .findStoppedLists, subject: Int64(queues.number(of: service))))
         }
     }
 
     /// Counts the owner's list among the skipped ones, or takes it out. Without a stated length, the least one counts.
     func countIfSkipped(_ id: OwnerID) throws {
-        guard let service = graph.service(of: id), let user = try lists.users.find(uid: id.uid), user.name != nil else {
+        guard let service = graph.service(of: id), let user = try users.find(uid: id.uid), user.name != nil else {
             return
         }
-        let row: ObservationRow? = try Findings(of: user, for: service.name, in: lists.observations).decision?.row
+        let row: ObservationRow? = try Findings(of: user, for: service.name, in: observations).decision?.row
         let size: Int = max(row?.details.listSize ?? 0, service.settings.maxConnections + 1)
         try graph.skipped.set(row?.verdict == .skipped ? size : nil, of: id, in: service.name)
     }

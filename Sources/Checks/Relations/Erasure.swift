@@ -1,16 +1,8 @@
 /// Takes deleted users and dropped lists out of the relations (F9, I5).
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.
-final class Erasure {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let graph: Graph
-
-    init(context: ShardContext, users: UsersTable, graph: Graph) {
-        self.context = context
-        self.users = users
-        self.graph = graph
-    }
+struct Erasure: ShardPart {
+    let stores: Stores
 
     // MARK: In the name's shard
 

@@ -123,7 +123,7 @@ struct FollowReader {
         // An account whose name is broken was not seen under it, and another one may have it by now.
         let isNameless: Bool = findings.decision.map { $0.isByID && $0.row.foundName == nil } ?? false
         var piece: FollowPiece = try FollowPiece(
-            owner: source.sightings.mention(
+            owner: source.currentName.mention(
                 of: history.user, asOf: filter.asOf, orSeenAt: isNameless ? nil : cursor.at),
             direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
         // Older results have no names. Of twins, the one that came later has the later name.

@@ -1,29 +1,13 @@
 import HashRing
 
 /// Carries out the commands, events and jobs about lists.
-final class GraphWork {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let queues: TaskQueues
-    private let graph: Graph
-    private let erasure: Erasure
-    private let discovery: Discovery
-    private let discovered: DiscoveredUsers
-    private let deleting: DeletingUsers
+struct GraphWork: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, queues: TaskQueues, graph: Graph, erasure: Erasure,
-        discovery: Discovery, discovered: DiscoveredUsers, deleting: DeletingUsers
-    ) {
-        self.context = context
-        self.users = users
-        self.queues = queues
-        self.graph = graph
-        self.erasure = erasure
-        self.discovery = discovery
-        self.discovered = discovered
-        self.deleting = deleting
-    }
+    private var erasure: Erasure { Erasure(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
+    private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
     /// Hands the lists that this log entry has decided to discovery.
     func finishEntry() throws {

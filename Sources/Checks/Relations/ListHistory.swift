@@ -1,23 +1,9 @@
 /// What relations are derived from: the stored lists, their owners, and the verdicts that rest on them.
-final class ListSource {
-    let graph: Graph
-    let users: UsersTable
-    let tasks: TaskStore
-    let leases: LeasesTable
-    let observations: ObservationStore
-    let sightings: SightingReader
+struct ListSource: ShardPart {
+    let stores: Stores
 
-    init(
-        graph: Graph, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore,
-        sightings: SightingReader
-    ) {
-        self.sightings = sightings
-        self.graph = graph
-        self.users = users
-        self.tasks = tasks
-        self.leases = leases
-        self.observations = observations
-    }
+    var sightings: SightingReader { SightingReader(stores: stores) }
+    var currentName: CurrentName { CurrentName(stores: stores) }
 }
 
 /// Which list of an owner was valid when. It is derived from the verdicts, so relations follow every quorum and revert.

@@ -115,7 +115,7 @@ struct RelationSearch {
     }
 
     func relations(at place: KeyPlace, pass: Int, _ history: ListHistory) throws -> [Relation] {
-        guard let owner = try source.sightings.listedName(of: history.user) else { return [] }
+        guard let owner = try source.currentName.listedName(of: history.user) else { return [] }
         return try accounts(at: place, pass: pass, history).flatMap {
             try history.relations(to: $0, from: owner, as: name)
         }

@@ -73,7 +73,7 @@ struct RelationReader {
     private mutating func readChunks(of owner: ListOwner, _ history: ListHistory) throws -> Bool {
         defer { rowsRead += history.checksRead * Limits.rowsPerListHistory }
         // A user that was asked for stands under its key.
-        guard let shown = try query.scope == .all ? source.sightings.listedName(of: history.user) : history.user.name
+        guard let shown = try query.scope == .all ? source.currentName.listedName(of: history.user) : history.user.name
         else { return true }
         while let chunk = try graph.relations.chunk(of: owner, from: cursor.chunk) {
             if chunk.number != cursor.chunk { cursor = Cursor(owner: owner.id, chunk: chunk.number) }

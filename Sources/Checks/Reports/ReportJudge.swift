@@ -1,32 +1,9 @@
 /// Decides what each row of a report means. ``Reporting`` stores the result.
-final class ReportJudge {
-    private let context: ShardContext
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let observations: ObservationStore
-    private let trust: TrustStore
-    private let tombstones: Tombstones
-    private let graph: Graph
-    private let leaseReader: LeaseReader
-    private let mismatches: MismatchRules
-    private let identities: Identities
+struct ReportJudge: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, tasks: TaskStore, buckets: BucketStore, observations: ObservationStore,
-        trust: TrustStore, tombstones: Tombstones, graph: Graph, leaseReader: LeaseReader, mismatches: MismatchRules,
-        identities: Identities
-    ) {
-        self.context = context
-        self.tasks = tasks
-        self.buckets = buckets
-        self.observations = observations
-        self.trust = trust
-        self.tombstones = tombstones
-        self.graph = graph
-        self.leaseReader = leaseReader
-        self.mismatches = mismatches
-        self.identities = identities
-    }
+    private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     /// Whether the report has rows, and all are of another schema than the lease's service.
     func isOfOtherSchema(_ rows: [ReportedResult], _ lease: Lease) -> Bool {
@@ -267,7 +244,7 @@ final class ReportJudge {
 
     /// Whether `name` belongs to a user of this lease that has been deleted.
     private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
-        let gone = try tombstones.deleted(name)
+        let gone = try stores.users.tombstones.deleted(name)
         guard !gone.isEmpty else { return false }
         return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
     }

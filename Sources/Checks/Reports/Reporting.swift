@@ -1,38 +1,11 @@
 /// Takes the reports of clients: it stores the accepted rows, updates the counters and ends the lease.
-final class Reporting {
-    private let context: ShardContext
-    private let channels: Channels
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let observations: ObservationStore
-    private let datasets: Datasets
-    private let leaseReader: LeaseReader
-    private let mismatches: MismatchRules
-    private let judge: ReportJudge
-    private let ending: LeaseEnding
-    private let identities: Identities
+struct Reporting: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, channels: Channels, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
-        leases: LeasesTable, observations: ObservationStore, datasets: Datasets, leaseReader: LeaseReader,
-        mismatches: MismatchRules, judge: ReportJudge, ending: LeaseEnding, identities: Identities
-    ) {
-        self.context = context
-        self.channels = channels
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.observations = observations
-        self.datasets = datasets
-        self.leaseReader = leaseReader
-        self.mismatches = mismatches
-        self.judge = judge
-        self.ending = ending
-        self.identities = identities
-    }
+    private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var judge: ReportJudge { ReportJudge(stores: stores) }
+    private var ending: LeaseEnding { LeaseEnding(stores: stores) }
 
     /// Applies a report row by row. The lease ends when no user remains or `release` is set.
     func report(
@@ -88,7 +61,7 @@ final class Reporting {
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
         for found in report.accounts { try mismatches.note(found, by: lease) }
         identities.note(report.sightings)
-        tasks.queues.count(report.service) {
+        queues.count(report.service) {
             $0.leased -= report.failed
             $0.failed += report.failed
         }
@@ -116,7 +89,7 @@ final class Reporting {
             users.totals.resultsAccepted += rows.count
             if context.keepsResultHistory { users.totals.history.record(rows.count, at: context.now) }
             let finished = report.verdicts.reduce(0, +)
-            tasks.queues.count(report.service) {
+            queues.count(report.service) {
                 $0.leased -= finished
                 $0.done += finished
                 for verdict in $0.byVerdict.indices {

@@ -5,7 +5,7 @@ import HashRing
 ///
 /// Nothing stores which lists have brought a user, because that would cost a write for each relation. So a revert of
 /// lists, and its undo, reads all lists once. O(relations). Discovery pauses meanwhile.
-final class ListReview {
+struct ListReview: ShardPart {
     /// How far a shard is.
     struct Progress: PackedRecord {
         let stage: ReviewStage
@@ -20,19 +20,10 @@ final class ListReview {
 
     private typealias Mail = [ServiceName: [ShardID: [UserReference]]]
 
-    private let context: ShardContext
-    private let channels: Channels
-    private let lists: ListSource
-    private let withdrawals: Withdrawals
+    let stores: Stores
 
-    init(context: ShardContext, channels: Channels, lists: ListSource, withdrawals: Withdrawals) {
-        self.context = context
-        self.channels = channels
-        self.lists = lists
-        self.withdrawals = withdrawals
-    }
-
-    private var graph: Graph { lists.graph }
+    private var lists: ListSource { ListSource(stores: stores) }
+    private var withdrawals: Withdrawals { Withdrawals(stores: stores) }
 
     /// Says which stage the shard works on, if any.
     func begin(_ stage: ReviewStage?) { graph.ledger.isPaused = stage == .doubting || stage == .claiming }

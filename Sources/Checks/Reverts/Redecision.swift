@@ -2,7 +2,7 @@
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
-final class Redecision {
+struct Redecision: ShardPart {
     /// A bucket with changes that are not saved yet.
     private struct Edit {
         var bucket: Bucket
@@ -19,31 +19,9 @@ final class Redecision {
         var edits: [TaskKey: Edit] = [:]
     }
 
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let observations: ObservationStore
-    private let mismatches: MismatchRules
-    private let graph: Graph
-    private let datasets: Datasets
-    private let identities: Identities
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
-        observations: ObservationStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets,
-        identities: Identities
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.observations = observations
-        self.mismatches = mismatches
-        self.graph = graph
-        self.datasets = datasets
-        self.identities = identities
-    }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     /// Stores the mark, and decides again on `users`, which were read before.
     func apply(_ mark: RevertMark, to lease: Lease, users: [LeasedUser]) throws {
@@ -78,7 +56,7 @@ final class Redecision {
         if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
             identities.noteRedecision(of: user.user.uid)
         }
-        tasks.queues.count(pass.service) { counts in
+        queues.count(pass.service) { counts in
             if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
             if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }
         }
@@ -93,7 +71,7 @@ final class Redecision {
         let before = edit.bucket[position]
         let after = outcome(after: before, current, isLeased: edit.bucket.state == .leased, pass)
         if after != before {
-            tasks.queues.count(pass.service) { counts in
+            queues.count(pass.service) { counts in
                 counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: before).state] -= 1
                 counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: after).state] += 1
             }
@@ -129,14 +107,14 @@ final class Redecision {
         var bucket = edit.bucket
         if edit.isReopened { restart(&bucket, pass) }
         if pass.isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket, pass) }
-        if tasks.queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket, pass) }
+        if queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket, pass) }
         if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
     }
 
     /// A held bucket stands for a set of voters, which has changed. Its users return to the ordinary buckets, where the
     /// next grant holds those again that still have votes.
     private func release(_ held: inout Bucket, _ pass: Pass) throws {
-        var builder = try BucketBuilder(.mixed, tasks.queues[held.queue].marking, in: buckets)
+        var builder = try BucketBuilder(.mixed, queues[held.queue].marking, in: buckets)
         builder.bucket.epoch = context.currentEpoch(of: pass.service)
         try builder.move(held.outcomes.indices.filter { held[$0].isWaiting }, from: &held)
         _ = try builder.finish()

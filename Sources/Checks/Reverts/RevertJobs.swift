@@ -29,7 +29,7 @@ private struct RevertJob: PackedRecord {
 /// any leader can continue them.
 ///
 /// Finished jobs stay. They make a repeated order harmless, and they say whose work is distrusted.
-final class RevertJobs {
+final class RevertJobs: ShardPart {
     /// `turn` orders the unfinished jobs. `revert` is 0 for distrusted work.
     static let tables = """
         CREATE TABLE revert_jobs(
@@ -43,32 +43,18 @@ final class RevertJobs {
     private var hasJobs: Bool = false
     private let sql: StatementCache
 
-    private let context: ShardContext
-    private let channels: Channels
-    private let tasks: TaskStore
-    private let revertMarks: RevertMarks
-    private let marker: TaskMarker
-    private let reader: WorkReader
-    private let redecision: Redecision
-    private let statuses: TrustStatuses
-    private let review: ListReview
+    let stores: Stores
 
-    init(
-        context: ShardContext, channels: Channels, tasks: TaskStore, revertMarks: RevertMarks, marker: TaskMarker,
-        reader: WorkReader, redecision: Redecision, statuses: TrustStatuses, review: ListReview
-    ) throws {
-        self.context = context
-        self.channels = channels
-        self.tasks = tasks
-        self.revertMarks = revertMarks
-        self.marker = marker
-        self.reader = reader
-        self.redecision = redecision
-        self.statuses = statuses
-        self.review = review
-        sql = context.sql
+    init(stores: Stores) throws {
+        self.stores = stores
+        sql = stores.context.sql
         try lookAhead()
     }
+
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var reader: WorkReader { WorkReader(stores: stores) }
+    private var redecision: Redecision { Redecision(stores: stores) }
+    private var review: ListReview { ListReview(stores: stores) }
 
     var hasWork: Bool { hasJobs && !review.isWaiting }
 
@@ -151,7 +137,8 @@ final class RevertJobs {
     }
 
     private func restore(_ lease: Lease, _ id: RevertID, _ work: ClientWork) throws {
-        for var mark in try revertMarks.all(of: lease) where mark.period.revert == id && mark.period.until == nil {
+        for var mark in try observations.revertMarks.all(of: lease)
+        where mark.period.revert == id && mark.period.until == nil {
             mark.period.until = context.now
             try redecision.apply(mark, to: lease, users: reader.users(of: lease, in: work))
         }
@@ -160,19 +147,19 @@ final class RevertJobs {
     private func requeueUnconfirmed(_ lease: Lease, _ work: ClientWork) throws {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
-        let crew: Crew = statuses.crew(of: marking.service, at: context.now)
-        let isCrewSmall: Bool = context.hasRoots && statuses.crewSize(at: context.now) < TrustLimits.countedCrew
+        let crew: Crew = trust.statuses.crew(of: marking.service, at: context.now)
+        let isCrewSmall: Bool = context.hasRoots && trust.statuses.crewSize(at: context.now) < TrustLimits.countedCrew
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in
                 try source.client != lease.client && (!crew.hasRoot || crew.trusted.contains(source.client))
-                    && !statuses.contested.contains(source.client)
+                    && !trust.statuses.contested.contains(source.client)
                     && find(source.client, nil)?.work.includes(source) != true
             }
             // Where one other client agrees with a liar, that client has probably erred.
             let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
-            if isUnconfirmed { _ = try marker.recheck(user.user, marking, tasks.queues.queue(marking)) }
+            if isUnconfirmed { _ = try marker.recheck(user.user, marking, queues.queue(marking)) }
         }
     }
 

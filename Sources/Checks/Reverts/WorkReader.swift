@@ -14,25 +14,8 @@ struct LeasedUser {
 }
 
 /// Reads a client's work in one shard, lease by lease. A revert and its dry run both use it, so they count alike.
-final class WorkReader {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketsTable
-    private let leases: LeasesTable
-    private let observations: ObservationStore
-
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketsTable, leases: LeasesTable,
-        observations: ObservationStore
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.observations = observations
-    }
+struct WorkReader: ShardPart {
+    let stores: Stores
 
     /// Visits the leases after the number `cursor`, until they add up to about ``Limits/rowsPerEntry`` users.
     ///
@@ -59,7 +42,7 @@ final class WorkReader {
     /// The users that the lease was granted, without the deleted ones.
     func users(of lease: Lease, in work: ClientWork) throws -> [LeasedUser] {
         let service = tasks.service(of: lease.first)
-        let bucket = try buckets.bucket(at: lease.first)
+        let bucket = try buckets.table.bucket(at: lease.first)
         return try tasks.table.tasks(from: lease.first, count: lease.count).enumerated().compactMap { position, task in
             guard lease.holds(position), let user = try users.find(uid: task.uid), user.name != nil else {
                 return nil
@@ -141,16 +124,8 @@ final class WorkReader {
 }
 
 /// Shows which observations a user's verdict rests on.
-final class OriginReader {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let observations: ObservationStore
-
-    init(context: ShardContext, users: UsersTable, observations: ObservationStore) {
-        self.context = context
-        self.users = users
-        self.observations = observations
-    }
+struct OriginReader: ShardPart {
+    let stores: Stores
 
     /// The verdict that is valid now or was valid at `asOf`, with the user's observations. `nil` for an unknown user.
     func origin(of name: ScreenName, service: ServiceName, asOf: Timestamp?) throws -> VerdictOrigin? {

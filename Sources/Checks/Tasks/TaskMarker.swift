@@ -1,14 +1,6 @@
 /// Gives a user a task: its first one for a service, another one, or an urgent one in place of a normal one.
-final class TaskMarker {
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-
-    init(users: UsersTable, tasks: TaskStore, buckets: BucketStore) {
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-    }
+struct TaskMarker: ShardPart {
+    let stores: Stores
 
     /// Marks one user; an urgent mark raises a waiting task.
     ///
@@ -22,7 +14,7 @@ final class TaskMarker {
         let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
         try users.setLast(user.uid, key)
         if user.last == nil { users.totals.unmarked -= 1 }
-        tasks.queues.count(marking.service) {
+        queues.count(marking.service) {
             $0.marked += 1
             $0.pending += 1
         }
@@ -41,7 +33,7 @@ final class TaskMarker {
         }
         let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
         try users.setLast(user.uid, key)
-        tasks.queues.count(marking.service) {
+        queues.count(marking.service) {
             $0[status.state] -= 1
             $0.pending += 1
         }
@@ -51,12 +43,12 @@ final class TaskMarker {
     /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
     func withdraw(_ task: TaskStatus, of user: UserRow) throws {
         try users.mark(user.uid, .withdrawn)
-        tasks.queues.count(tasks.service(of: task.key)) {
+        queues.count(tasks.service(of: task.key)) {
             $0[task.state] -= 1
             $0[.unmarked] += 1
         }
         guard case (var bucket, let position)? = task.bucket else {
-            tasks.queues[task.key.queue].waiting -= 1
+            queues[task.key.queue].waiting -= 1
             return try tasks.table.mark(task.key, .withdrawn)
         }
         bucket[position] = .withdrawn
@@ -78,14 +70,14 @@ final class TaskMarker {
             guard case (var bucket, let position)? = status.bucket else { return }
             bucket[position] = .moved
             try buckets.readyChanged(&bucket)
-            tasks.queues.count(tasks.service(of: key)) {
+            queues.count(tasks.service(of: key)) {
                 $0.bucketed -= 1
                 $0.pending += 1
             }
             try appendUrgent(user, tasks.service(of: key))
         case .pending:
             try tasks.table.mark(key, .moved)
-            tasks.queues[key.queue].waiting -= 1
+            queues[key.queue].waiting -= 1
             try appendUrgent(user, tasks.service(of: key))
         case .unmarked, .done, .failed: break
         }
@@ -93,7 +85,7 @@ final class TaskMarker {
 
     /// Appends the urgent task that replaces a moved one.
     func appendUrgent(_ user: UserRow, _ service: ServiceName) throws {
-        let queue = try tasks.queues.queue(Marking(service: service, lane: .urgent))
+        let queue = try queues.queue(Marking(service: service, lane: .urgent))
         let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
         try users.setLast(user.uid, key)
     }

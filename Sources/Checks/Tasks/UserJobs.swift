@@ -1,25 +1,17 @@
 /// Marks or rechecks all users of a shard, in steps of one log entry.
-final class UserJobs {
+final class UserJobs: ShardPart {
     let reports: JobReports
     private let table: JobsTable
 
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let observations: ObservationStore
-    private let marker: TaskMarker
+    let stores: Stores
 
-    init(context: ShardContext, users: UsersTable, tasks: TaskStore, observations: ObservationStore, marker: TaskMarker)
-        throws
-    {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.observations = observations
-        self.marker = marker
-        table = try JobsTable(context.sql)
-        reports = JobReports(sql: context.sql)
+    init(stores: Stores) throws {
+        self.stores = stores
+        table = try JobsTable(stores.context.sql)
+        reports = JobReports(sql: stores.context.sql)
     }
+
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
 
     var hasWork: Bool { table.count > 0 }
 
@@ -47,13 +39,13 @@ final class UserJobs {
         job.cursor = batch.last?.uid ?? job.lastUID
         guard !batch.isEmpty else { return 0 }
         let marking: Marking = job.marking
-        let queue = try tasks.queues.queue(marking)
+        let queue = try queues.queue(marking)
         let platform = context.platform(of: marking.service)
         return try batch.count { [work = job.work] user in
             guard user.name?.platform == platform else { return false }
             switch work {
             case .markUnmarked:
-                try tasks.datasets.noteOrder(for: user, in: marking.service)
+                try datasets.noteOrder(for: user, in: marking.service)
                 return try marker.mark(user, marking, queue)
             case .recheck(let moment):
                 guard let key = try tasks.latest(of: user, service: marking.service),
@@ -61,7 +53,7 @@ final class UserJobs {
                     let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
                     deciding.at < moment
                 else { return false }
-                try tasks.datasets.noteOrder(for: user, in: marking.service)
+                try datasets.noteOrder(for: user, in: marking.service)
                 return try marker.recheck(user, marking, queue)
             }
         }

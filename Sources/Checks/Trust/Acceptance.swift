@@ -7,34 +7,14 @@ import TrustRules
 /// - When a client is vouched for, its results are.
 /// - A trusted client's undisputed result is, when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
-final class Acceptance {
+struct Acceptance: ShardPart {
     /// One lease's report on one bucket.
     private struct Report: Hashable {
         let bucket: TaskKey
         let lease: Int64
     }
 
-    private let context: ShardContext
-    private let buckets: BucketStore
-    private let observations: ObservationStore
-    private let graph: Graph
-    private let datasets: Datasets
-    private let identities: Identities
-
-    init(
-        context: ShardContext, buckets: BucketStore, observations: ObservationStore, graph: Graph, datasets: Datasets,
-        identities: Identities
-    ) {
-        self.context = context
-        self.buckets = buckets
-        self.observations = observations
-        self.graph = graph
-        self.datasets = datasets
-        self.identities = identities
-    }
-
-    private var tasks: TaskStore { buckets.tasks }
-    private var trust: TrustStore { buckets.trust }
+    let stores: Stores
 
     var hasWork: Bool { !trust.reviews.isEmpty }
 
@@ -52,7 +32,7 @@ final class Acceptance {
     /// Ends the wait of some held users that have reached `maxWaitSeconds`.
     func endOverdue() throws {
         var rows: Int = 0
-        for queue in tasks.queues.all where queue.role == .held && context.hasRoots {
+        for queue in queues.all where queue.role == .held && context.hasRoots {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             for entry in buckets.ready[queue.id]?.entries ?? [] {
                 let start = Timestamp(milliseconds: entry.epoch)
@@ -69,7 +49,7 @@ final class Acceptance {
     /// Ends the wait of some results of a client for which the shard has no work.
     func endLoneWait(for order: GrantOrder) throws {
         guard context.hasRoots, let service = context.service(order.service), service.state == .active,
-            let queue = tasks.queues.find(Marking(service: order.service, lane: order.lane), role: .held),
+            let queue = queues.find(Marking(service: order.service, lane: order.lane), role: .held),
             case let crew = trust.statuses.crew(of: order.service, at: context.now), crew.trusted.contains(order.client)
         else { return }
         let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
@@ -94,13 +74,13 @@ final class Acceptance {
         for position in positions {
             let key: TaskKey = bucket.first.advanced(by: position)
             var checks: CheckReader = CheckReader(upTo: key, in: observations)
-            guard let uid = try tasks.table.task(key)?.uid, let user = try buckets.users.find(uid: uid),
+            guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid),
                 try tasks.latest(of: user, service: service) == key, let check = try checks.next(),
                 let (report, agreeing) = decision(in: check, of: user, crew, isOverdue: isOverdue),
                 let row = agreeing.last?.row
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
-            tasks.queues.count(service) {
+            queues.count(service) {
                 $0[check.state] -= 1
                 $0.done += 1
                 if let old { $0.byVerdict[Int(old.rawValue)] -= 1 }

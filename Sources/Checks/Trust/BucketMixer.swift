@@ -1,19 +1,15 @@
 import TrustRules
 
 /// Mixes users that wait for confirmation, known answers and new users into one bucket for a grant.
-struct BucketMixer {
+struct BucketMixer: ShardPart {
     let order: GrantOrder
     let service: Service
     let queue: Int
 
-    let context: ShardContext
-    let users: UsersTable
-    let tasks: TaskStore
-    let buckets: BucketStore
-    let observations: ObservationStore
-    let trust: TrustStore
-    let choice: BucketChoice
-    let held: HeldUsers
+    let stores: Stores
+
+    private var choice: BucketChoice { BucketChoice(stores: stores) }
+    private var held: HeldUsers { HeldUsers(stores: stores) }
 
     private var size: Int {
         max(1, min(order.allowance, service.settings.bucketSize, context.largestBucket(of: service.name)))
@@ -51,7 +47,7 @@ struct BucketMixer {
     /// Whether leases come in all sizes, so that a small one does not give a check away. A short list is not worth it.
     private var variesSizes: Bool {
         service.settings.trust == .sampled && size > Limits.smallLease
-            && tasks.queues.counts[service.name]?.marked ?? 0 > 2 * Limits.smallLease
+            && queues.counts[service.name]?.marked ?? 0 > 2 * Limits.smallLease
             && trust.statuses.crewSize(at: context.now) > 1
     }
 
@@ -63,7 +59,7 @@ struct BucketMixer {
             let roots: Int = trust.statuses.crew(of: service.name, at: context.now).vouched.count
             return trust.statuses.workers(at: context.now) > roots ? Limits.vouchedSample : nil
         }
-        var left: Int = tasks.queues[queue].waiting
+        var left: Int = queues[queue].waiting
         for entry in buckets.ready[queue]?.entries ?? [] where entry.isFresh {
             left += entry.waiting
             guard left < 2 * size else { return nil }

@@ -4,7 +4,7 @@ import TrustRules
 ///
 /// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
 /// reveal it. ``BucketMixer`` moves its users into ordinary leases.
-final class HeldUsers {
+struct HeldUsers: ShardPart {
     /// Users of one held bucket that a client may get.
     struct Offer {
         var bucket: TaskKey
@@ -13,30 +13,13 @@ final class HeldUsers {
         var isDue: Bool
     }
 
-    private let context: ShardContext
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let observations: ObservationStore
-    private let trust: TrustStore
-    private let mismatches: MismatchRules
+    let stores: Stores
 
-    init(
-        context: ShardContext, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        observations: ObservationStore, trust: TrustStore, mismatches: MismatchRules
-    ) {
-        self.context = context
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.observations = observations
-        self.trust = trust
-        self.mismatches = mismatches
-    }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     /// Oldest first. The epoch of a held bucket is the time at which it was made.
     private func entries(of service: ServiceName, lane: Lane) -> [ReadyBuckets.Entry] {
-        tasks.queues.find(Marking(service: service, lane: lane), role: .held).flatMap { buckets.ready[$0]?.entries }
+        queues.find(Marking(service: service, lane: lane), role: .held).flatMap { buckets.ready[$0]?.entries }
             ?? []
     }
 

@@ -91,42 +91,20 @@ package struct RecheckTally: Hashable, Sendable, PackedRecord {
 }
 
 /// Adds users and known answers, and marks or rechecks the users that an operator names.
-final class AddingUsers {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let trust: TrustStore
-    private let graph: Graph
-    private let marker: TaskMarker
-    private let mismatches: MismatchRules
-    private let erasure: Erasure
-    private let discovery: Discovery
-    private let keys: UserKeys
+struct AddingUsers: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, trust: TrustStore,
-        graph: Graph, marker: TaskMarker, mismatches: MismatchRules, erasure: Erasure, discovery: Discovery,
-        keys: UserKeys
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.trust = trust
-        self.graph = graph
-        self.marker = marker
-        self.mismatches = mismatches
-        self.erasure = erasure
-        self.discovery = discovery
-        self.keys = keys
-    }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var erasure: Erasure { Erasure(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var keys: UserKeys { UserKeys(stores: stores) }
 
     /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
     /// service's are added but not marked.
     func add(_ references: [UserReference], mark marking: Marking?, replacingAccounts: Bool) throws -> Outcome {
         if let marking, let refusal = context.refusal(for: marking) { return .refused(refusal) }
-        let markingQueue = try marking.map { try tasks.queues.queue($0) }
+        let markingQueue = try marking.map { try queues.queue($0) }
         let markingPlatform = marking.map { context.platform(of: $0.service) }
         var fresh = 0
         var tally = UserTally()
@@ -142,7 +120,7 @@ final class AddingUsers {
                 tally.blocked.append(row)
                 continue
             }
-            let key = queue.map { TaskKey(queue: $0, number: tasks.queues[$0].next) }
+            let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
             let uid = users.nextUID
             var isNew: Bool = try users.add(reference, at: context.now, last: key, generation: generation)
             let isPassedOn: Bool = try !isNew && !replacingAccounts && keys.freeFormerName(for: reference)
@@ -174,7 +152,7 @@ final class AddingUsers {
             if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
         }
         if let marking {
-            tasks.queues.count(marking.service) {
+            queues.count(marking.service) {
                 $0.marked += fresh
                 $0.pending += fresh
             }
@@ -205,7 +183,7 @@ final class AddingUsers {
     /// Marks users for a service.
     func mark(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
         if let refusal = context.refusal(for: marking) { return .refused(refusal) }
-        let queue = try tasks.queues.queue(marking)
+        let queue = try queues.queue(marking)
         var tally = MarkTally()
         let platform = context.platform(of: marking.service)
         for name in names {
@@ -225,7 +203,7 @@ final class AddingUsers {
     /// Creates new tasks for users whose task has ended. An unfinished task is kept.
     func recheck(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
         if let refusal = context.refusal(for: marking) { return .refused(refusal) }
-        let queue = try tasks.queues.queue(marking)
+        let queue = try queues.queue(marking)
         var tally = RecheckTally()
         let platform = context.platform(of: marking.service)
         for name in names {
@@ -238,7 +216,7 @@ final class AddingUsers {
                 continue
             }
             if graph.isInUse, context.hasRoots { try users.mark(user.uid, .rechecked) }
-            try tasks.datasets.noteOrder(for: user, in: marking.service)
+            try datasets.noteOrder(for: user, in: marking.service)
             if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }
         return .rechecked(tally)
@@ -247,7 +225,7 @@ final class AddingUsers {
     /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
     private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
         try discovery.lowerDepth(of: user.uid, in: marking.service, to: 0)
-        try tasks.datasets.noteOrder(for: user, in: marking.service)
+        try datasets.noteOrder(for: user, in: marking.service)
         return try marker.mark(user, marking, queue)
     }
 }

@@ -1,36 +1,10 @@
 /// Takes a user out of every table of its shard.
-final class DeletingUsers {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let observations: ObservationStore
-    private let trust: TrustStore
-    private let mismatches: MismatchRules
-    private let graph: Graph
-    private let datasets: Datasets
-    private let erasure: Erasure
-    private let identities: Identities
-    private let sightings: SightingReader
+struct DeletingUsers: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore,
-        observations: ObservationStore, trust: TrustStore, mismatches: MismatchRules, graph: Graph, datasets: Datasets,
-        erasure: Erasure, identities: Identities, sightings: SightingReader
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.observations = observations
-        self.trust = trust
-        self.mismatches = mismatches
-        self.graph = graph
-        self.datasets = datasets
-        self.erasure = erasure
-        self.identities = identities
-        self.sightings = sightings
-    }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var erasure: Erasure { Erasure(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// Deletes a user's name, observations and verdicts. A tombstone remains, and an empty row that keeps task ranges
     /// contiguous.
@@ -46,7 +20,7 @@ final class DeletingUsers {
                 ? try erasure.nameDeleted(name) : .refused(graph.isInUse ? .possiblyListed : .unknownUser)
         }
         let id: AccountID? = context.hasAccounts ? user.account ?? account : nil
-        let names: [ScreenName] = try id == nil ? [] : [name] + sightings.allNames(of: user)
+        let names: [ScreenName] = try id == nil ? [] : [name] + currentName.allNames(of: user)
         try identities.forgetTwins(of: user)
         let chain = try tasks.chain(from: user.last)
         var seen: Set<ServiceName> = []
@@ -95,7 +69,7 @@ final class DeletingUsers {
     private func uncount(_ user: UserRow, _ key: TaskKey, _ service: ServiceName) throws {
         let state = try tasks.status(of: key).state
         let verdict = try observations.verdict(from: key, service: service)
-        tasks.queues.count(service) {
+        queues.count(service) {
             $0.marked -= 1
             $0[state] -= 1
             if let verdict { $0.byVerdict[Int(verdict.rawValue)] -= 1 }
@@ -104,8 +78,8 @@ final class DeletingUsers {
 
     private func erase(_ task: Task) throws {
         guard case (var bucket, let position)? = try tasks.status(of: task.key).bucket else {
-            if task.mark == .waiting, task.key.number >= tasks.queues[task.key.queue].formed {
-                tasks.queues[task.key.queue].waiting -= 1
+            if task.mark == .waiting, task.key.number >= queues[task.key.queue].formed {
+                queues[task.key.queue].waiting -= 1
             }
             try tasks.table.mark(task.key, .deleted)
             return

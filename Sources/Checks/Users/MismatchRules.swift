@@ -1,32 +1,9 @@
 /// What happens when a client or an import names another account id than the one that is stored for a user.
-final class MismatchRules {
-    let table: AccountMismatches
+struct MismatchRules: ShardPart {
+    let stores: Stores
 
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let buckets: BucketStore
-    private let leases: LeasesTable
-    private let revertMarks: RevertMarks
-    private let marker: TaskMarker
-    private let datasets: Datasets
-    private let identities: Identities
-
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, buckets: BucketStore, leases: LeasesTable,
-        revertMarks: RevertMarks, marker: TaskMarker, datasets: Datasets, identities: Identities
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.buckets = buckets
-        self.leases = leases
-        self.revertMarks = revertMarks
-        self.marker = marker
-        self.datasets = datasets
-        self.identities = identities
-        table = AccountMismatches(sql: context.sql)
-    }
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    var table: AccountMismatches { stores.mismatches }
 
     /// Notes that a client found another account under a user's name (N14).
     func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
@@ -75,7 +52,8 @@ final class MismatchRules {
         let corrected = try table.correction(of: uid)?.at
         return try table.all(of: uid).filter { mismatch in
             guard let lease = try leases.find(mismatch.lease) else { return false }
-            return try Self.isCurrent(lease, since: corrected) && !revertMarks.isReverted(mismatch, of: lease)
+            return try Self.isCurrent(lease, since: corrected)
+                && !observations.revertMarks.isReverted(mismatch, of: lease)
         }
     }
 
@@ -162,7 +140,7 @@ final class MismatchRules {
             guard status.state == .failed || wasMissing || isOtherAccount, context.refusal(for: marking) == nil,
                 let current = try users.find(uid: user.uid)
             else { continue }
-            _ = try marker.recheck(current, marking, try tasks.queues.queue(marking))
+            _ = try marker.recheck(current, marking, try queues.queue(marking))
         }
     }
 }

@@ -1,25 +1,9 @@
 /// Tells what has happened to a user.
-final class TraceReader {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let leases: LeasesTable
-    private let observations: ObservationStore
-    private let mismatches: MismatchRules
-    private let discovery: Discovery
+struct TraceReader: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, leases: LeasesTable, observations: ObservationStore,
-        mismatches: MismatchRules, discovery: Discovery
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.leases = leases
-        self.observations = observations
-        self.mismatches = mismatches
-        self.discovery = discovery
-    }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
 
     /// A user's events in order. They are derived from the other tables and not stored separately.
     func trace(_ name: ScreenName, _ page: Page) throws -> QueryResult {
@@ -31,7 +15,7 @@ final class TraceReader {
         for task in try tasks.chain(from: user.last).reversed() {
             let service = tasks.service(of: task.key)
             let again = !known.insert(service).inserted
-            if tasks.queues[task.key.queue].role == .main {
+            if queues[task.key.queue].role == .main {
                 events.append(
                     EventRecord(
                         at: try tasks.table.arrival(of: task.key), kind: again ? "markedAgain" : "marked",
@@ -59,7 +43,7 @@ final class TraceReader {
         _ key: TaskKey, in bucket: Bucket, at position: Int, service: ServiceName, _ mismatches: [AccountMismatch],
         deciding: Set<LeaseID>
     ) throws -> [EventRecord] {
-        let isHeld = tasks.queues[bucket.queue].role == .held
+        let isHeld = queues[bucket.queue].role == .held
         var events = [
             EventRecord(at: bucket.formed, kind: isHeld ? "awaitsConfirmation" : "bucketed", service: service)
         ]

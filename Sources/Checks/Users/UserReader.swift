@@ -1,29 +1,13 @@
 import Coding
 
 /// Shows, lists and exports users.
-final class UserReader {
-    private let context: ShardContext
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let observations: ObservationStore
-    private let mismatches: MismatchRules
-    private let graph: Graph
-    private let discovery: Discovery
-    private let sightings: SightingReader
+struct UserReader: ShardPart {
+    let stores: Stores
 
-    init(
-        context: ShardContext, users: UsersTable, tasks: TaskStore, observations: ObservationStore,
-        mismatches: MismatchRules, graph: Graph, discovery: Discovery, sightings: SightingReader
-    ) {
-        self.context = context
-        self.users = users
-        self.tasks = tasks
-        self.observations = observations
-        self.mismatches = mismatches
-        self.graph = graph
-        self.discovery = discovery
-        self.sightings = sightings
-    }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// A user with its tasks and verdicts; with `asOf`, the verdicts that were valid then.
     func show(_ name: ScreenName, asOf: Timestamp?) throws -> QueryResult {
@@ -50,7 +34,7 @@ final class UserReader {
             accountMismatches: user.possiblyRenamed
                 ? try mismatches.current(of: user.uid).filter { $0.account != user.account } : [])
         record.mayHaveRelations = graph.isInUse
-        record.currentName = try sightings.newName(of: user)
+        record.currentName = try currentName.newName(of: user)
         record.depth = try discovery.depth(of: user)
         return .user(record)
     }
@@ -63,12 +47,12 @@ final class UserReader {
     /// Listings have only valid names, and each once. A user that has none, or whose name another account has taken,
     /// stands under the name that was found, unless another user does.
     private func listed(_ user: UserRow) throws -> UserReference? {
-        guard sightings.mayHaveNewName(user) else { return user.reference }
-        let name: ScreenName? = try sightings.newName(of: user)
-        if user.name?.isID == false, try name == nil || !sightings.isNameTaken(from: user, in: context.shard) {
+        guard currentName.mayHaveNewName(user) else { return user.reference }
+        let name: ScreenName? = try currentName.newName(of: user)
+        if user.name?.isID == false, try name == nil || !currentName.isNameTaken(from: user, in: context.shard) {
             return user.reference
         }
-        guard let name, try !sightings.isListedByTwin(user, as: name),
+        guard let name, try !currentName.isListedByTwin(user, as: name),
             try name != user.past.formerName || users.find(name) == nil
         else { return nil }
         return UserReference(screenName: name, accountID: user.account)
@@ -137,7 +121,7 @@ final class UserReader {
                 (row.verdict, row.validFrom, row.flags) = (newer.verdict, newer.checkedAt, newer.flags)
                 (row.conditional, row.clients, row.details) = (false, [], ResultDetails())
             }
-            if let name = try sightings.newName(of: user), name != reference.screenName {
+            if let name = try currentName.newName(of: user), name != reference.screenName {
                 row.flags.insert(.renamed)
                 row.currentName = name
             }

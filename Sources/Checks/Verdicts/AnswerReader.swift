@@ -1,27 +1,12 @@
 import Coding
 
 /// Answers questions about accounts from what clients have found.
-final class AnswerReader {
+struct AnswerReader: ShardPart {
     private static let never: Timestamp = Timestamp(milliseconds: 0)
 
-    private let users: UsersTable
-    private let tasks: TaskStore
-    private let observations: ObservationStore
-    private let graph: Graph
-    private let identities: Identities
-    private let sightings: SightingReader
+    let stores: Stores
 
-    init(
-        users: UsersTable, tasks: TaskStore, observations: ObservationStore, graph: Graph, identities: Identities,
-        sightings: SightingReader
-    ) {
-        self.users = users
-        self.tasks = tasks
-        self.observations = observations
-        self.graph = graph
-        self.identities = identities
-        self.sightings = sightings
-    }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// The answers about a user's account, with what its twins know. `nil` for a deleted user.
     ///
@@ -57,7 +42,7 @@ final class AnswerReader {
                 to: question,
                 besideDM: questions.contains(.dm))
         }
-        answer.mention = try sightings.mention(of: user, asOf: asOf, orSeenAt: seenAt)
+        answer.mention = try currentName.mention(of: user, asOf: asOf, orSeenAt: seenAt)
         answer.mention.account = answer.user.accountID
         // A client that asks by id has said so if the account has no name now. An older one says nothing.
         let isNameless: Bool = last.map { $0.isByID && $0.row.foundName == nil && $0.at > answer.mention.at } ?? false

@@ -1,0 +1,74 @@
+import HashRing
+
+/// Chooses the name under which an account is shown: the last one that a check of the user, or of a twin, has found.
+struct CurrentName: ShardPart {
+    let stores: Stores
+
+    private var sightings: SightingReader { SightingReader(stores: stores) }
+
+    /// The last name that this user's own checks have found.
+    func lastName(of user: UserRow, asOf: Timestamp? = nil) throws -> (found: ScreenName, at: Timestamp)? {
+        try sightings.newest(of: user, counting: { $0.counts(for: user, asOf: asOf) }) { user.name(for: $0.name) }
+    }
+
+    /// The user's own name, and every other that a check has found. O(the user's tasks).
+    func allNames(of user: UserRow) throws -> [ScreenName] {
+        var names: [ScreenName] = [user.ownName].compactMap(\.self)
+        let _: (found: Void, at: Timestamp)? = try sightings.newest(
+            of: user, counting: { $0.counts(for: user, asOf: nil) }
+        ) {
+            if let name = $0.name?.other, !names.contains(name) { names.append(name) }
+            return nil
+        }
+        return names
+    }
+
+    /// The account under the last name that is known, also from the user's twins.
+    ///
+    /// - Parameter time: when it was last seen, for a user that nothing says is renamed. That saves reading its checks.
+    func mention(of user: UserRow, asOf: Timestamp? = nil, orSeenAt time: Timestamp? = nil) throws -> Mention {
+        var mention: Mention = Mention(name: user.ownName, account: user.account)
+        if let time, asOf == nil, !mayHaveNewName(user) {
+            mention.at = time
+            return mention
+        }
+        if let (name, at) = try lastName(of: user, asOf: asOf) { (mention.name, mention.at) = (name, at) }
+        for (_, news) in try identities.twins(of: user)
+        where news.mention.at > mention.at && asOf.map({ news.mention.at <= $0 }) ?? true {
+            mention = news.mention
+        }
+        return mention
+    }
+
+    func mayHaveNewName(_ user: UserRow) -> Bool {
+        !user.marks.isDisjoint(with: [.renamed, .twins]) || user.name?.isID == true
+    }
+
+    /// The last name that was found, if it is not the user's key.
+    func newName(of user: UserRow) throws -> ScreenName? {
+        guard mayHaveNewName(user), case let mention = try mention(of: user), mention.at.milliseconds > 0 else {
+            return nil
+        }
+        return mention.name == user.name ? nil : mention.name
+    }
+
+    /// The name under which listings show the user; `nil` if it has none.
+    func listedName(of user: UserRow) throws -> ScreenName? {
+        try user.name?.isID == true ? newName(of: user) : user.name
+    }
+
+    /// Whether another account has been found under the name that is the key of this user of `shard`.
+    func isNameTaken(from user: UserRow, in shard: ShardID) throws -> Bool {
+        guard let name = user.name, identities.isInUse else { return false }
+        let own: [UserAddress] =
+            try [UserAddress(shard: shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+        return try identities.pointers(from: name).contains { !own.contains($0) }
+    }
+
+    /// Whether listings have the account under this name already, because of another user.
+    func isListedByTwin(_ user: UserRow, as name: ScreenName) throws -> Bool {
+        try identities.twins(of: user).contains { _, news in
+            news.key == name || news.key.isID && user.name.map { news.key < $0 } == true
+        }
+    }
+}

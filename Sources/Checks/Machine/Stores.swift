@@ -1,0 +1,66 @@
+/// All that a shard stores about its users: the tables, and the counts, indexes and caches in memory.
+///
+/// A store uses only those that are built before it. Its writes keep its own counts and caches true. A write that
+/// concerns several stores is a method here.
+final class Stores {
+    let context: ShardContext
+    let channels: Channels
+    let queues: TaskQueues
+    let users: UsersTable
+    let mismatches: AccountMismatches
+    let leases: LeasesTable
+    let refusals: Refusals
+    let graph: Graph
+    let identities: Identities
+    let datasets: Datasets
+    let trust: TrustStore
+    let tasks: TaskStore
+    let buckets: BucketStore
+    let observations: ObservationStore
+    let doubts: DoubtsTable
+
+    init(_ context: ShardContext, channels: Channels) throws {
+        self.context = context
+        self.channels = channels
+        queues = try TaskQueues(context)
+        users = try UsersTable(context, queues: queues)
+        mismatches = AccountMismatches(sql: context.sql)
+        leases = try LeasesTable(context.sql, shard: context.shard, queues: queues)
+        refusals = Refusals(context.sql)
+        graph = try Graph(context, channels: channels, queues: queues, tombstones: users.tombstones)
+        identities = try Identities(context, channels: channels, users: users)
+        datasets = try Datasets(context, channels: channels, users: users, identities: identities)
+        trust = try TrustStore(context: context, queues: queues)
+        let bucketsTable = BucketsTable(sql: context.sql, queues: queues)
+        tasks = TaskStore(context: context, queues: queues, buckets: bucketsTable, graph: graph, datasets: datasets)
+        buckets = try BucketStore(
+            table: bucketsTable, context: context, users: users, tasks: tasks, trust: trust, datasets: datasets,
+            identities: identities)
+        observations = try ObservationStore(context: context, tasks: tasks, leases: leases, statuses: trust.statuses)
+        doubts = try DoubtsTable(context.sql)
+    }
+}
+
+/// The code for one subject, such as granting or reporting.
+///
+/// A part holds only the stores, so it costs nothing to make one where it is needed. The three that run durable jobs
+/// also keep the state of those, and ``ShardParts`` owns them.
+protocol ShardPart {
+    var stores: Stores { get }
+}
+
+extension ShardPart {
+    var context: ShardContext { stores.context }
+    var channels: Channels { stores.channels }
+    var queues: TaskQueues { stores.queues }
+    var users: UsersTable { stores.users }
+    var leases: LeasesTable { stores.leases }
+    var refusals: Refusals { stores.refusals }
+    var graph: Graph { stores.graph }
+    var identities: Identities { stores.identities }
+    var datasets: Datasets { stores.datasets }
+    var trust: TrustStore { stores.trust }
+    var tasks: TaskStore { stores.tasks }
+    var buckets: BucketStore { stores.buckets }
+    var observations: ObservationStore { stores.observations }
+}
