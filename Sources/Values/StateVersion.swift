@@ -38,4 +38,6 @@ package enum StateVersion {
     package static let clusterSecret: UInt32 = 8
     /// From this version on, the cause of a throttle or a quarantine is stored as a value, not as a sentence.
     package static let typedCauses: UInt32 = 8
+    /// From this version on, a user that keeps its id after a revert leaves the count of `possiblyRenamed`.
+    package static let keptAccounts: UInt32 = 8
 }

@@ -4,7 +4,6 @@ struct FoundIdentities: ShardPart {
 
     private var sightings: SightingReader { SightingReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
-    private var keys: UserKeys { UserKeys(stores: stores) }
     private var marker: TaskMarker { TaskMarker(stores: stores) }
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
@@ -13,7 +12,7 @@ struct FoundIdentities: ShardPart {
     func take(_ sighting: Sighting, of user: UserRow) throws {
         guard !user.past.doubtedLeases.contains(sighting.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
-        if user.account == nil, let id = sighting.account { try setID(id, of: &user) }
+        if user.account == nil, let id = sighting.account { try stores.setAccount(id, of: &user, isFound: true) }
         if let name = user.name(for: sighting.name) { try setName(name, of: user) }
         identities.noteChange(of: user.uid)
         if user.marks.contains(.unboundRows) {
@@ -39,9 +38,11 @@ struct FoundIdentities: ShardPart {
             if let old = user.account, case let finder = try lastLease(finding: old, for: user),
                 try !sightings.isConfirmed(old, of: user, shownAfter: finder)
             {
-                try withdraw(old, from: &user, shownAfter: finder)
+                try withdrawID(of: &user, shownAfter: finder)
             }
-            if user.account == nil, let id = try sightings.foundID(of: user) { try setID(id, of: &user) }
+            if user.account == nil, let id = try sightings.foundID(of: user) {
+                try stores.setAccount(id, of: &user, isFound: true)
+            }
         }
         try setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
         identities.noteChange(of: user.uid)
@@ -52,14 +53,16 @@ struct FoundIdentities: ShardPart {
         guard listed.marks.contains(.listedID), let id = listed.account, listed.name?.isID == false else { return }
         try mismatches.dismiss(of: listed)
         guard var user = try users.find(uid: listed.uid) else { return }
-        guard try !sightings.isConfirmed(id, of: user, shownAfter: 0) else { return try setID(id, of: &user) }
+        guard try !sightings.isConfirmed(id, of: user, shownAfter: 0) else {
+            return try stores.setAccount(id, of: &user, isFound: true)
+        }
         user.past.withdrawnID = id
         try users.saveNameAndPast(of: &user)
         // The other clients have looked up the name.
         let byID: [Int64] = try tasks.chain(from: user.last).flatMap { try leases.leases(covering: $0.key) }
             .filter(\.isByID).map(\.number)
-        guard let first = byID.min() else { return try setID(nil, of: &user) }
-        try withdraw(id, from: &user, shownAfter: first - 1)
+        guard let first = byID.min() else { return try stores.setAccount(nil, of: &user) }
+        try withdrawID(of: &user, shownAfter: first - 1)
     }
 
     func restoreListedID(of listed: UserRow) throws {
@@ -67,18 +70,9 @@ struct FoundIdentities: ShardPart {
         let id: AccountID? = exchange(&user.past.withdrawnID, with: nil)
         try users.saveNameAndPast(of: &user)
         guard user.account == nil else { return }
-        try setID(id, of: &user)
+        try stores.setAccount(id, of: &user, isFound: true)
         try users.mark(user.uid, .foundID, false)
         try users.mark(user.uid, .listedID)
-    }
-
-    private func setID(_ id: AccountID?, of user: inout UserRow) throws {
-        let before: UserRow = user
-        try users.setAccount(&user, id, isFound: true)
-        if before.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
-        try identities.noteNewID(of: user, before: before.account)
-        buckets.forgetAllNames()
-        datasets.noteChange(ofUser: user.uid)
     }
 
     private func setName(_ name: ScreenName?, of user: UserRow) throws {
@@ -97,7 +91,7 @@ struct FoundIdentities: ShardPart {
 
     /// Takes back an id that only reverted checks have found. Later leases have shown it, so their clients may have looked
     /// up another account. Their results stop counting, and the user is checked again.
-    private func withdraw(_ id: AccountID, from user: inout UserRow, shownAfter finder: Int64) throws {
+    private func withdrawID(of user: inout UserRow, shownAfter finder: Int64) throws {
         let earlier: Range<Int64> = user.past.doubtedLeases
         let first: Int64 = earlier.isEmpty ? finder + 1 : earlier.lowerBound
         user.past.doubtedLeases = first..<max(first, leases.lastNumber + 1)
@@ -109,10 +103,10 @@ struct FoundIdentities: ShardPart {
             try marking.passRows(of: user, to: holder)
             user.past.formerName = nil
             try users.saveNameAndPast(of: &user)
-            try users.setAccount(&user, id)
+            try users.keepAccount(of: &user)
         } else {
-            if let former { try keys.change(&user, to: former) }
-            try setID(nil, of: &user)
+            if let former { try stores.setKey(former, of: &user) }
+            try stores.setAccount(nil, of: &user)
         }
         try recheckDoubted(user)
     }

@@ -55,17 +55,8 @@ struct UserKeys: ShardPart {
         guard let name = user.name, let id = user.account else { return }
         try identities.beginUse()
         user.past.formerName = name
-        try change(&user, to: key(for: id) { try users.find($0) == nil })
+        try stores.setKey(key(for: id) { try users.find($0) == nil }, of: &user)
         identities.point(.name, from: name, to: user.uid)
-    }
-
-    /// Gives a user another key of this shard.
-    func change(_ user: inout UserRow, to key: ScreenName) throws {
-        user.name = key
-        try users.saveNameAndPast(of: &user)
-        try datasets.tables.moveRows(ofUser: user.uid, to: key)
-        buckets.forgetAllNames()
-        identities.noteChange(of: user.uid)
     }
 
     private func userHere(with id: AccountID) throws -> UserReference {

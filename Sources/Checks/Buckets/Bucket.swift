@@ -110,26 +110,28 @@ final class BucketUsers {
     }
 }
 
-/// An LRU cache of the users of buckets.
-struct BucketCache {
+/// An LRU cache of the users of buckets. The tables of users and of known answers empty it when a name or an id changes.
+final class BucketCache {
     private var users: [TaskKey: (users: BucketUsers, used: Int)] = [:]
     private var clock = 0
 
-    mutating func find(_ first: TaskKey) -> BucketUsers? {
+    func find(_ first: TaskKey) -> BucketUsers? {
         guard let found = users[first] else { return nil }
         clock += 1
         users[first] = (found.users, clock)
         return found.users
     }
 
-    mutating func keep(_ first: TaskKey, _ found: BucketUsers) {
+    func keep(_ first: TaskKey, _ found: BucketUsers) {
         clock += 1
         users[first] = (found, clock)
         guard users.count > Limits.cachedBuckets else { return }
         if let oldest = users.min(by: { $0.value.used < $1.value.used }) { users[oldest.key] = nil }
     }
 
-    mutating func forget(_ first: TaskKey) { users[first] = nil }
+    func forget(_ first: TaskKey) { users[first] = nil }
+
+    func forgetAll() { users = [:] }
 }
 
 /// The state of one position of a bucket, in one byte. The values are stored and never change their meaning.

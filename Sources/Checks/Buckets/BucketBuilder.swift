@@ -18,7 +18,7 @@ struct BucketBuilder {
             let key = source.first.advanced(by: position)
             let uid = source.uid > 0 ? source.uid + Int64(position) : try store.tasks.table.task(key)?.uid
             guard let uid, let user = try store.users.find(uid: uid) else { continue }
-            try store.users.setLast(uid, try append(uid, user.reference, source[position], previous: user.last))
+            try store.users.setLast(append(uid, user.reference, source[position], previous: user.last), of: user)
             source[position] = .moved
         }
         bucket.redundancy = max(bucket.redundancy, source.redundancy)

@@ -81,9 +81,7 @@ struct BucketChoice: ShardPart {
         rest.first = bucket.first.advanced(by: cut)
         rest.outcomes = Array(bucket.outcomes[cut...])
         rest.uid = bucket.uid == 0 ? 0 : bucket.uid + Int64(cut)
-        buckets.forgetNames(in: bucket.first)
-        try buckets.table.saveShortened(front)
-        try buckets.table.add(rest)
+        try buckets.saveSplit(front, rest)
         if bucket.observed || bucket.waiting < bucket.count { try observations.table.split(bucket.first, at: cut) }
         if bucket.observed {
             for (client, until) in buckets.exclusions.excluded(from: rest.first, rest.count, at: context.now)
@@ -91,7 +89,6 @@ struct BucketChoice: ShardPart {
                 try buckets.exclusions.add(client, rest.first, rest.count, until: until)
             }
         }
-        buckets.offer(rest)
         return front
     }
 }

@@ -24,7 +24,7 @@ struct BucketForming: ShardPart {
     /// - Returns: the ready bucket, or `nil` if no task is waiting.
     func form(_ id: Int, size: Int, for client: ClientID? = nil) throws -> Bucket? {
         let range = try waitingTasks(id, size: size, for: client)
-        guard let first = range.first, let last = range.last else { return nil }
+        guard let first = range.first else { return nil }
         let settings = context.settings(queues[id].service)
         let neighbours = zip(range, range.dropFirst()).allSatisfy { $1.uid == $0.uid + 1 }
         var bucket = Bucket(
@@ -40,15 +40,7 @@ struct BucketForming: ShardPart {
                 }
             })
         if bucket.hasEarlier { try inherit(range, &bucket) }
-        let waiting = bucket.waiting
-        queues[id].formed = last.key.number + 1
-        queues[id].waiting -= waiting
-        queues.count(queues[id].service) {
-            $0.pending -= waiting
-            $0.bucketed += waiting
-        }
-        try buckets.table.add(bucket)
-        buckets.offer(bucket)
+        try buckets.add(formed: bucket)
         return bucket
     }
 

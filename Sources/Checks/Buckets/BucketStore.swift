@@ -7,7 +7,7 @@ final class BucketStore {
     private(set) var ready: [Int: ReadyBuckets] = [:]
     /// The buckets of each queue that were set apart. Their users are granted one by one.
     private(set) var isolated: [Int: ReadyBuckets] = [:]
-    private var cache: BucketCache = BucketCache()
+    private let cache: BucketCache
 
     let table: BucketsTable
     let context: ShardContext
@@ -18,10 +18,12 @@ final class BucketStore {
     private let identities: Identities
 
     init(
-        table: BucketsTable, context: ShardContext, users: UsersTable, tasks: TaskStore, trust: TrustStore,
+        table: BucketsTable, cache: BucketCache, context: ShardContext, users: UsersTable, tasks: TaskStore,
+        trust: TrustStore,
         datasets: Datasets, identities: Identities
     ) throws {
         self.table = table
+        self.cache = cache
         self.context = context
         self.users = users
         self.tasks = tasks
@@ -49,17 +51,57 @@ final class BucketStore {
         if bucket.isolatedSince == nil { ready[queue]?.remove(bucket) } else { isolated[queue]?.remove(bucket) }
     }
 
-    /// Saves a ready bucket that lost a position, and closes it when it has none left.
+    /// Stores a bucket that was formed of pending tasks.
+    func add(formed bucket: Bucket) throws {
+        let waiting: Int = bucket.waiting
+        tasks.queues[bucket.queue].formed = bucket.end.number
+        tasks.queues[bucket.queue].waiting -= waiting
+        tasks.queues.move(waiting, from: .pending, to: .bucketed, in: tasks.service(of: bucket.first))
+        try table.add(bucket)
+        offer(bucket)
+    }
+
+    /// Stores the two halves of a ready bucket. The front is about to be granted.
+    func saveSplit(_ front: Bucket, _ rest: Bucket) throws {
+        cache.forget(front.first)
+        try table.saveShortened(front)
+        try table.add(rest)
+        offer(rest)
+    }
+
+    /// Marks a ready bucket as leased. Returns the number of its waiting positions, known answers included.
+    func lease(_ bucket: inout Bucket) throws -> Int {
+        withdraw(bucket)
+        bucket.state = .leased
+        try table.save(bucket)
+        let waiting: Int = bucket.waiting
+        let known: Int = bucket.outcomes.count { PositionOutcome(byte: $0) == .known }
+        tasks.queues.move(waiting - known, from: .bucketed, to: .leased, in: tasks.service(of: bucket.first))
+        return waiting
+    }
+
+    /// Saves a bucket whose positions have changed. A ready one is closed when none of them waits.
+    func save(_ bucket: inout Bucket) throws {
+        if bucket.state == .ready { try readyChanged(&bucket) } else { try table.save(bucket) }
+    }
+
+    /// The same for a bucket that is known to be ready.
     func readyChanged(_ bucket: inout Bucket) throws {
         if bucket.waiting == 0 {
-            bucket.state = .closed
             withdraw(bucket)
-            try exclusions.bucketClosed(bucket)
+            try close(&bucket)
             try trust.confirmations.bucketClosed(bucket.first)
         } else {
             offer(bucket)
         }
         try table.save(bucket)
+    }
+
+    /// Closes a bucket that is not offered. The caller saves it.
+    func close(_ bucket: inout Bucket) throws {
+        bucket.state = .closed
+        try exclusions.bucketClosed(bucket)
+        cache.forget(bucket.first)
     }
 
     /// The services and lanes that have work to grant, sorted.
@@ -132,18 +174,6 @@ final class BucketStore {
         entry.needsID && !order.isByID || exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
     }
 
-    /// Evicts every bucket that contains the user from the cache.
-    func forgetNames(of user: UserRow) throws {
-        for task in try tasks.chain(from: user.last) {
-            if let bucket = try tasks.status(of: task.key).bucket?.bucket { cache.forget(bucket.first) }
-        }
-    }
-
-    /// Evicts one bucket from the cache.
-    func forgetNames(in bucket: TaskKey) { cache.forget(bucket) }
-
-    func forgetAllNames() { cache = BucketCache() }
-
     /// Caches the users of a bucket that is about to be granted.
     func keepNames(_ users: BucketUsers, in bucket: TaskKey) { cache.keep(bucket, users) }
 
@@ -157,10 +187,7 @@ final class BucketStore {
             datasets.noteChange(ofTask: bucket.first.advanced(by: position))
             waiting += 1
         }
-        tasks.queues.count(tasks.service(of: bucket.first)) {
-            $0.bucketed -= waiting
-            $0.failed += waiting
-        }
+        tasks.queues.move(waiting, from: .bucketed, to: .failed, in: tasks.service(of: bucket.first))
     }
 
     /// When the next bucket that was set apart or held reaches `maxWaitSeconds`. O(buckets set apart).
@@ -191,7 +218,6 @@ final class BucketStore {
                 guard var bucket = try table.bucket(at: entry.first) else { continue }
                 fail(&bucket, bucket.observed ? .noAgreement : .noProvenClient)
                 try readyChanged(&bucket)
-                cache.forget(bucket.first)
             }
         }
     }

@@ -83,16 +83,8 @@ struct Granting: ShardPart {
             try acceptance.endLoneWait(for: order)
             return .nothingToGrant
         }
-        buckets.withdraw(bucket)
-        bucket.state = .leased
-        try buckets.table.save(bucket)
-        let waiting = bucket.waiting
-        let taskCount = waiting - bucket.outcomes.count { PositionOutcome(byte: $0) == .known }
-        queues.count(order.service) {
-            $0.bucketed -= taskCount
-            $0.leased += taskCount
-        }
-        users.totals.leasesGranted += 1
+        let waiting: Int = try buckets.lease(&bucket)
+        users.countGrant()
         context.note(.granted(order.lease, order.client, order.secret, users: waiting))
         let settings = context.settings(order.service)
         let positions = bucket.outcomes.map { PositionOutcome(byte: $0).isWaiting ? UInt8(1) : 0 }

@@ -31,10 +31,7 @@ struct LeaseEnding: ShardPart {
         var observed = isObserved(bucket, how)
         if observed { bucket.observed = true }
         let left = bucket.waiting
-        queues.count(service) {
-            $0.leased -= left
-            $0.bucketed += left
-        }
+        queues.move(left, from: .leased, to: .bucketed, in: service)
         countAttempt(of: lease, how, left: left, &bucket)
         try raiseMarked(&bucket)
         if bucket.observed, let sampled = context.service(service) {
@@ -61,8 +58,7 @@ struct LeaseEnding: ShardPart {
         case .live, .done, .expired: break
         }
         if context.rules.mayCloseBucket(waiting: bucket.waiting) {
-            bucket.state = .closed
-            try buckets.exclusions.bucketClosed(bucket)
+            try buckets.close(&bucket)
         } else {
             bucket.state = .ready
             buckets.offer(bucket)
@@ -74,7 +70,6 @@ struct LeaseEnding: ShardPart {
         try leases.save(lease)
         context.note(.leaseEnded(lease.id))
         try graph.leaseEnded(lease)
-        if bucket.state == .closed { buckets.forgetNames(in: bucket.first) }
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
         channels.emit(
             .leaseEnded(
@@ -143,11 +138,7 @@ struct LeaseEnding: ShardPart {
         for position in raised {
             guard let user = try users.find(uid: entries[position].uid) else { continue }
             bucket[position] = .moved
-            try marker.appendUrgent(user, service)
-        }
-        queues.count(service) {
-            $0.bucketed -= raised.count
-            $0.pending += raised.count
+            try marker.appendUrgent(user, service, replacing: .bucketed)
         }
     }
 }

@@ -129,6 +129,7 @@ final class ShardContext {
     var notesDowntime: Bool { configuration.stateVersion >= StateVersion.downtime }
     var hasJobs: Bool { configuration.stateVersion >= StateVersion.jobs }
     var hasTypedCauses: Bool { configuration.stateVersion >= StateVersion.typedCauses }
+    var countsKeptAccounts: Bool { configuration.stateVersion >= StateVersion.keptAccounts }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -23,21 +23,48 @@ final class Stores {
         self.context = context
         self.channels = channels
         queues = try TaskQueues(context)
-        users = try UsersTable(context, queues: queues)
+        let cache = BucketCache()
+        users = try UsersTable(context, queues: queues, cache: cache)
         mismatches = AccountMismatches(sql: context.sql)
         leases = try LeasesTable(context.sql, shard: context.shard, queues: queues)
         refusals = Refusals(context.sql)
         graph = try Graph(context, channels: channels, queues: queues, tombstones: users.tombstones)
         identities = try Identities(context, channels: channels, users: users)
         datasets = try Datasets(context, channels: channels, users: users, identities: identities)
-        trust = try TrustStore(context: context, queues: queues)
+        trust = try TrustStore(context: context, queues: queues, cache: cache)
         let bucketsTable = BucketsTable(sql: context.sql, queues: queues)
-        tasks = TaskStore(context: context, queues: queues, buckets: bucketsTable, graph: graph, datasets: datasets)
+        tasks = TaskStore(
+            context: context, queues: queues, users: users, buckets: bucketsTable, graph: graph, datasets: datasets)
         buckets = try BucketStore(
-            table: bucketsTable, context: context, users: users, tasks: tasks, trust: trust, datasets: datasets,
+            table: bucketsTable, cache: cache, context: context, users: users, tasks: tasks, trust: trust,
+            datasets: datasets,
             identities: identities)
         observations = try ObservationStore(context: context, tasks: tasks, leases: leases, statuses: trust.statuses)
         doubts = try DoubtsTable(context.sql)
+    }
+
+    /// Gives a user another id, or none.
+    func setAccount(_ account: AccountID?, of user: inout UserRow, isFound: Bool = false) throws {
+        let before: AccountID? = user.account
+        try users.setAccount(&user, account, isFound: isFound)
+        try identities.noteNewID(of: user, before: before)
+        datasets.noteChange(ofUser: user.uid)
+    }
+
+    /// Gives a user another key of this shard. Its rows in datasets stay with it.
+    func setKey(_ key: ScreenName, of user: inout UserRow) throws {
+        user.name = key
+        try users.saveNameAndPast(of: &user)
+        try datasets.tables.moveRows(ofUser: user.uid, to: key)
+        identities.noteChange(of: user.uid)
+    }
+
+    /// Takes a verdict that has changed without a report: by a revert, or because a waiting result was accepted.
+    func replaceVerdict(_ old: Verdict?, by new: Verdict?, of uid: Int64, in service: ServiceName) {
+        queues.replaceVerdict(old, by: new, in: service)
+        datasets.noteChange(ofUser: uid)
+        if new == .listed { graph.noteChange(of: graph.ownerID(uid, service)) }
+        if new == .skipped || old == .skipped { graph.noteSkipping(of: graph.ownerID(uid, service)) }
     }
 }
 

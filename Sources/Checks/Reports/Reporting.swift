@@ -61,10 +61,7 @@ struct Reporting: ShardPart {
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
         for found in report.accounts { try mismatches.note(found, by: lease) }
         identities.note(report.sightings)
-        queues.count(report.service) {
-            $0.leased -= report.failed
-            $0.failed += report.failed
-        }
+        queues.move(report.failed, from: .leased, to: .failed, in: report.service)
         if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {
             lease.reported = true
@@ -86,16 +83,8 @@ struct Reporting: ShardPart {
                     row, on: lease.first.advanced(by: row.position), of: report.users.entries[row.position].uid,
                     in: report.service)
             }
-            users.totals.resultsAccepted += rows.count
-            if context.keepsResultHistory { users.totals.history.record(rows.count, at: context.now) }
-            let finished = report.verdicts.reduce(0, +)
-            queues.count(report.service) {
-                $0.leased -= finished
-                $0.done += finished
-                for verdict in $0.byVerdict.indices {
-                    $0.byVerdict[verdict] += report.verdicts[verdict] - report.replaced[verdict]
-                }
-            }
+            users.countResults(rows.count)
+            queues.finish(with: report.verdicts, replacing: report.replaced, in: report.service)
             let counts = report.accepted.verdictCounts
             try report.comparison?.save(leases: leases, channels: channels)
             let own = report.judged[lease.client] ?? AgreementTally()

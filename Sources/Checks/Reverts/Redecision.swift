@@ -40,30 +40,19 @@ struct Redecision: ShardPart {
         let reported: [AccountMismatch] = try mismatches.table.all(of: user.uid)
         guard reported.contains(where: { $0.lease == pass.lease.id && work.includes($0.at) }) else { return false }
         let isRenamed = try mismatches.current(of: user.uid).contains { $0.account != user.account }
-        if isRenamed != user.possiblyRenamed {
-            try users.mark(user.uid, .mismatch, isRenamed)
-            users.totals.possiblyRenamed += isRenamed ? 1 : -1
-        }
+        try users.setPossiblyRenamed(isRenamed, of: user)
         return true
     }
 
     private func decide(_ user: LeasedUser, _ pass: inout Pass) throws {
         let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
         let current = CurrentVerdict(observed, service: pass.service)
-        datasets.noteChange(ofUser: user.user.uid)
         if !pass.isUndo { try datasets.profiles.erase(user.user.uid, from: pass.lease) }
         if datasets.asksForDetails { datasets.noteDoubt(about: user.user.uid) }
         if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
             identities.noteRedecision(of: user.user.uid)
         }
-        queues.count(pass.service) { counts in
-            if let old = user.current.verdict { counts.byVerdict[Int(old.rawValue)] -= 1 }
-            if let new = current.verdict { counts.byVerdict[Int(new.rawValue)] += 1 }
-        }
-        if current.verdict == .listed { graph.noteChange(of: graph.ownerID(user.user.uid, pass.service)) }
-        if current.verdict == .skipped || user.current.verdict == .skipped {
-            graph.noteSkipping(of: graph.ownerID(user.user.uid, pass.service))
-        }
+        stores.replaceVerdict(user.current.verdict, by: current.verdict, of: user.user.uid, in: pass.service)
         guard let task = observed.last, let first = task.bucket, var edit = try takeEdit(of: first, &pass) else {
             return
         }
@@ -71,10 +60,9 @@ struct Redecision: ShardPart {
         let before = edit.bucket[position]
         let after = outcome(after: before, current, isLeased: edit.bucket.state == .leased, pass)
         if after != before {
-            queues.count(pass.service) { counts in
-                counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: before).state] -= 1
-                counts[TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: after).state] += 1
-            }
+            let old = TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: before)
+            let new = TaskStatus(key: task.key, bucket: (edit.bucket, position), outcome: after)
+            queues.move(1, from: old.state, to: new.state, in: pass.service)
             edit.bucket[position] = after
         }
         if after.isWaiting {
@@ -108,7 +96,7 @@ struct Redecision: ShardPart {
         if edit.isReopened { restart(&bucket, pass) }
         if pass.isUndo || bucket.waiting > 0 { try exclude(edit.voters, from: bucket, pass) }
         if queues[bucket.queue].role == .held, bucket.waiting > 0 { try release(&bucket, pass) }
-        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
+        try buckets.save(&bucket)
     }
 
     /// A held bucket stands for a set of voters, which has changed. Its users return to the ordinary buckets, where the

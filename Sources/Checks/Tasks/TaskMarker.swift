@@ -11,13 +11,7 @@ struct TaskMarker: ShardPart {
             if marking.lane == .urgent { try raise(key, user: user) }
             return false
         }
-        let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
-        try users.setLast(user.uid, key)
-        if user.last == nil { users.totals.unmarked -= 1 }
-        queues.count(marking.service) {
-            $0.marked += 1
-            $0.pending += 1
-        }
+        try tasks.add(for: user, to: queue, replacing: .unmarked)
         return true
     }
 
@@ -31,28 +25,20 @@ struct TaskMarker: ShardPart {
             if marking.lane == .urgent { try raise(last, user: user) }
             return false
         }
-        let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
-        try users.setLast(user.uid, key)
-        queues.count(marking.service) {
-            $0[status.state] -= 1
-            $0.pending += 1
-        }
+        try tasks.add(for: user, to: queue, replacing: status.state)
         return true
     }
 
     /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
     func withdraw(_ task: TaskStatus, of user: UserRow) throws {
         try users.mark(user.uid, .withdrawn)
-        queues.count(tasks.service(of: task.key)) {
-            $0[task.state] -= 1
-            $0[.unmarked] += 1
-        }
+        queues.move(1, from: task.state, to: .unmarked, in: tasks.service(of: task.key))
         guard case (var bucket, let position)? = task.bucket else {
             queues[task.key.queue].waiting -= 1
             return try tasks.table.mark(task.key, .withdrawn)
         }
         bucket[position] = .withdrawn
-        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
+        try buckets.save(&bucket)
     }
 
     /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves
@@ -70,23 +56,18 @@ struct TaskMarker: ShardPart {
             guard case (var bucket, let position)? = status.bucket else { return }
             bucket[position] = .moved
             try buckets.readyChanged(&bucket)
-            queues.count(tasks.service(of: key)) {
-                $0.bucketed -= 1
-                $0.pending += 1
-            }
-            try appendUrgent(user, tasks.service(of: key))
+            try appendUrgent(user, tasks.service(of: key), replacing: status.state)
         case .pending:
             try tasks.table.mark(key, .moved)
             queues[key.queue].waiting -= 1
-            try appendUrgent(user, tasks.service(of: key))
+            try appendUrgent(user, tasks.service(of: key), replacing: status.state)
         case .unmarked, .done, .failed: break
         }
     }
 
     /// Appends the urgent task that replaces a moved one.
-    func appendUrgent(_ user: UserRow, _ service: ServiceName) throws {
+    func appendUrgent(_ user: UserRow, _ service: ServiceName, replacing old: TaskState) throws {
         let queue = try queues.queue(Marking(service: service, lane: .urgent))
-        let key = try tasks.append(uid: user.uid, to: queue, previous: user.last)
-        try users.setLast(user.uid, key)
+        try tasks.add(for: user, to: queue, replacing: old)
     }
 }

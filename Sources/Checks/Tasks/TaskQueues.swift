@@ -155,8 +155,32 @@ final class TaskQueues {
         return id
     }
 
-    /// Updates the counters of one service.
-    func count(_ service: ServiceName, _ change: (inout ServiceCounts) -> Void) {
+    /// Counts tasks that change their state. Those of users that come or go are `unmarked` before or after.
+    func move(_ tasks: Int, from old: TaskState, to new: TaskState, in service: ServiceName) {
+        count(service) {
+            $0[old] -= tasks
+            $0[new] += tasks
+        }
+    }
+
+    func replaceVerdict(_ old: Verdict?, by new: Verdict?, in service: ServiceName) {
+        count(service) {
+            if let old { $0.byVerdict[Int(old.rawValue)] -= 1 }
+            if let new { $0.byVerdict[Int(new.rawValue)] += 1 }
+        }
+    }
+
+    /// Counts the leased tasks that a report has finished. Both lists are indexed by the verdicts' raw values.
+    func finish(with verdicts: [Int], replacing replaced: [Int], in service: ServiceName) {
+        let finished: Int = verdicts.reduce(0, +)
+        count(service) {
+            $0.leased -= finished
+            $0.done += finished
+            for verdict in $0.byVerdict.indices { $0.byVerdict[verdict] += verdicts[verdict] - replaced[verdict] }
+        }
+    }
+
+    private func count(_ service: ServiceName, _ change: (inout ServiceCounts) -> Void) {
         change(&counts[service, default: ServiceCounts()])
         changedServices.insert(service)
     }

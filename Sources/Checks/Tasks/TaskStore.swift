@@ -4,13 +4,18 @@ final class TaskStore {
 
     private let context: ShardContext
     let queues: TaskQueues
+    private let users: UsersTable
     private let buckets: BucketsTable
     private let graph: Graph
-    let datasets: Datasets
+    private let datasets: Datasets
 
-    init(context: ShardContext, queues: TaskQueues, buckets: BucketsTable, graph: Graph, datasets: Datasets) {
+    init(
+        context: ShardContext, queues: TaskQueues, users: UsersTable, buckets: BucketsTable, graph: Graph,
+        datasets: Datasets
+    ) {
         self.context = context
         self.queues = queues
+        self.users = users
         self.buckets = buckets
         self.graph = graph
         self.datasets = datasets
@@ -21,7 +26,13 @@ final class TaskStore {
 
     func lane(of key: TaskKey) -> Lane { queues[key.queue].lane }
 
-    /// Appends a task to a queue. The caller updates the service's counters.
+    /// Gives a user a pending task, in place of its last one of that service, which is in the state `old`.
+    func add(for user: UserRow, to queue: Int, replacing old: TaskState) throws {
+        try users.setLast(append(uid: user.uid, to: queue, previous: user.last), of: user)
+        queues.move(1, from: old, to: .pending, in: queues[queue].service)
+    }
+
+    /// Appends a task to a queue, without counting it: it only changes its bucket, or the caller counts many at once.
     @discardableResult
     func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
         var queue = queues[id]

@@ -41,7 +41,6 @@ struct Acceptance: ShardPart {
                 rows += try 1 + accept(in: &bucket, isOverdue: true)
                 buckets.fail(&bucket, .noAgreement)
                 try buckets.readyChanged(&bucket)
-                buckets.forgetNames(in: bucket.first)
             }
         }
     }
@@ -80,24 +79,17 @@ struct Acceptance: ShardPart {
                 let row = agreeing.last?.row
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
-            queues.count(service) {
-                $0[check.state] -= 1
-                $0.done += 1
-                if let old { $0.byVerdict[Int(old.rawValue)] -= 1 }
-                $0.byVerdict[Int(row.verdict.rawValue)] += 1
-            }
+            queues.move(1, from: check.state, to: .done, in: service)
+            stores.replaceVerdict(old, by: row.verdict, of: uid, in: service)
             bucket[position] = .verdict(row.verdict)
             changes[report, default: [:]][row.position] = row
-            datasets.noteChange(ofUser: uid)
             identities.note([(uid, Sighting(agreeing.map(\.row), lease: report.lease))])
-            if row.verdict == .listed { graph.noteChange(of: graph.ownerID(uid, service)) }
-            if row.verdict == .skipped || old == .skipped { graph.noteSkipping(of: graph.ownerID(uid, service)) }
         }
         for (report, rows) in changes.sorted(by: { ($0.key.bucket, $0.key.lease) < ($1.key.bucket, $1.key.lease) }) {
             try observations.table.replace(rows, of: report.bucket, by: report.lease)
         }
         guard !changes.isEmpty else { return positions.count }
-        if bucket.state == .ready { try buckets.readyChanged(&bucket) } else { try buckets.table.save(bucket) }
+        try buckets.save(&bucket)
         return positions.count
     }
 

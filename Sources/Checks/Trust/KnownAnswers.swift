@@ -44,9 +44,11 @@ final class KnownAnswers {
     private var nextUID: Int64
     private let context: ShardContext
     private let queues: TaskQueues
+    private let cache: BucketCache
     private let sql: StatementCache
 
-    init(_ context: ShardContext, queues: TaskQueues) throws {
+    init(_ context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
+        self.cache = cache
         self.context = context
         self.queues = queues
         sql = context.sql
@@ -77,7 +79,11 @@ final class KnownAnswers {
             ON CONFLICT DO UPDATE SET account = coalesce(?4, account), verdict = ?5
             """, existing?.uid ?? nextUID, service, answer.user.screenName, answer.user.accountID?.text, answer.verdict,
             context.draw(Int(nextUID), below: .max))
-        guard existing == nil else { return false }
+        guard existing == nil else {
+            // Its account id may have changed.
+            cache.forgetAll()
+            return false
+        }
         nextUID -= 1
         counts[service, default: 0] += 1
         return true
@@ -118,6 +124,7 @@ final class KnownAnswers {
     func delete(_ uid: Int64, in service: ServiceName) throws -> [TaskKey] {
         try sql.run("INSERT OR REPLACE INTO known(uid) VALUES(?)", uid)
         counts[service, default: 0] -= 1
+        cache.forgetAll()
         return try sql.all("DELETE FROM known_shown WHERE uid = ? RETURNING task", uid) {
             try queues.key(in: $0, at: 0)
         }

@@ -10,10 +10,10 @@ final class TrustStore {
     private let context: ShardContext
     private let queues: TaskQueues
 
-    init(context: ShardContext, queues: TaskQueues) throws {
+    init(context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
         statuses = try TrustStatuses(context.sql)
         confirmations = try Confirmations(context.sql)
-        known = try KnownAnswers(context, queues: queues)
+        known = try KnownAnswers(context, queues: queues, cache: cache)
         (self.context, self.queues) = (context, queues)
         reviews = try (context.load("reviews") as [Int64]? ?? []).map { try TaskKey(columnValue: $0).orMalformed() }
     }

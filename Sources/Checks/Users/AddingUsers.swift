@@ -122,20 +122,16 @@ struct AddingUsers: ShardPart {
             }
             let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
             let uid = users.nextUID
-            var isNew: Bool = try users.add(reference, at: context.now, last: key, generation: generation)
+            var isNew: Bool = try users.add(reference, last: key, generation: generation, wasDeleted: generation > 1)
             let isPassedOn: Bool = try !isNew && !replacingAccounts && keys.freeFormerName(for: reference)
-            if isPassedOn { isNew = try users.add(reference, at: context.now, last: key, generation: generation) }
+            if isPassedOn { isNew = try users.add(reference, last: key, generation: generation, wasDeleted: false) }
             if isNew {
                 tally.added += 1
                 if isUnsuitable { tally.unsuitable += 1 }
-                users.totals.addUsers(1, of: platform)
-                if generation > 1, !isPassedOn { users.totals.deleted -= 1 }
                 if let queue {
                     try tasks.append(uid: uid, to: queue, previous: nil)
                     fresh += 1
                     tally.marked += 1
-                } else {
-                    users.totals.unmarked += 1
                 }
                 continue
             }
@@ -151,12 +147,7 @@ struct AddingUsers: ShardPart {
             if isUnsuitable { tally.unsuitable += 1 }
             if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
         }
-        if let marking {
-            queues.count(marking.service) {
-                $0.marked += fresh
-                $0.pending += fresh
-            }
-        }
+        if let marking { queues.move(fresh, from: .unmarked, to: .pending, in: marking.service) }
         try erasure.announce(returned)
         return .added(tally)
     }
@@ -175,8 +166,6 @@ struct AddingUsers: ShardPart {
             answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
             if try trust.known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
         }
-        // An account id may have changed.
-        if tally.existing > 0 { buckets.forgetAllNames() }
         return .added(tally)
     }
 

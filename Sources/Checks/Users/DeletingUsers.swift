@@ -34,10 +34,6 @@ struct DeletingUsers: ShardPart {
         try users.tombstones.add(name, uid: user.uid, generation: user.generation, at: context.now)
         try mismatches.table.erase(user.uid)
         try observations.streaks.erase(user.uid)
-        if user.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
-        users.totals.addUsers(-1, of: name.platform)
-        if user.last == nil { users.totals.unmarked -= 1 }
-        users.totals.deleted += 1
         try erasure.deleteLists(of: user.uid)
         guard let id else { return try erasure.nameDeleted(name) }
         return try delete(id, names: names)
@@ -69,11 +65,8 @@ struct DeletingUsers: ShardPart {
     private func uncount(_ user: UserRow, _ key: TaskKey, _ service: ServiceName) throws {
         let state = try tasks.status(of: key).state
         let verdict = try observations.verdict(from: key, service: service)
-        queues.count(service) {
-            $0.marked -= 1
-            $0[state] -= 1
-            if let verdict { $0.byVerdict[Int(verdict.rawValue)] -= 1 }
-        }
+        queues.move(1, from: state, to: .unmarked, in: service)
+        queues.replaceVerdict(verdict, by: nil, in: service)
     }
 
     private func erase(_ task: Task) throws {
@@ -86,10 +79,6 @@ struct DeletingUsers: ShardPart {
         }
         bucket[position] = .deleted
         try observations.table.erase(position, of: bucket.first)
-        buckets.forgetNames(in: bucket.first)
-        switch bucket.state {
-        case .ready: try buckets.readyChanged(&bucket)
-        case .leased, .closed: try buckets.table.save(bucket)
-        }
+        try buckets.save(&bucket)
     }
 }

@@ -7,10 +7,7 @@ struct MismatchRules: ShardPart {
 
     /// Notes that a client found another account under a user's name (N14).
     func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
-        if found.flagsUser, let user = try users.find(uid: found.uid), !user.possiblyRenamed {
-            try users.mark(user.uid, .mismatch)
-            users.totals.possiblyRenamed += 1
-        }
+        if found.flagsUser, let user = try users.find(uid: found.uid) { try users.setPossiblyRenamed(true, of: user) }
         datasets.noteChange(ofUser: found.uid)
         try table.add(
             AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: context.now),
@@ -80,11 +77,7 @@ struct MismatchRules: ShardPart {
             }
         }
         var changed: UserRow = user
-        try users.setAccount(&changed, account)
-        try identities.noteNewID(of: changed, before: user.account)
-        try buckets.forgetNames(of: user)
-        datasets.noteChange(ofUser: user.uid)
-        if user.possiblyRenamed { users.totals.possiblyRenamed -= 1 }
+        try stores.setAccount(account, of: &changed)
         if user.account != nil {
             try table.correct(user.uid, to: account, at: context.now)
             try checkAgain(user, isOtherAccount: user.marks.contains(.foundID) && user.account != account)

@@ -69,16 +69,18 @@ final class UsersTable {
     static let pastsTable: String = "CREATE TABLE user_pasts(uid INTEGER PRIMARY KEY, past BLOB NOT NULL) STRICT;"
 
     let tombstones: Tombstones
-    var totals: UserTotals
+    private(set) var totals: UserTotals
     private var savedTotals: UserTotals
     private let context: ShardContext
     private let queues: TaskQueues
+    private let cache: BucketCache
     private let sql: StatementCache
     private(set) var nextUID: Int64
     /// The answer of ``hasNameless()``, while it is known.
     private var knowsNameless: Bool?
 
-    init(_ context: ShardContext, queues: TaskQueues) throws {
+    init(_ context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
+        self.cache = cache
         self.context = context
         sql = context.sql
         self.queues = queues
@@ -95,15 +97,26 @@ final class UsersTable {
         savedTotals = totals
     }
 
+    func countGrant() { totals.leasesGranted += 1 }
+
+    func countResults(_ count: Int) {
+        totals.resultsAccepted += count
+        if context.keepsResultHistory { totals.history.record(count, at: context.now) }
+    }
+
     /// Adds a user under ``nextUID``.
     ///
+    /// - Parameter wasDeleted: whether it is counted among the deleted users until now.
     /// - Returns: `false` when the name is there already; nothing changed then.
-    func add(_ user: UserReference, at: Timestamp, last: TaskKey?, generation: Int64) throws -> Bool {
+    func add(_ user: UserReference, last: TaskKey?, generation: Int64, wasDeleted: Bool) throws -> Bool {
         let added: Int = try sql.run(
             "INSERT INTO users VALUES(?, ?, ?, ?, ?, ?, 0) ON CONFLICT DO NOTHING", nextUID, user.screenName,
-            user.accountID, at, last?.rawValue ?? 0, generation)
+            user.accountID, context.now, last?.rawValue ?? 0, generation)
         guard added == 1 else { return false }
         nextUID += 1
+        totals.addUsers(1, of: user.screenName.platform)
+        if wasDeleted { totals.deleted -= 1 }
+        if last == nil { totals.unmarked += 1 }
         if user.screenName.isID { knowsNameless = true }
         return true
     }
@@ -158,16 +171,36 @@ final class UsersTable {
         return entries
     }
 
-    func setLast(_ uid: Int64, _ key: TaskKey) throws {
-        try sql.run("UPDATE users SET last = ? WHERE uid = ?", key, uid)
+    func setLast(_ key: TaskKey, of user: UserRow) throws {
+        try sql.run("UPDATE users SET last = ? WHERE uid = ?", key, user.uid)
+        if user.last == nil { totals.unmarked -= 1 }
     }
 
     /// Sets the account id and clears `possiblyRenamed`.
-    func setAccount(_ user: inout UserRow, _ account: AccountID?, isFound: Bool = false) throws {
+    func setAccount(_ user: inout UserRow, _ account: AccountID?, isFound: Bool) throws {
+        if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
+        try writeAccount(&user, account, isFound: isFound)
+    }
+
+    /// Keeps the user's id for good, so that no revert takes it back, and clears `possiblyRenamed`.
+    func keepAccount(of user: inout UserRow) throws {
+        // Older replicas go on counting the user.
+        if user.possiblyRenamed, context.countsKeptAccounts { totals.possiblyRenamed -= 1 }
+        try writeAccount(&user, user.account, isFound: false)
+    }
+
+    private func writeAccount(_ user: inout UserRow, _ account: AccountID?, isFound: Bool) throws {
         user.account = account
         user.marks.subtract([.mismatch, .foundID, .listedID])
         if isFound, account != nil { user.marks.insert(.foundID) }
         try sql.run("UPDATE users SET account = ?, flags = ? WHERE uid = ?", account, user.marks.rawValue, user.uid)
+        cache.forgetAll()
+    }
+
+    func setPossiblyRenamed(_ isSet: Bool, of user: UserRow) throws {
+        guard isSet != user.possiblyRenamed else { return }
+        try mark(user.uid, .mismatch, isSet)
+        totals.possiblyRenamed += isSet ? 1 : -1
     }
 
     func mark(_ uid: Int64, _ marks: UserRow.Marks, _ isSet: Bool = true) throws {
@@ -181,13 +214,20 @@ final class UsersTable {
         try sql.run("UPDATE users SET name = ?, flags = ? WHERE uid = ?", user.name, user.marks.rawValue, user.uid)
         try sql.run("REPLACE INTO user_pasts VALUES(?, ?)", user.uid, user.past.encoded())
         knowsNameless = nil
+        cache.forgetAll()
     }
 
-    /// Erases the personal data of a row.
+    /// Erases the personal data of a row, and counts the user as deleted.
     func empty(_ user: UserRow) throws {
+        guard let name = user.name else { return }
+        totals.addUsers(-1, of: name.platform)
+        totals.deleted += 1
+        if user.possiblyRenamed { totals.possiblyRenamed -= 1 }
+        if user.last == nil { totals.unmarked -= 1 }
         try sql.run("UPDATE users SET name = NULL, account = NULL, added = 0, flags = 0 WHERE uid = ?", user.uid)
         if user.marks.contains(.past) { try sql.run("DELETE FROM user_pasts WHERE uid = ?", user.uid) }
         knowsNameless = nil
+        cache.forgetAll()
     }
 
     private func user(_ row: StoredRow) throws -> UserRow {

@@ -118,6 +118,24 @@ struct FoundIdentityTests {
         #expect(try world.shards.standings(id) == [1, 0, 0] && world.shards.progress(of: id).rows == 1)
     }
 
+    @Test(
+        "a user that stays under its id after a revert no longer counts as possibly renamed, from state version 8 on",
+        arguments: [(7, 1), (StateVersion.newest, 0)])
+    func keptID(version: UInt32, count: Int) throws {
+        let world = try AccountWorld(["amy", "ben"], shards: 1, stateVersion: version)
+        try world.shards.add(["amy"])
+        try world.work(world.eve) { ($0.accountID, $0.foundName) = (AccountWorld.id(2), .other(name("junk"))) }
+        try world.crawl.apply(.recheck([name("amy")], Marking(service: .dmcheck, lane: .normal)), at: "amy")
+        let lease: LeaseRecord = try #require(try world.shards.lease(world.ann).first)
+        var row = ReportedResult(screenName: lease.users[0].screenName, verdict: .dm)
+        row.accountID = AccountWorld.id(1)
+        _ = try world.crawl.report([row], lease, by: world.ann)
+        try world.shards.add(["amy"], mark: nil)
+        try #require(try world.shards.counts().possiblyRenamed == 1)
+        try world.shards.revert(world.eve)
+        #expect(try world.shards.counts().possiblyRenamed == count)
+    }
+
     @Test("with two votes, an id needs both, and so does a name")
     func trust() throws {
         let world = try AccountWorld(["amy", "ben"]) { $0.redundancy = 2 }
