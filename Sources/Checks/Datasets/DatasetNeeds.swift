@@ -28,22 +28,12 @@ struct DatasetNeeds: ShardPart {
                 && identities.twinsAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
             || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
             || expectsProfile(with: last, to: question, in: part) && datasets.profiles.profile(of: user.uid) == nil
-                && !hasLeftSince(last, user)
+                && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
     }
 
     /// Every result can bring a profile. A dataset that lacks one asks its first question again.
     private func expectsProfile(with result: Observation, to question: Question, in part: DatasetPart) -> Bool {
         part.detailsSince != nil && question == part.questions.first && result.row.showsProfile
-    }
-
-    /// Whether another question, or a twin, has found later that the account is gone or has opted out.
-    private func hasLeftSince(_ result: Observation, _ user: UserRow) throws -> Bool {
-        try Question.allCases.contains { question in
-            let own: Observation? = try observations.findings(of: user, on: question).decision
-            return try own.map { $0.at >= result.at && !$0.row.showsProfile } == true
-                || identities.twinsAnswer(about: user, to: question, after: result.at)?.flags.contains(.optedOut)
-                    == true
-        }
     }
 
     /// The datasets that have the user and ask the question.

@@ -5,7 +5,9 @@ import ShardStore
 /// A user has at most one, from its last result. Nothing else refers to it, so erasing it leaves no copy.
 final class Profiles {
     static let table: String = """
-        CREATE TABLE profiles(uid INTEGER PRIMARY KEY, lease INTEGER NOT NULL, profile TEXT NOT NULL) STRICT;
+        CREATE TABLE profiles(
+            uid INTEGER PRIMARY KEY, lease INTEGER NOT NULL, at INTEGER NOT NULL, profile TEXT NOT NULL
+        ) STRICT;
         """
 
     private let context: ShardContext
@@ -25,9 +27,13 @@ final class Profiles {
         try isInUse() ? context.sql.value("SELECT profile FROM profiles WHERE uid = ?", uid) : nil
     }
 
+    func savedAt(_ uid: Int64) throws -> Timestamp? {
+        try context.sql.value("SELECT at FROM profiles WHERE uid = ?", uid)
+    }
+
     func save(_ profile: String, of uid: Int64, from lease: Lease) throws {
         hasRows = true
-        try context.sql.run("REPLACE INTO profiles VALUES(?, ?, ?)", uid, lease.number, profile)
+        try context.sql.run("REPLACE INTO profiles VALUES(?, ?, ?, ?)", uid, lease.number, context.now, profile)
     }
 
     func erase(_ uid: Int64) throws {
@@ -47,16 +53,38 @@ extension Datasets {
     func detailsSince(of uid: Int64) throws -> Timestamp? {
         try tables.accounts(of: uid).compactMap { unlessDropped($0.dataset)?.detailsSince }.min()
     }
+}
 
-    /// Takes the profile that came with a result, if a dataset wants it. It replaces the last one, also if it is missing.
+/// Decides what becomes of the profile that a result brings, or lacks.
+struct ProfileKeeping: ShardPart {
+    /// A result without a profile leaves one of this age alone: it is probably a second vote of the same check.
+    private static let sameCheckSeconds: Int = 86_400
+
+    let stores: Stores
+
     func take(_ profile: String?, with row: ObservationRow, of uid: Int64, from lease: Lease) throws {
-        guard let since = try detailsSince(of: uid) else { return }
-        guard row.showsProfile else { return try profiles.erase(uid) }
-        if profile != nil || lease.granted > since {
-            try profiles.save(profile ?? "", of: uid, from: lease)
-        } else {
+        guard let since = try datasets.detailsSince(of: uid), let user = try users.find(uid: uid) else { return }
+        guard row.showsProfile, try !hasLeft(user, since: lease.granted) else {
+            return try datasets.profiles.erase(uid)
+        }
+        if let profile {
+            try datasets.profiles.save(profile, of: uid, from: lease)
+        } else if lease.granted <= since {
             // The lease is older than the wish, so the account is asked again.
-            noteDoubt(about: uid)
+            datasets.noteDoubt(about: uid)
+        } else if try datasets.profiles.savedAt(uid).map({ $0.adding(seconds: Self.sameCheckSeconds) < context.now })
+            != false
+        {
+            try datasets.profiles.save("", of: uid, from: lease)
+        }
+    }
+
+    /// Whether any question has found since then that the account is gone, or a twin that it has opted out.
+    func hasLeft(_ user: UserRow, since time: Timestamp) throws -> Bool {
+        try Question.allCases.contains { question in
+            let own: Observation? = try observations.findings(of: user, on: question).decision
+            return try own.map { $0.at >= time && !$0.row.showsProfile } == true
+                || identities.twinsAnswer(about: user, to: question, after: time)?.flags.contains(.optedOut) == true
         }
     }
 }

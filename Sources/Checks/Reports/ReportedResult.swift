@@ -2,6 +2,7 @@ import Coding
 
 // The rows of leases and reports. A message has hundreds of them, so their packed forms are written by hand.
 
+/// A user in a lease, a report or a list.
 package typealias UserReference = NamedAccount
 
 /// One well-formed row of a report. It is copied often, so its rare parts share one word, and its properties are in the

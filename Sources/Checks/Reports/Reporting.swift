@@ -72,7 +72,7 @@ struct Reporting: ShardPart {
             }
             if datasets.asksForDetails {
                 for row in rows {
-                    try datasets.take(
+                    try ProfileKeeping(stores: stores).take(
                         report.changes[row.position].flatMap { report.profiles[$0] }, with: row,
                         of: report.users.entries[row.position].uid, from: lease)
                 }
