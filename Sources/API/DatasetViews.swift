@@ -105,12 +105,13 @@ package struct DatasetNetwork: Model {
         package var accountID: String?
         package var verdict: String?
         package var followers: Int?
+        package var hasSkippedList: Bool?
         package var followedBy: Int = 0
         package var cells: [String]?
 
         package static let schemaName: String = "DatasetNetworkAccount"
         package static let schemaNote: String =
-            "followers: on the platform, if known; followedBy: by accounts of the dataset; cells: under columns"
+            "followers: by the profile, or else those that were read; followedBy: by accounts of the dataset; cells: under columns"
         package init() {}
     }
 
@@ -118,6 +119,7 @@ package struct DatasetNetwork: Model {
     package var accounts: Int = 0
     package var follows: Int = 0
     package var unreadLists: Int = 0
+    package var unsettled: Int = 0
     package var columns: [String] = []
     package var nodes: [Account] = []
     package var edges: [Int] = []
@@ -126,7 +128,8 @@ package struct DatasetNetwork: Model {
 
     package static let schemaNote: String =
         "accounts, follows: all, of which nodes and edges may be a part; edges: pairs of positions in nodes, the follower "
-        + "first; inside, outside: the most followed; unreadLists: accounts with a list that waits, failed or was skipped"
+        + "first; inside, outside: the most followed; unreadLists: accounts with a list that waits, failed or was skipped; "
+        + "unsettled: verdicts that are unconfirmed, disputed, conditional or made up"
     package init() {}
 }
 

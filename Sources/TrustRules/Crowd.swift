@@ -6,7 +6,7 @@ package struct Crowd: RegimeRules, Sendable {
     package init() {}
 
     package func earnsTrust(_ standing: Standing) -> Bool {
-        standing.hasCreditAndBacking(allies: standing.isInCrowd ? TrustLimits.allies : 1)
+        standing.hasCreditAndBacking(allies: standing.hasManyIndependent ? TrustLimits.allies : 1)
     }
 
     package func isWitnessed(_ standing: Standing) -> Bool {
@@ -17,7 +17,7 @@ package struct Crowd: RegimeRules, Sendable {
     /// allies, and a majority.
     package func neededWitnesses(_ standing: Standing) -> Int {
         let needed: Int =
-            standing.areAccusersTrusted && !standing.isInCrowd
+            standing.areAccusersTrusted && !standing.hasManyIndependent
             ? standing.allies + 1 : max(standing.allies + 2, standing.independentClients / 2 + 1)
         return min(TrustLimits.accusers, needed)
     }

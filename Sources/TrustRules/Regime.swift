@@ -75,7 +75,7 @@ package struct Standing: Sendable {
     /// Whether known answers alone show that it is right, whatever other clients say.
     var isBackedByKnownAnswers: Bool { rightKnown >= trustAfter }
 
-    var isInCrowd: Bool { independentClients >= TrustLimits.crowd }
+    var hasManyIndependent: Bool { independentClients >= TrustLimits.manyIndependent }
 
     /// The credit that trust needs. Each open dispute may yet turn out to be a lie.
     var neededCredit: Int { disputes + trustAfter }

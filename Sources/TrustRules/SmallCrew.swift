@@ -41,7 +41,7 @@ package struct SmallCrew: RegimeRules, Sendable {
     /// Half of the workers must be allies, or as many as in a crowd.
     package func earnsTrust(_ standing: Standing) -> Bool {
         standing.hasCreditAndBacking(
-            allies: standing.isInCrowd ? TrustLimits.allies : min(TrustLimits.allies, workers / 2))
+            allies: standing.hasManyIndependent ? TrustLimits.allies : min(TrustLimits.allies, workers / 2))
     }
 
     /// Accusers count only if they are most of the crew. Without any, known answers count as they do in a crowd.

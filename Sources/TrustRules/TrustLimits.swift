@@ -10,6 +10,6 @@ package enum TrustLimits {
     package static let allies: Int = 3
     /// The clients at work are counted up to this number. A client remembers a majority of fewer as its partners.
     package static let countedCrew: Int = 2 * partnersPerClient
-    /// A crowd is this many independent clients.
-    package static let crowd: Int = 12
+    /// From this many independent clients on, a client can be asked for a full number of allies.
+    package static let manyIndependent: Int = 12
 }

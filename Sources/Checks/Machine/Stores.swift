@@ -1,7 +1,8 @@
 /// All that a shard stores about its users: the tables, and the counts, indexes and caches in memory.
 ///
-/// A store uses only those that are built before it. Its writes keep its own counts and caches true. A write that
-/// concerns several stores is a method here.
+/// A store uses only those that are built before it. Its writes keep its own totals and caches true. A write that
+/// concerns several stores is a method here. The counts of tasks by state are moved by the command that changes them: it knows
+/// the sum for a whole report, and a store would have to compare every position.
 final class Stores {
     let context: ShardContext
     let channels: Channels

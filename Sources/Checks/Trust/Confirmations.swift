@@ -45,9 +45,9 @@ final class Confirmations {
             clients.insert(try row[0])
             networks.insert(try row[1])
             independent = service.settings.distinctNetworks ? min(clients.count, networks.count) : clients.count
-            return independent < TrustLimits.crowd ? nil : independent
+            return independent < TrustLimits.manyIndependent ? nil : independent
         }
-        return crowd ?? min(TrustLimits.crowd, max(independent, crew * independent / max(1, clients.count)))
+        return crowd ?? min(TrustLimits.manyIndependent, max(independent, crew * independent / max(1, clients.count)))
     }
 
     func add(_ found: Voters, of bucket: TaskKey) throws {

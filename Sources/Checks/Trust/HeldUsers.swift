@@ -106,7 +106,7 @@ struct HeldUsers: ShardPart {
         let doesCrowdMatter = entries.contains {
             $0.waiting > portion || trust.confirmations.voters[$0.first]?.isDisputed == true
         }
-        let isCrowded = try doesCrowdMatter && trust.independentClients(in: service) >= TrustLimits.crowd
+        let isCrowded = try doesCrowdMatter && trust.independentClients(in: service) >= TrustLimits.manyIndependent
         let confirmer = Confirmer(
             order.client, network: order.network, crew: crew, settings: settings,
             isInCalmCrowd: isCrowded && trust.statuses.contested.isEmpty)

@@ -37,11 +37,26 @@ actor AnswerCopies {
     func copy(of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess)
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
+        let askedAt: ContinuousClock.Instant = .now
         let state = State(record: record, progress: progress, results: try await access.acceptedResults())
-        let entry: Entry =
-            entries.first { $0.state == state || mayBeBehind && Self.isRecentEnough($0, for: state) }
-            ?? read(state, with: access)
-        return (try await entry.copy.value, entry.state == state ? nil : entry.readAt)
+        func isPresent(_ entry: Entry) -> Bool {
+            entry.state == state || entry.state.record == record && entry.begun > askedAt
+        }
+        while true {
+            if let entry = entries.first(where: { isPresent($0) || mayBeBehind && Self.isRecentEnough($0, for: state) })
+            {
+                return (try await entry.copy.value, isPresent(entry) ? nil : entry.readAt)
+            }
+            // A dataset has one reading at a time, and a node no more than it can keep.
+            let running: [Entry] = entries.filter { $0.cost == nil }
+            guard
+                let other = running.first(where: {
+                    $0.state.record.name == record.name || running.count >= Self.capacity
+                })
+            else { return (try await read(state, with: access).copy.value, nil) }
+            await noteEnd(ofReadingAt: other.begun)
+            try Task.checkCancellation()
+        }
     }
 
     private static func isRecentEnough(_ entry: Entry, for state: State) -> Bool {
@@ -69,7 +84,9 @@ actor AnswerCopies {
             return copy
         }
         let entry = Entry(state: state, readAt: access.environment.now(), copy: task)
-        entries = [entry] + entries.filter { $0.state.record.name != state.record.name }.prefix(Self.capacity - 1)
+        let others: [Entry] = entries.filter { $0.state.record.name != state.record.name }
+        entries =
+            [entry] + (others.filter { $0.cost == nil } + others.filter { $0.cost != nil }).prefix(Self.capacity - 1)
         Task { [begun = entry.begun] in
             // It holds no copy while it waits, so that one which is replaced is erased at once.
             if let cost = await noteEnd(ofReadingAt: begun) {
@@ -81,11 +98,15 @@ actor AnswerCopies {
     }
 
     /// Returns how long the reading took; `nil` if it has failed, which its callers are told.
+    @discardableResult
     private func noteEnd(ofReadingAt begun: ContinuousClock.Instant) async -> Duration? {
         guard case .success = await entries.first(where: { $0.begun == begun })?.copy.result,
             let place = entries.firstIndex(where: { $0.begun == begun })
-        else { return nil }
-        entries[place].cost = begun.duration(to: .now)
+        else {
+            entries.removeAll { $0.begun == begun }
+            return nil
+        }
+        entries[place].cost = entries[place].cost ?? begun.duration(to: .now)
         return entries[place].cost
     }
 }

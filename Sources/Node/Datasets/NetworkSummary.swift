@@ -11,7 +11,8 @@ final class NetworkSummary {
     /// More accounts are no longer a picture, and more lines make a browser slow.
     private static let (drawnAccounts, drawnFollows): (Int, Int) = (2000, 100_000)
     private static let ranked: Int = 15
-    /// A column colours the picture if its values repeat, and are few and short.
+    /// A column colours the picture if its values are few and short, and most cells share theirs. So a file with the
+    /// picture has no addresses or notes, which differ from person to person.
     private static let (columns, valuesPerColumn, longestValue): (Int, Int, Int) = (40, 50, 200)
 
     private let record: DatasetRecord
@@ -30,11 +31,10 @@ final class NetworkSummary {
                 """)
     }
 
-    /// What the collection must keep of a row: its verdict, its followers, whether a list is missing, and its cells.
+    /// What the collection must keep of a row: its verdict, its followers, its flags, and its cells.
     static func values(of row: AnswerRow, _ answer: AccountAnswer) -> [String] {
-        let isUnread: Bool = !answer.flags.isDisjoint(with: [.notChecked, .failed, .listSkipped, .unconfirmed])
         let followers: Int? = row.profile?.followersCount ?? answer.followers
-        return [answer.verdict?.name ?? "", followers.map(String.init) ?? "", isUnread ? "unread" : ""]
+        return [answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text]
             + row.ownCells.prefix(columns).map { String($0.text.prefix(longestValue + 1)) }
     }
 
@@ -45,7 +45,13 @@ final class NetworkSummary {
             for case (let name, let account, let values?) in nodes {
                 try sql.run("INSERT INTO inside(name, account, cells) VALUES(?, ?, ?)", name, account, values.encoded())
                 network.accounts += 1
-                if !values[2].isEmpty { network.unreadLists += 1 }
+                let flags: Set<AnswerFlag> = Self.flags(in: values)
+                if !flags.isDisjoint(with: [.notChecked, .failed, .listSkipped, .unconfirmed]) {
+                    network.unreadLists += 1
+                }
+                if !values[0].isEmpty, !flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional, .demo]) {
+                    network.unsettled += 1
+                }
             }
             await Task.yield()
         }
@@ -78,9 +84,13 @@ final class NetworkSummary {
             Self.drawnAccounts
         ) { try ($0[4], Self.account(in: $0)) }
         let useful: [Int] = record.headings.indices.prefix(Self.columns).filter { column in
-            let values: Set<String> = Set(chosen.compactMap { $0.account.cells?[column] })
-            return column != record.accountColumn && values.count > 1 && values.count < chosen.count
-                && values.count <= Self.valuesPerColumn && values.allSatisfy { $0.count <= Self.longestValue }
+            let counts: [String: Int] = chosen.reduce(into: [:]) {
+                $0[$1.account.cells?[column] ?? "", default: 0] += 1
+            }
+            let filled: [Int] = counts.filter { !$0.key.isEmpty }.map(\.value)
+            return column != record.accountColumn && (2...Self.valuesPerColumn).contains(counts.count)
+                && 2 * filled.count { $0 == 1 } < filled.reduce(0, +)
+                && counts.keys.allSatisfy { $0.count <= Self.longestValue }
         }
         let keys: [String] = TableWriter.keys(for: record.headings)
         network.columns = useful.map { keys[$0] }
@@ -125,11 +135,16 @@ final class NetworkSummary {
         }
     }
 
+    private static func flags(in values: [String]) -> Set<AnswerFlag> {
+        Set(values[2].split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) })
+    }
+
     private static func account(in row: StoredRow) throws -> DatasetNetwork.Account {
         let (id, values): (String, [String]) = try (row[1], [String](encoded: row[3] as [UInt8]))
         var account = DatasetNetwork.Account()
         (account.name, account.accountID, account.followedBy) = try (row[0], id.isEmpty ? nil : id, row[2])
         (account.verdict, account.followers) = (values[0].isEmpty ? nil : values[0], Int(values[1]))
+        if flags(in: values).contains(.listSkipped) { account.hasSkippedList = true }
         account.cells = Array(values.dropFirst(3))
         return account
     }

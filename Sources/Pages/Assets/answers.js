@@ -12,6 +12,7 @@ import { counted, flagWords, profileLink, verdictWords } from "./words.js";
  *   flags: Record<string, number>, outdatedSince?: string }} View
  */
 
+const unsettledFlags = ["unconfirmed", "disputed", "conditional", "demo"];
 const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
@@ -68,6 +69,8 @@ class AnswerTable {
   #request = new AbortController();
   /** Readings that the reader waits for. An update must not push them aside. */
   #asked = 0;
+  /** Whether the node has answered with an earlier state. */
+  isBehind = false;
   #matching = 0;
   /** The column that is counted by until the reader chooses one. */
   #usualGroups = "";
@@ -170,7 +173,7 @@ class AnswerTable {
     query.set("offset", String(first));
     /** @type {View} */
     const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal: this.#request.signal });
-    this.#matching = view.matching;
+    [this.#matching, this.isBehind] = [view.matching, Boolean(view.outdatedSince)];
     if (first > 0 && first >= view.matching) return this.change({});
     this.#showRows(view);
     this.#showChoices(view);
@@ -182,6 +185,9 @@ class AnswerTable {
     const sentences = [
       isFiltered ? `${number(view.matching)} of ${all} ${view.matching === 1 ? "matches" : "match"}.` : `${all}.`,
       view.matching > pageRows ? `These are ${number(first + 1)} to ${number(first + view.rows.length)}.` : "",
+      ...unsettledFlags.map(flag =>
+        view.flags[flag] ? `${counted(view.flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
+      ),
       view.outdatedSince ? `As of ${new Date(view.outdatedSince).toLocaleTimeString()}.` : "",
     ];
     this.say(sentences.filter(Boolean).join(" "));
@@ -312,7 +318,7 @@ export function enableAnswers(section) {
   part("earlier").addEventListener("click", () => table.turn(-1));
   part("later").addEventListener("click", () => table.turn(1));
   follow(
-    () => table.update(),
+    () => table.update().then(() => table.isBehind && "behind"),
     text => table.say(text),
   );
 }

@@ -49,7 +49,7 @@ export function enableChanges(place) {
       if (group && group.count++ < changesShown) group.rows.push(group.words.row(change));
     });
     const some = found.filter(({ count }) => count > 0);
-    if (some.length === 0) return say("No change has been found.");
+    if (some.length === 0) return say("No change has been found between the checks that were made here.");
     const isCut = some.some(({ count }) => count > changesShown);
     say(
       `${some.map(({ count, words }) => counted(count, ...words.count)).join(", ")}.${isCut ? ` The first ${changesShown} of each are shown.` : ""}`,

@@ -39,6 +39,7 @@ export function enableRemoval(form) {
     await call("DELETE", `${path}?block=${block.checked}`);
     input("person").value = "";
     tell(`${shown} is removed.`, "done");
+    document.dispatchEvent(new Event("removed"));
     await refresh();
   });
 }

@@ -5,8 +5,8 @@ import { layOut } from "./layout.js";
 import { counted, profileLink, verdictWords } from "./words.js";
 
 /**
- * @typedef {{ name: string, accountID?: string, verdict?: string, followers?: number, followedBy: number, cells?: string[] }} Account
- * @typedef {{ title: string, accounts: number, follows: number, unreadLists: number, columns: string[], nodes: Account[],
+ * @typedef {{ name: string, accountID?: string, verdict?: string, followers?: number, hasSkippedList?: boolean, followedBy: number, cells?: string[] }} Account
+ * @typedef {{ title: string, accounts: number, follows: number, unreadLists: number, unsettled: number, columns: string[], nodes: Account[],
  *   edges: number[], inside: Account[], outside: Account[] }} Network
  */
 
@@ -42,7 +42,18 @@ function svg(tag, attributes, ...children) {
 
 export class Picture {
   /** @type {Network} */
-  #network = { title: "", accounts: 0, follows: 0, unreadLists: 0, columns: [], nodes: [], edges: [], inside: [], outside: [] };
+  #network = {
+    title: "",
+    accounts: 0,
+    follows: 0,
+    unreadLists: 0,
+    unsettled: 0,
+    columns: [],
+    nodes: [],
+    edges: [],
+    inside: [],
+    outside: [],
+  };
   /** @type {{ x: number, y: number, radius: number, circle: SVGElement }[]} */
   #dots = [];
   /** @type {{ label: string, colour: string }[]} */
@@ -136,13 +147,14 @@ export class Picture {
 
   /** @returns {void} */
   #describe() {
-    const { accounts, follows, unreadLists, nodes, edges, columns, inside, outside } = this.#network;
+    const { accounts, follows, unreadLists, unsettled, nodes, edges, columns, inside, outside } = this.#network;
     const drawn = counted(edges.length / 2, "follow");
     const sentences = [
       `${counted(accounts, "account")}, with ${counted(follows, "follow")} among them.`,
       nodes.length < accounts ? `Only the ${counted(nodes.length, "best connected account")} are drawn, with ${drawn}.` : "",
       nodes.length === accounts && edges.length / 2 < follows ? `Only ${drawn} are drawn.` : "",
       unreadLists > 0 ? `Follows may be missing: ${counted(unreadLists, "account is", "accounts are")} not fully read.` : "",
+      unsettled > 0 ? `${counted(unsettled, "answer is", "answers are")} unconfirmed, conditional or made up.` : "",
     ];
     this.say(sentences.filter(Boolean).join(" "));
     this.#canvas.ariaLabel = `${this.#summary.textContent} The arrow keys move the picture.`;
@@ -192,7 +204,11 @@ export class Picture {
       svg("svg", { viewBox: "-1 -1 2 2", "aria-hidden": "true" }, svg("circle", { r: 1, fill }));
     this.#legend.replaceChildren(...this.#key.map(({ label, colour }) => html("li", {}, swatch(colour), label)));
 
-    const sizes = nodes.map(node => (this.#sizes.value === "followers" ? node.followers : node.followedBy) ?? 0);
+    // A list that was skipped is longer than all that were read.
+    const most = Math.max(0, ...nodes.map(node => node.followers ?? 0));
+    const sizes = nodes.map(node =>
+      this.#sizes.value === "followers" ? (node.followers ?? (node.hasSkippedList ? most : 0)) : node.followedBy,
+    );
     const [largest, unit] = [Math.max(1, ...sizes), Math.min(9, 22 / nodes.length ** 0.27)];
     for (const [node, dot] of this.#dots.entries()) {
       dot.radius = unit * (0.9 + 3 * Math.sqrt(sizes[node] / largest));
@@ -224,7 +240,7 @@ export class Picture {
     }
     if (only >= 0) {
       const { name, accountID, verdict = "", followedBy, followers } = nodes[only];
-      const all = followers === undefined ? "" : `, and by ${followers.toLocaleString("en")} in all`;
+      const all = followers === undefined ? "" : `, and by at least ${followers.toLocaleString("en")} in all`;
       this.#found.replaceChildren(
         profileLink(name, name, accountID),
         `: ${verdictWords[verdict]}. Followed by ${followedBy} in this list${all}.`,

@@ -7,11 +7,15 @@ import { showCurve } from "./curve.js";
 // While work goes on, a part rests so many times as long as its reading took. Then a large dataset leaves the node time to work.
 const restFactor = 4;
 // Above this, a part that reads every list or every history waits to be asked for.
-const manyRows = 20_000;
+const [manyRows, manyFollows] = [20_000, 500_000];
+
+// Removing a person who is only in lists changes no figure of the page.
+let removals = 0;
+document.addEventListener("removed", () => removals++);
 
 /**
  * Runs `read` now, and again whenever the dataset has changed. A reading that fails is repeated.
- * @param {() => Promise<void>} read
+ * @param {() => Promise<unknown>} read Returns "behind" if it has shown an earlier state, and is then repeated too.
  * @param {(text: string) => void} say Is told why a reading has failed.
  * @param {number} [restSeconds] The least rest while work goes on.
  * @returns {void}
@@ -25,13 +29,13 @@ export function follow(read, say, restSeconds = 0) {
       part("waiting").textContent,
       document.getElementById("sentence")?.textContent,
       { ...dataset },
+      removals,
     ]);
     if (isReading || state === shown || (dataset.waiting !== "0" && performance.now() < restsUntil)) return;
     const start = performance.now();
     isReading = true;
     try {
-      await read();
-      shown = state;
+      if ((await read()) !== "behind") shown = state;
     } catch (error) {
       if (error instanceof Error && error.name !== "AbortError") say(error.message);
     }
@@ -44,7 +48,8 @@ export function follow(read, say, restSeconds = 0) {
 
 /** Runs `begin` at once, or for a large dataset when a button is pressed. @param {HTMLElement} place @param {string} label @param {() => void} begin @returns {void} */
 export function beginUnlessLarge(place, label, begin) {
-  if (Number(part("state").dataset.rows) <= manyRows) begin();
+  const { rows, follows } = part("state").dataset;
+  if (Number(rows) <= manyRows && Number(follows) <= manyFollows) begin();
   else place.replaceChildren(element("div", { className: "buttons" }, element("button", { type: "button", onclick: begin }, label)));
 }
 

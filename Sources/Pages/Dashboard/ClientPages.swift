@@ -122,8 +122,9 @@ struct ClientPages {
         return .table(heads, clients, id: { "client-\($0.id)" }) { client in
             let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
+            // Anybody can choose any name, so the number tells namesakes apart.
             let cells: [HTML] = [
-                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a>",
+                "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
                 "\(Self.state(client.state)) \(client.vouched == true ? HTML.pill("vouched for", "good") : "")",
                 "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : " (\(Self.ratio(agreement)))")",
                 "\(Self.resultCount(client))", .time(client.lastAccessAt), buttons(for: client),

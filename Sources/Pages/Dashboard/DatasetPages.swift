@@ -115,6 +115,7 @@ struct DatasetPages {
             <a href="\(path)/graph?format=graphml" download="\(name).graphml">GraphML for Gephi</a>
             <a href="\(path)/graph?format=csv" download="\(name)-follows.csv">CSV</a>
             <a href="\(path)/graph?format=html" download="\(name)-follows.html">This picture as a web page</a></p>
+            <p class="note">GraphML has all your columns, and the web page those under “Colour by”.</p>
             """
         let more: HTML =
             progress.dataset.questions.contains("followings")

@@ -15,10 +15,14 @@ struct ProgressSections {
     var sentence: HTML {
         guard dataset.questions.contains(Question.dm.rawValue) else { return "" }
         let (open, known): (Int, Int) = (dataset.byVerdict["dm"] ?? 0, dataset.byVerdict.values.reduce(0, +))
-        guard known > 0 else { return "<p id=\"sentence\">No account has its answer yet.</p>" }
+        // The table shows such an answer with a remark.
+        let isUnconfirmed: Bool = waits.waits.contains { $0.reason == DatasetWaits.Reason.unconfirmed.rawValue }
+        let answer: String = isUnconfirmed ? "confirmed answer" : "answer"
+        guard known > 0 else { return "<p id=\"sentence\">No account has its \(answer) yet.</p>" }
         let rest: HTML =
             known < dataset.accounts
-            ? " <span>\(PlainWords.count(dataset.accounts - known, "more has", "more have")) no answer yet.</span>" : ""
+            ? " <span>\(PlainWords.count(dataset.accounts - known, "more has", "more have")) no \(answer) yet.</span>"
+            : ""
         return
             "<p id=\"sentence\"><b>\(open) of \(known)</b> accept\(open == 1 ? "s" : "") messages from anybody.\(rest)</p>"
     }
@@ -41,6 +45,7 @@ struct ProgressSections {
             ? "Done" : "Time left: " + (dataset.timeLeftSeconds.map(Self.roughly) ?? "not known yet")
         return """
             <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
+            data-follows="\(String(dataset.coverage?.read ?? 0))" \
             data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)">\
             <div><p><b>\(dataset.shareAnswered)</b> answered</p><p id="time-left">\(left)</p></div>\(bars)</section>
             """
@@ -89,7 +94,7 @@ struct ProgressSections {
             dataset.failed == 0
             ? ""
             : Self.advice(
-                "failures", "\(PlainWords.count(dataset.failed, "account", "accounts")) could not be checked.", recheck)
+                "failures", "\(PlainWords.count(dataset.failed, "account", "accounts")) could not be checked.", retry)
         return "<div id=\"waiting\">\(waits.waits.map(advice))\(skippedLists)\(failed)</div>"
     }
 
@@ -138,13 +143,17 @@ struct ProgressSections {
         let missing: Int = max(0, coverage.expected - coverage.read - coverage.hidden)
         let cost: String =
             accountsOnX > 0 ? " On X that can cost \(PlainWords.price(of: missing, on: .x))." : " That is free."
+        // Lists that still wait may be long too, so the price would be no upper bound.
+        let isCostOpen: Bool = accountsOnX > 0 && dataset.waiting > 0
         let button: HTML = .button(
             "Read the skipped lists", call: "PATCH \(path)", body: #"{"maxConnections":\#(CommonLimits.longestList)}"#,
-            asking: "Up to \(HTML.number(missing)) more follows are read.\(cost)", about: dataset.title)
+            asking:
+                "Up to \(HTML.number(missing)) more follows are read.\(cost) Later checks read such long lists too.",
+            about: dataset.title)
         return Self.advice(
             "skipped",
             "\(PlainWords.count(coverage.skippedLists, "list was", "lists were")) skipped as longer than \(HTML.number(limit)), "
-                + "so follows are missing.", limit < CommonLimits.longestList ? button : "")
+                + "so follows are missing.", limit < CommonLimits.longestList && !isCostOpen ? button : "")
     }
 
     // MARK: More work
@@ -152,6 +161,13 @@ struct ProgressSections {
     var recheck: HTML {
         .button(
             "Check again", call: "POST \(path)/rechecks", action: "recheck", asking: recheckQuestion,
+            about: dataset.title)
+    }
+
+    /// Setting the questions again queues only what has no answer.
+    private var retry: HTML {
+        .button(
+            "Try them again", call: "PATCH \(path)", body: #"{"ask":"\#(dataset.questions.joined(separator: ","))"}"#,
             about: dataset.title)
     }
 

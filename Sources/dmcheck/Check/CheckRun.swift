@@ -119,6 +119,8 @@ struct CheckRun: Sendable {
         guard let name = DatasetName("check") else { preconditionFailure("check is a valid name") }
         var upload = DatasetUpload(name: name, questions: source.questions)
         upload.choices = source.choices
+        upload.title =
+            file.group?.title ?? (file.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
         upload.isAnswered = { job.answers.keeps($0, $1) }
         upload.settings.maxConnections = command.maxConnections
         upload.settings.details = source.details ? true : nil

@@ -100,6 +100,36 @@ struct ViewTests {
         }
     }
 
+    @Test("the picture has no column that differs from person to person, and says which answers are not settled")
+    func shared() async throws {
+        try await run { office, sky in
+            try await office.node.set(["trust": "sampled"], of: "dmcheck-bluesky")
+            let rows: [String] = ["h1.example,Teal,1@a", "h2.example,Teal,2@a", "h3.example,,", "h4.example,,"]
+            try await office.add("people?replace=true", rows, header: "handle,party,mail")
+            try await office.work(in: &sky)
+            let network: JSON = try await office.call(.GET, "datasets/people/network").json
+            #expect(network["columns"] == ["party"] && network["unsettled"] == 4)
+            let page: Answer = try await office.node.api.operate(.GET, "/dashboard/datasets/people")
+            #expect(page.text.contains("No account has its confirmed answer yet."))
+        }
+    }
+
+    @Test("views that come together, of more datasets than are kept, each get their own table")
+    func together() async throws {
+        try await run { office, _ in
+            for count in 1...4 { try await office.add("d\(count)", (1...count).map { "h\($0).example" }) }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for count in [1, 2, 3, 4, 1, 2, 3, 4] {
+                    group.addTask {
+                        let total: JSON = try await office.call(.GET, "datasets/d\(count)/view").json["total"]
+                        #expect(total.int == count)
+                    }
+                }
+                try await group.waitForAll()
+            }
+        }
+    }
+
     @Test("only the page about the cluster uses the cluster's terms, and volunteers have their names")
     func words() async throws {
         try await run { office, sky in

@@ -11,7 +11,9 @@ struct BlueskyCheckerTests {
             "banned.example", "left.example", "gone.example")
         #expect(run.verdicts == [.dm, .nonDM, .nonDM, .nonDM, .suspended, .nonexistent, .nonexistent])
         var expected = CheckResult(screenName: "All.example", accountID: "did:plc:all", verdict: .dm)
-        expected.currentName = "all.example"
+        (expected.currentName, expected.profile) = (
+            "all.example", .with { ($0.followersCount, $0.followingsCount) = (260, 2) }
+        )
         #expect(run.results.first == expected)
         #expect(run.results.map(\.flags) == [[], [], ["followingOnly"], ["followingOnly"], [], [], []])
         #expect(await bluesky.requests == 4)
@@ -31,7 +33,10 @@ struct BlueskyCheckerTests {
     @Test("handle.invalid is never a name")
     func brokenHandle() async throws {
         let run = try await PlatformRun(BlueskyChecker(api: BlueskyStandIn()), "handle.invalid", "broken.example")
-        #expect(run.results == [CheckResult(screenName: "broken.example", accountID: "did:plc:broken", verdict: .dm)])
+        #expect(
+            run.results.map { $0.described(by: nil) } == [
+                CheckResult(screenName: "broken.example", accountID: "did:plc:broken", verdict: .dm)
+            ])
     }
 
     @Test("a malformed handle does not block the others")

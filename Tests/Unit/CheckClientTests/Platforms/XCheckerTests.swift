@@ -26,7 +26,7 @@ final class XCheckerTests: Sendable {
         #expect(run.verdicts == [.dm, .dm, .dm, .protected, .nonDM, .nonexistent, .suspended])
         #expect(run.results.filter { $0.followsChecker == true }.map(\.screenName) == ["open_locked_fan"])
         var expected = CheckResult(screenName: "open_Idol", accountID: "9007199254740993", verdict: .dm)
-        expected.currentName = "OPEN_IDOL"
+        (expected.currentName, expected.profile) = ("OPEN_IDOL", .with { $0.displayName = "N" })
         #expect(run.results.first == expected)
         #expect(await x.lookups == 1)
     }

@@ -26,6 +26,7 @@ enum StandInRecords {
             id: id, service: .dmcheck, grantedAt: now, deadline: now, attempt: 1, reported: false, users: users)
         lease.schema = .users
         lease.lists = ListTerms(maxConnections: 1000, nextParts: [1])
+        lease.wantsProfiles = [true]
         return lease
     }
 

@@ -41,7 +41,11 @@ extension RealNodes {
                     "DMCHECK_BLUESKY_RATE": "1000", "XDG_STATE_HOME": path("state"),
                 ]
                 let words = line.split(separator: " ").map { String($0).replacing("~/", with: folder + "/") }
-                let terminal = ["-c", "import pty, sys; pty.spawn(sys.argv[1:])", NodeProcess.program]
+                let terminal = [
+                    "-c",
+                    "import pty, sys; keys = [b'', b'n\\n']; pty.spawn(sys.argv[1:], stdin_read=lambda _: keys.pop())",
+                    NodeProcess.program,
+                ]
                 return try CommandRun.Started(
                     onTerminal ? terminal + words : words, of: onTerminal ? "python3" : NodeProcess.program,
                     scratch: folder, environment: environment.merging(cluster) { $1 })
@@ -180,7 +184,7 @@ extension RealNodes {
                 let paid =
                     "check x.com/size30/followers --ask dm,followers --checker-token-file ~/new --limit 28 --json"
                 let unread = try await desk.run(paid, status: 1).rows
-                #expect(Self.isTrue(unread, size: 29, onX: true) && unread.allSatisfy { $0["flags"] == "notChecked" })
+                #expect(Self.isTrue(unread, size: 28, onX: true) && unread.allSatisfy { $0["flags"] == "notChecked" })
             }
         }
 
@@ -223,6 +227,11 @@ extension RealNodes {
                         }
                     }
                     #expect(await volunteer.ended().status == 0)
+                    let declined = try await desk.start("work --checker x --checker-token-file ~/new", onTerminal: true)
+                        .ended()
+                    #expect(
+                        declined.output.contains("Go on without a limit?")
+                            && declined.output.contains("nothing was checked"))
                     try await desk.run(
                         "dataset add bsky.app/profile/short.example/follows --name pack --replace", status: 1)
                     #expect(try await Self.isTrue(desk.run("dataset export pack --json").rows, size: 250))
