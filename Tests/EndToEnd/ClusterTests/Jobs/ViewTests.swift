@@ -103,7 +103,7 @@ struct ViewTests {
     @Test("the picture has no column that differs from person to person, and says which answers are not settled")
     func shared() async throws {
         try await run { office, sky in
-            try await office.node.set(["trust": "sampled"], of: "dmcheck-bluesky")
+            try await office.call(.PUT, "services/dmcheck-bluesky", ["trust": "sampled"])
             let rows: [String] = ["h1.example,Teal,1@a", "h2.example,Teal,2@a", "h3.example,,", "h4.example,,"]
             try await office.add("people?replace=true", rows, header: "handle,party,mail")
             try await office.work(in: &sky)
