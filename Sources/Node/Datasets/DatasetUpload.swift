@@ -14,7 +14,8 @@ package struct DatasetUpload: Sendable {
     package var title: String?
     package var about: String?
     package var choices = ReadingChoices()
-    /// Whether the row of this number has its answer from elsewhere. It is then stored without its account.
+    /// Whether the row of this number has its answer from elsewhere. It is then left out, and the others keep
+    /// their numbers.
     package var isAnswered: @Sendable (Int, TableRow) -> Bool = { _, _ in false }
     package var lane: Lane = .normal
     package var replaces: Bool = false
@@ -83,12 +84,14 @@ package struct DatasetUpload: Sendable {
         var count: Int = 0
         var hasAccount: Bool = false
         let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
-            var numbered: [DatasetRow] = zip(count..., rows).map { number, row in
+            var numbered: [DatasetRow] = zip(count..., rows).compactMap { number, row in
+                guard !isAnswered(number, row) else { return nil }
                 let cells = StoredCells(cells: row.cells, earlier: row.earlier, look: withLooks ? row.look : nil)
-                return DatasetRow(number: number, user: isAnswered(number, row) ? nil : row.user, cells: cells.bytes)
+                return DatasetRow(number: number, user: row.user, cells: cells.bytes)
             }
             count += rows.count
             hasAccount = hasAccount || rows.contains { $0.user != nil }
+            guard !numbered.isEmpty else { return }
             try await owners?.assign(&numbered)
             try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
         }

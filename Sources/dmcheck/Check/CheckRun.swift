@@ -157,10 +157,17 @@ struct CheckRun: Sendable {
         var stored = DatasetRows(of: record, with: access)
         var page: ArraySlice<(number: Int, row: AnswerRow)> = []
         let column: Int = job.input.layout.accountColumn
+        var number: Int = 0
         func answer(to row: TableRow) async throws -> AnswerRow {
+            defer { number += 1 }
             while page.isEmpty, let next = try await stored.next() { page = next[...] }
-            guard var answered = page.popFirst()?.row,
-                answered.ownCells[column].text == row.cells.dropFirst(column).first?.text ?? ""
+            // A row that has kept its answer is not in the dataset.
+            let found: AnswerRow? =
+                page.first?.number == number
+                ? page.popFirst()?.row
+                : job.answers.answer(of: row).map { _ in AnswerRow(ownCells: row.cells, answer: nil) }
+            guard var answered = found,
+                answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
             else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
             let isFailed: Bool =
                 answered.answer.map { failed.contains($0.user.screenName.withoutVariant.folded.lowercased()) } ?? false

@@ -1,4 +1,5 @@
 import NIOHTTP1
+import Node
 import TestSupport
 import Testing
 
@@ -102,11 +103,23 @@ struct ViewTests {
 
     @Test("the picture has no column that differs from person to person, and says which answers are not settled")
     func shared() async throws {
-        try await run { office, sky in
+        try await TestNode.run { node in
+            var sky = Sky(count: 4)
+            let office: Office = try await Office(node)
             try await office.call(.PUT, "services/dmcheck-bluesky", ["trust": "sampled"])
             let rows: [String] = ["h1.example,Teal,1@a", "h2.example,Teal,2@a", "h3.example,,", "h4.example,,"]
-            try await office.add("people?replace=true", rows, header: "handle,party,mail")
-            try await office.work(in: &sky)
+            try await office.add("people", rows, header: "handle,party,mail")
+            var reported: Int = 0
+            for _ in 0..<20 where reported < 4 {
+                office.pass(seconds: 2)
+                _ = try await office.node.running.rest()
+                for lease in try await office.volunteer.lease(count: 10, service: "dmcheck-bluesky").json["leases"]
+                    .array
+                {
+                    let results: [JSON] = lease["users"].array.map { sky.result(for: $0, question: "dm") }
+                    reported += try await office.volunteer.report(lease.id, results).json["accepted"].int ?? 0
+                }
+            }
             let network: JSON = try await office.call(.GET, "datasets/people/network").json
             #expect(network["columns"] == ["party"] && network["unsettled"] == 4)
             let page: Answer = try await office.node.api.operate(.GET, "/dashboard/datasets/people")
