@@ -200,11 +200,11 @@ await again.close();
 
 step("a volunteer is vouched for, another is quarantined and reverted after a preview");
 await volunteers.click('[aria-label="Vouch: Anna Müller"]');
-await volunteers.shows("#clients", /Anna Müller\s+\w+ vouched for/);
+await volunteers.shows("#clients", /Anna Müller\s*\d+\s+\w+ vouched for/);
 await volunteers.click('[aria-label="Quarantine: ben"]');
 await volunteers.fill("dialog input", "a test");
 await volunteers.click("dialog button");
-await volunteers.shows("#clients", /ben\s+(quarantined|unregistered)[\s\S]*Reinstate/);
+await volunteers.shows("#clients", /ben\s*\d+\s+(quarantined|unregistered)[\s\S]*Reinstate/);
 await volunteers.click('[aria-label="Revert: ben"]');
 await volunteers.shows("dialog", /takes back [1-9]\d* results of ben/);
 await checkLayout(volunteers, "revert");
