@@ -224,9 +224,9 @@ await tab.shows("#notice", /wait for a new check/);
 await tab.click("summary");
 await tab.click("#changed");
 await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\sDoes not accept\\s[^\\n]*Accepts messages[^\\n]*\\n?$`));
-await volunteers.shows("#clients", /organiser\s+active vouched for/);
+await volunteers.shows("#clients", /organiser\s*\d+\s+active vouched for/);
 await tab.click("#check");
-await volunteers.shows("#clients", /organiser\s+(active|unregistered)\s+–/);
+await volunteers.shows("#clients", /organiser\s*\d+\s+(active|unregistered)\s+–/);
 
 step("a number keeps its digits");
 const upload = { method: "PUT", headers: { authorization: `Bearer ${token}` } };
