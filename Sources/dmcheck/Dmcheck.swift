@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import Cryptography
 
 /// The command line: `dmcheck COMMAND`.
 @main
@@ -44,6 +45,7 @@ struct Dmcheck: AsyncParsableCommand {
 
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {
+        Libcrypto.skipCleanupAtExit()
         do {
             try CommandSuggestion.refuseUnknownCommand(in: Array(CommandLine.arguments.dropFirst()))
             var command = try await asyncParseAsRoot()

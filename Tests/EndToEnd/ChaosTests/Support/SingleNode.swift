@@ -31,13 +31,15 @@ final class SingleNode: Sendable {
     static func freePort() throws -> Int { try Ports.freeBase(for: 1) + 10 }
 
     /// Starts the program, with the crash point `crashAt` armed, and returns when it serves or has ended.
+    /// `variables` are added to its environment, each as `NAME=VALUE`.
     @discardableResult
-    func start(crashAt: String? = nil, arguments further: [String] = []) async throws -> (served: Bool, took: Duration)
+    func start(crashAt: String? = nil, arguments further: [String] = [], variables: [String] = []) async throws
+        -> (served: Bool, took: Duration)
     {
         unlink(process.log)
         let began = ContinuousClock.now
-        let arming = crashAt.map { ["env", "DMCHECK_CRASH_AT=\($0)"] } ?? []
-        try process.launch(arguments + further, command: wrapper + arming + [NodeProcess.program])
+        let arming = crashAt.map { ["DMCHECK_CRASH_AT=\($0)"] } ?? []
+        try process.launch(arguments + further, command: wrapper + ["env"] + arming + variables + [NodeProcess.program])
         try await eventually(within: .seconds(120), "it serves") { !process.isRunning || complaint.contains("serving") }
         return (complaint.contains("serving"), .now - began)
     }
