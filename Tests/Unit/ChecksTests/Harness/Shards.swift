@@ -2,6 +2,7 @@ import Checks
 import Coding
 import HashRing
 import SeededRandom
+import Testing
 
 /// Several shards in both roles, in memory or in files, with a clock that only tests move. Commands go through their encoding,
 /// as they would through a log.
@@ -99,6 +100,18 @@ final class Shards {
 
     func query(_ query: Query, of id: ShardID? = nil) throws -> QueryResult {
         try machine(id ?? ids[0]).query(query, at: now)
+    }
+
+    /// Applies each log to a new replica, which loses its memory after an entry if `restarts` says so.
+    func expectEqualReplicas(restarts: () -> Bool) throws {
+        for id in ids {
+            var replica = try ShardMachine(path: nil, shard: id, keys: Self.keys)
+            for (index, entry) in logs[id, default: []].enumerated() {
+                _ = try replica.apply([(UInt64(index + 1), 1, entry)])
+                if restarts() { replica = try ShardMachine(snapshot: replica.snapshot(), shard: id, keys: Self.keys) }
+            }
+            #expect(try replica.query(.digest) == query(.digest, of: id))
+        }
     }
 
     func advance(seconds: Int) { now = now.adding(seconds: seconds) }

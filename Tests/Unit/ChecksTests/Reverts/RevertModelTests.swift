@@ -174,16 +174,5 @@ private final class RevertRun {
         }
     }
 
-    func replayWithRestarts() throws {
-        for id in shards.ids {
-            var replica = try ShardMachine(path: nil, shard: id, keys: Shards.keys)
-            for (index, entry) in shards.logs[id, default: []].enumerated() {
-                _ = try replica.apply([(UInt64(index + 1), 1, entry)])
-                if below(60) == 0 {
-                    replica = try ShardMachine(snapshot: replica.snapshot(), shard: id, keys: Shards.keys)
-                }
-            }
-            #expect(try replica.query(.digest) == shards.query(.digest, of: id))
-        }
-    }
+    func replayWithRestarts() throws { try shards.expectEqualReplicas { below(60) == 0 } }
 }
