@@ -5,6 +5,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import Synchronization
 
 /// The result of one request, which may have no answer.
 struct Reply: Sendable {
@@ -41,19 +42,25 @@ struct Reply: Sendable {
 }
 
 /// Sends one request to one node and classifies the outcome.
-struct Caller: Sendable {
+final class Caller: Sendable {
     let http: HTTPClient
+    private let tls = Mutex(TLSConfiguration.makeClientConfiguration())
 
     /// - Parameter authority: the file of the cluster's authority.
     init(authority: String) throws {
-        var tls = TLSConfiguration.makeClientConfiguration()
-        tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
-        var settings = HTTPClient.Configuration(tlsConfiguration: tls)
+        var settings = HTTPClient.Configuration()
         settings.httpVersion = .http1Only
         settings.timeout.connect = .seconds(Limits.connectPatience)
         settings.connectionPool.retryConnectionEstablishment = false
         settings.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings)
+        try trust(authority)
+    }
+
+    /// Later requests accept only the authority in this file.
+    func trust(_ authority: String) throws {
+        let certificates = try NIOSSLCertificate.fromPEMFile(authority)
+        tls.withLock { $0.trustRoots = .certificates(certificates) }
     }
 
     func send(
@@ -62,6 +69,7 @@ struct Caller: Sendable {
     ) async -> Reply {
         var request = HTTPClientRequest(url: node.url + path)
         request.method = method
+        request.tlsConfiguration = tls.withLock { $0 }
         request.headers.add(name: "authorization", value: "Bearer \(token)")
         if let key { request.headers.add(name: "idempotency-key", value: key) }
         if let table = body as? Body.Table {

@@ -19,6 +19,7 @@ struct Injector {
 
     /// - Returns: its record, which is in the journal too.
     func perform(_ step: Schedule.Step, say: @escaping (String) -> Void) async throws -> FaultRecord? {
+        try await cluster.followAuthority()
         try await replaceDamaged(say)
         var random = SplitMix64(seed: step.draw)
         let running = await cluster.running.map(\.name)

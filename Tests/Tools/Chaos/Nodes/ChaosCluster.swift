@@ -70,6 +70,15 @@ actor ChaosCluster {
         return made
     }
 
+    /// Gives the clients the new `ca.pem` once every node has it, as an operator must. An old one outlasts only a few
+    /// removals.
+    func followAuthority() throws {
+        let found = Set(nodes.values.map { FileManager.default.contents(atPath: $0.process.authority) })
+        guard found.count == 1, case let authority?? = found.first else { return }
+        try authority.write(to: URL(filePath: "\(folder)/ca.pem"), options: .atomic)
+        try operate?.caller.trust("\(folder)/ca.pem")
+    }
+
     /// Starts new nodes, and waits until they have joined and are ready.
     @discardableResult
     func join(_ count: Int) async throws -> [String] {
