@@ -105,9 +105,10 @@ package struct CrawlRules {
                 "\(name) has the verdict of \(current) instead of \(allowed.joined(separator: " or "))")
     }
 
-    /// A user that lost its verdict to a revert was checked again.
+    /// A user that lost its verdict to a revert was checked again, unless a revert has withdrawn its task.
     private func checkRequeued(_ name: String, _ account: Account) -> [CrawlViolation] {
         CrawlService.allCases.flatMap { service -> [CrawlViolation] in
+            if account.tasks?[service.rawValue] == "unmarked", mayBeWithdrawn(name) { return [] }
             let history = account.history(service)
             let stored = Set(history.flatMap(\.leases))
             guard let last = ledger.reports(about: name, service).last(where: { stored.contains($0.lease) }) else {
@@ -120,6 +121,13 @@ package struct CrawlRules {
                 current != nil && !isOutdated, .revert,
                 "\(name) was not checked again for \(service.rawValue) after \(last.lease)")
         }
+    }
+
+    /// Whether a reverted list may have brought the user. If a current list names it too, `checkDiscovery` wants it checked.
+    private func mayBeWithdrawn(_ name: String) -> Bool {
+        let reverted: Set<Int> = ledger.reverted.union(ledger.possiblyReverted)
+        return Island.depth(of: name) > 0
+            && ledger.reports.values.joined().contains { reverted.contains($0.client) && $0.related.contains(name) }
     }
 
     private func isHonest(_ name: String, _ verdict: Account.Verdict) -> Bool {

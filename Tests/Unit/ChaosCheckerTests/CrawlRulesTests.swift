@@ -126,6 +126,23 @@ struct CrawlRulesTests {
         #expect(!finds(.revert, "instead of") { ($0.ledger.reverted, $0.ledger.possiblyReverted) = ([], [liar]) })
     }
 
+    @Test("only a user that a reverted list has brought, and no current one names, may stay without a verdict")
+    mutating func withdrawn() {
+        let invented = "g_0_1_3"
+        ledger.reports[invented] = [Ledger.Report(service: .verdicts, client: liar, lease: "own", verdict: "dm")]
+        accounts[invented] = Account(
+            tasks: ["crawl-verdicts": "unmarked"],
+            verdicts: [.init(service: "crawl-verdicts", verdict: "dm", leases: ["own"], validFrom: 25, validTo: 30)])
+        #expect(finds(.revert, "not checked again") { _ in })
+
+        ledger.reports[seed]?[1].related.insert(invented)
+        accounts[seed]?.outgoing.append(.init(other: invented, lease: "lie", validFrom: 20, validTo: 30))
+        accounts[invented]?.incoming.append(.init(other: seed, lease: "lie", validFrom: 20, validTo: 30))
+        #expect(found == [])
+        #expect(finds(.revert, "not checked again") { $0.accounts[invented]?.tasks = ["crawl-verdicts": "done"] })
+        #expect(finds(.discovery, "not checked") { $0.relate(invented, 40, nil) })
+    }
+
     @Test("a saved chaos run fails if its crawl did too little, did not end, or broke a rule")
     func chaosRun() throws {
         var record = CrawlRecord()
