@@ -361,7 +361,7 @@ let package = Package(
         .testTarget(
             name: "ChaosTests",
             dependencies: [
-                "Checks", "dmcheck", "LocalCluster", "SeededRandom", "TestSupport",
+                "Checks", "dmcheck", "LocalCluster", "SeededRandom", "ShardStore", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nio("NIOCore"), nio("NIOHTTP1"), tls,
             ], path: "Tests/EndToEnd/ChaosTests",

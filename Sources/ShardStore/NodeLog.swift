@@ -126,9 +126,9 @@ package final class NodeLog {
         ) { row -> LogRecord? in
             let record = try LogRecord(
                 index: NodeLogSchema.index(of: row[0]), term: row[1], kind: row[2], payload: row[3])
-            guard record.index == (records.last?.index).map({ $0 + 1 }) ?? record.index else {
-                throw sql.damage("group \(group.rawValue) lacks record \(record.index - 1)")
-            }
+            // A damaged page can yield any key, also one outside the range that was asked for.
+            let expected: UInt64 = records.last.map { $0.index + 1 } ?? max(index, record.index)
+            guard record.index == expected else { throw sql.damage("group \(group.rawValue) lacks record \(expected)") }
             bytes += record.payload.count
             if bytes > limit && !records.isEmpty { return record }
             records.append(record)

@@ -34,7 +34,7 @@ enum NodeLogSchema {
     }
 
     /// The index in a key.
-    static func index(of key: Int64) -> UInt64 { UInt64(key) & Limits.logIndex }
+    static func index(of key: Int64) -> UInt64 { UInt64(bitPattern: key) & Limits.logIndex }
 
     /// The log in a key.
     static func log(of key: Int64) -> LogNumber { LogNumber(rawValue: UInt16(truncatingIfNeeded: key >> 47)) }
@@ -63,6 +63,7 @@ struct LogNumbers {
         let used = Set(ofGroup.values)
         var last: Int64 = -1
         while let key: Int64 = try sql.value("SELECT key FROM records WHERE key > ? ORDER BY key LIMIT 1", last) {
+            guard key > last else { throw sql.damage("its records are out of order") }
             let log = NodeLogSchema.log(of: key)
             if !used.contains(log) { abandoned.insert(log) }
             last = NodeLogSchema.key(log, Limits.logIndex)

@@ -191,6 +191,20 @@ enum Founding {
     }
 }
 
+extension Registry {
+    /// Decodes the registry that a folder's `node.db` holds.
+    init(_ stored: LogWrite.RegistryState, in folder: DataFolder) throws(StartError) {
+        do {
+            self = try Registry(encoded: stored.bytes)
+        } catch {
+            throw StartError(
+                "\(folder.log) is damaged, or of a later version (its registry cannot be read: \(error))",
+                remedy: "after a downgrade, start the later version; otherwise move the data folder away and let this "
+                    + "node join again under a new name, or restore a backup")
+        }
+    }
+}
+
 extension Registry.Operator {
     /// `nil` if it is not an operator's token.
     init?(token: String, node: NodeID?) {

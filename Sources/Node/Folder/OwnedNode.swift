@@ -74,7 +74,7 @@ package final class StoppedNode {
         guard let image = try NodeLog(path: folder.log).registryState() else {
             throw StartError("the node of \(folder.path) has never served", remedy: "start it first")
         }
-        registry = try Registry(encoded: image.bytes)
+        registry = try Registry(image, in: folder)
         for change in try kept.read() { _ = registry.preview(change, at: SystemClock().now().wall) }
     }
 

@@ -34,7 +34,7 @@ struct NodeNetwork {
         _ found: StoredNodeState, _ certificates: CertificateFolder.Contents, _ configuration: NodeConfiguration,
         in folder: DataFolder, limits: PeerLimits, logger: Logger, metrics: PrometheusRegistry
     ) async throws -> NodeNetwork {
-        let registry = try found.registry.map { try Registry(encoded: $0.bytes) }
+        let registry = try found.registry.map { try Registry($0, in: folder) }
         if let registry { try refuseIfTooOld(for: registry) }
         try PrivateFile.makeFolder(folder.transfers)
         let peers = PeerNetwork(

@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import Foundation
 import NIOHTTP1
+import ShardStore
 import TestSupport
 import Testing
 
@@ -103,6 +104,15 @@ struct FolderFaultTests {
             try whole.write(to: url)
             #expect(try await node.start().served)
             #expect(try await api.operate(.GET, "/v1/users/somebody").status == 200)
+        }
+    }
+
+    @Test("a registry that cannot be decoded, in a file that SQLite accepts")
+    func corruptRegistry() async throws {
+        try await SingleNode.run { node, _ in
+            #expect(node.terminate() == 0)
+            try Connection(path: node.folder + "/node.db").execute("UPDATE registry SET state = x'FFFFFF'")
+            try await refuses(node, saying: [node.folder + "/node.db", "damaged", "backup"])
         }
     }
 

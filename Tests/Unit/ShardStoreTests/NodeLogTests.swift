@@ -29,6 +29,26 @@ struct NodeLogTests {
         range.map { LogRecord(index: $0, term: term, kind: 1, payload: [UInt8(truncatingIfNeeded: $0)]) }
     }
 
+    @Test("a record with a damaged key is reported as damage", arguments: [0, 2, 7] as [UInt8])
+    func damagedKey(index: UInt8) throws {
+        let folder = try folder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let path = folder + "/node.db"
+        do {
+            let log = try founded(path)
+            try log.write([LogWrite(group: group, records: records(1...5))])
+            try log.checkpoint()
+        }
+        var bytes = try Data(contentsOf: URL(filePath: path))
+        // The key of record 5 in log 3, as SQLite writes it.
+        let key = try #require(bytes.range(of: Data([0xE0, 0x80, 0x80, 0x80, 0x80, 0x80, 5])))
+        bytes[key.upperBound - 1] = index
+        try bytes.write(to: URL(filePath: path))
+        #expect(throws: StoreError.corrupt(file: path, detail: "group 3 lacks record 5")) {
+            try NodeLog(path: path).records(of: group, from: 1)
+        }
+    }
+
     @Test("identity, hard state, records and the registry's state survive a restart")
     func survivesRestart() throws {
         let folder = try folder()
