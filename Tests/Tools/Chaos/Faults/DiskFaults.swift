@@ -5,8 +5,8 @@ import NIOHTTP1
 import SeededRandom
 
 extension Injector {
-    /// Damages a file of a stopped node and starts it. The node is replaced if it refuses to start or its digests
-    /// differ.
+    /// Damages a file of a stopped node and starts it. The node is then replaced, unless it is certain to have
+    /// recovered.
     func damage(
         _ kind: FaultKind, _ name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
@@ -26,7 +26,7 @@ extension Injector {
         try await cluster.start(name)
         await cluster.expectExit(name)
         if let ended = await cluster.endsAtStart(name) {
-            if ended.status != 1 || !ended.words.contains(node.data) {
+            if ended.status != 1 || !node.blamesItsData {
                 await cluster.incident("the damaged node \(name) exited with status \(ended.status): \(ended.words)")
             }
             return "it refused (\(ended.words)); " + (try await replace(name))
@@ -35,7 +35,11 @@ extension Injector {
         // From now on an exit is checked, even one that has already happened.
         await cluster.forbidExit(name)
         switch comparison {
-        case .same: return "it serves, and its digests match"
+        case .same where file.hasSuffix("-wal"): return "it serves, and its digests match"
+        case .same:
+            // Only write-ahead files have checksums, and a digest reads no index. The node could find its damage later, and
+            // rightly exit in the middle of another fault.
+            return "it served, and its digests match; " + (try await replace(name))
         case .ended: return "it served, and then exited"
         case .unknown:
             await cluster.incident(

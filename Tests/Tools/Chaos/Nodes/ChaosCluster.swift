@@ -185,7 +185,7 @@ actor ChaosCluster {
                 guard let node = nodes[name] else { continue }
                 let words = node.logTail
                 // Damage excuses an exit only if the node gives its files as the reason.
-                if node.isSuspect, status == 1, words.contains(node.data) {
+                if node.isSuspect, status == 1, node.blamesItsData {
                     damagedNodes.insert(name)
                     runLog.say("  \(name) has detected its damaged files: \(words)")
                     continue

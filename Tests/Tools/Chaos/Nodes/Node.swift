@@ -41,6 +41,9 @@ struct Node: Sendable {
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
     var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
 
+    /// Whether its last line gives one of its files, or an entry of its log, as the reason for an exit.
+    var blamesItsData: Bool { logTail.contains(data) || logTail.hasPrefix("dmcheck: the log holds ") }
+
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
         let command = network.entry(number) + through + [program]
