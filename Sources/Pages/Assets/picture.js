@@ -81,6 +81,7 @@ export class Picture {
   /** @param {HTMLElement} place @param {string} fileName Of the saved picture, without its ending. */
   constructor(place, fileName) {
     this.#fileName = fileName;
+    this.#canvas.ariaLabel = "The network is not drawn yet";
     const field = (/** @type {string} */ text, /** @type {HTMLElement} */ control) =>
       html("div", {}, html("label", { htmlFor: control.id }, text), control);
     const button = (/** @type {string} */ id, /** @type {string} */ text, /** @type {() => void} */ onclick) =>

@@ -127,7 +127,7 @@ struct ProgressSections {
             let resume: HTML = .button(
                 "Resume", call: "POST /v1/services/\(wait.service ?? "")/resume", about: question)
             return Self.advice(id, "\(who), because “\(question)” is paused.", resume)
-        case .noService: return Self.advice(id, "\(who) in vain: “\(question)” has been turned off for good here.")
+        case .noService: return Self.advice(id, "\(who), but “\(question)” has been turned off permanently.")
         case .unconfirmed:
             return Self.advice(
                 id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.",

@@ -142,6 +142,8 @@ class Tab {
     for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
       await this.send("Emulation.setDeviceMetricsOverride", { width, height: 800, deviceScaleFactor: 1, mobile: false });
       assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width);
+      assert.deepEqual(await this.evaluate(
+        "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);
       for (const value of ["light", "dark"]) {
         await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
         await this.evaluate(`if (!window.axe) { ${readFileSync(process.env.AXE, "utf8")}\n}; 0`);

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "./chromium.mjs";
 import { binary, bluesky, checkLayout, folder, freePorts, listen, openBrowser, run, signIn, step, takePart } from "./rig.mjs";
+import { writeWorkbook } from "./workbook.mjs";
 
 const hostile = "<img src=x onerror=alert(1)>";
 const ports = await freePorts(6);
@@ -19,24 +19,6 @@ async function startNode(index, ...options) {
   const node = run(`n${index}`, binary, ["start", "--data", `${folder}/n${index}`, "--name", `n${index}`, ...addresses, ...options]);
   await until("the node is ready", async () => (await fetch(`${bases[index]}/readyz`)).ok);
   return node;
-}
-
-function writeWorkbook(path, rows) {
-  const main = 'xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"';
-  const kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
-  const link = (kind, target) => `<Relationships><Relationship Id="a" Type="${kinds}/${kind}" Target="${target}"/></Relationships>`;
-  const cell = text => `<c t="inlineStr"><is><t>${text.replaceAll("<", "&lt;")}</t></is></c>`;
-  const files = {
-    "_rels/.rels": link("officeDocument", "xl/workbook.xml"),
-    "xl/_rels/workbook.xml.rels": link("worksheet", "sheet.xml"),
-    "xl/workbook.xml": `<workbook ${main} xmlns:r="${kinds}"><sheets><sheet name="People" sheetId="1" r:id="a"/></sheets></workbook>`,
-    "xl/sheet.xml": `<worksheet ${main}><sheetData>${rows.map(row => `<row>${row.map(cell).join("")}</row>`).join("")}</sheetData></worksheet>`,
-  };
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(`${folder}/book/${name}`), { recursive: true });
-    writeFileSync(`${folder}/book/${name}`, text);
-  }
-  execFileSync("python3", ["-m", "zipfile", "-c", path, "_rels", "xl"], { cwd: `${folder}/book` });
 }
 
 step("three nodes start");
@@ -53,7 +35,7 @@ for (const [index, account] of people.entries()) {
   account.follows = account.error ? [] : others.slice(index, index + (index % 20 === 1 ? 230 : index % 4));
 }
 const rows = people.map(({ name }, index) => [index === 2 ? hostile : `Person ${index}`, `@${name}`, `@office${index}.example.com`]);
-writeWorkbook(`${folder}/Members of parliament.xlsx`, [["Name", "Handle", "Office"], ...rows, ["Nobody", "n/a", ""]]);
+writeWorkbook(`${folder}/Members of parliament.xlsx`, { People: [["Name", "Handle", "Office"], ...rows, ["Nobody", "n/a", ""]] });
 
 step("a wrong token is refused, the right one signs in, and scripts cannot read the session");
 const browser = openBrowser();
