@@ -31,7 +31,7 @@ step("another sheet is chosen");
 const table = accounts => [["Handle"], ...accounts.map(({ name }) => [name])];
 writeWorkbook(`${folder}/people.xlsx`, { Former: table(bluesky.accounts.slice(100, 103)), Present: table(people) });
 const service = "dmcheck-bluesky";
-await call("PUT", `services/${service}`, { bucketSize: 5, leaseSeconds: 3, graceSeconds: 0, maxAttempts: 1 });
+await call("PUT", `services/${service}`, { bucketSize: 5, graceSeconds: 0, maxAttempts: 1 });
 await call("POST", `services/${service}/pause`);
 const browser = openBrowser();
 let tab = await browser.open(`${base}/dashboard/datasets`);
@@ -56,6 +56,7 @@ const results = lease.users.map(({ screenName }) => {
 });
 await call("POST", `leases/${lease.id}/results`, { results }, `7.${secret}`);
 await until("its work is counted", async () => (await call("GET", "clients/7")).statistics.bucketsDone === 1);
+await call("PUT", `services/${service}`, { leaseSeconds: 3 });
 await take();
 await call("PUT", `services/${service}`, { leaseSeconds: 60 });
 tab = await browser.open(`${base}/dashboard/datasets/people`);

@@ -38,7 +38,8 @@ extension Injector {
         case .same where file.hasSuffix("-wal"): return "it serves, and its digests match"
         case .same:
             // Only write-ahead files have checksums, and a digest reads no index. The node could find its damage later, and
-            // rightly exit in the middle of another fault.
+            // rightly exit in the middle of another fault. Until it is replaced, the watch judges its exit.
+            try await Task.sleep(for: .seconds(Limits.damagedServingSeconds))
             return "it served, and its digests match; " + (try await replace(name))
         case .ended: return "it served, and then exited"
         case .unknown:
