@@ -17,6 +17,17 @@ from urllib.parse import parse_qs, urlsplit
 PAGE = 2
 
 
+def relationship(sender, text, other):
+    """It knows follows only. world.py has blocks and lists too."""
+    if sender is None or not text.startswith("did:"):
+        return {"$type": "app.bsky.graph.defs#notFoundActor", "actor": text, "notFound": True}
+    entry = {"$type": "app.bsky.graph.defs#relationship", "did": text}
+    for key, follower, followed in (("following", sender, other), ("followedBy", other, sender)):
+        if other and followed["handle"] in follower["follows"]:
+            entry[key] = f"at://{follower['did']}/app.bsky.graph.follow/1"
+    return entry
+
+
 def answer(method, query, accounts):
     def find(actor):
         return next((one for one in accounts if actor.lower() in (one["handle"], one["did"])), None)
@@ -34,6 +45,8 @@ def answer(method, query, accounts):
         found = filter(None, map(find, query["actors"]))
         return 200, {"profiles": [profile(one) for one in found if one["setting"] != "takenDown"]}
     account = find(query["actor"][0])
+    if method == "graph.getRelationships":
+        return 200, {"relationships": [relationship(account, other, find(other)) for other in query.get("others", [])]}
     if account is None:
         return 400, {"error": "InvalidRequest", "message": "Profile not found"}
     if account["setting"] == "takenDown":
