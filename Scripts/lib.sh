@@ -1,14 +1,13 @@
 # shellcheck shell=bash
-# Shared by all scripts: messages, packages and the build. lib-cluster.sh adds local clusters.
+# Shared by all scripts: messages and the build. lib-packages.sh installs packages, and lib-cluster.sh adds local clusters.
 
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034  # the scripts' own
 default_dir=.cluster
-# Debian and Ubuntu: the program uses the system's SQLite, libcrypto and zlib, and for people's files libzip, expat and
-# uchardet; the scripts ask nodes with curl.
-needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libzip-dev libexpat1-dev libuchardet-dev curl)
+
+source "$(dirname "${BASH_SOURCE[0]}")/lib-packages.sh"
 
 # The nodes of the scripts are on this machine, which no proxy reaches.
 export no_proxy="127.0.0.1,localhost,${no_proxy:-${NO_PROXY:-}}"
@@ -44,29 +43,13 @@ show_help() {
     exit 0
 }
 
-# Installs missing Debian packages as root. Otherwise fails and prints the command.
-install_missing() {
-    command -v dpkg-query >/dev/null || return 0
-    local missing=() package
-    for package in "${needed_packages[@]}"; do
-        dpkg-query --show --showformat='${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
-    done
-    ((${#missing[@]})) || return 0
-    if [[ $(id -u) -ne 0 ]] || ! command -v apt-get >/dev/null; then
-        fail "missing packages; run: sudo apt-get install -y ${missing[*]}"
-    fi
-    say "installing ${missing[*]}"
-    local options=(-y -q -o DPkg::Lock::Timeout=120)
-    if ! DEBIAN_FRONTEND=noninteractive apt-get install "${options[@]}" "${missing[@]}" >/dev/null 2>&1; then
-        apt-get update -q >/dev/null
-        DEBIAN_FRONTEND=noninteractive apt-get install "${options[@]}" "${missing[@]}" >/dev/null
-    fi
-}
+is_ci() { [[ ! ${CI:-} =~ ^(|0|false)$ ]]; }
 
-# Installs optional packages if possible.
-install_wanted() {
-    local needed_packages=("$@")
-    [[ $(id -u) -ne 0 ]] || (install_missing) || say "cannot install ${needed_packages[*]}: going on without"
+# leave_out CHECK REMEDY: says that this machine cannot run a check. Under CI that is a failure.
+# Scripts/test collects the lines in the file DMCHECK_LEFT_OUT, for its summary.
+leave_out() {
+    echo "left out: $1; $2" | tee -a "${DMCHECK_LEFT_OUT:-/dev/null}" >&2
+    ! is_ci || { say "under CI, a check that is left out is a failure"; return 1; }
 }
 
 # Builds the program, and other products that are named: build [PRODUCT ...]. Sets `binary`.
@@ -101,13 +84,16 @@ swift_build() {
 }
 
 # announce_build SECONDS: before a first build, says how long it takes. SECONDS is its processor time on a fast machine.
+# Sets `build_estimate`.
 announce_build() {
+    build_estimate=''
     [[ ! -e $root/.build/release/dmcheck ]] || return 0
     # The largest modules are built one after the other, so more than three cores hardly help.
     local cores minutes
     cores=$(nproc)
     minutes=$(($1 / 60 / (cores < 3 ? cores : 3) + 1))
-    say "The first build takes $minutes to $((2 * minutes)) minutes on this machine. Later runs start at once."
+    build_estimate="$minutes to $((2 * minutes)) minutes"
+    say "The first build takes $build_estimate on this machine. Later runs start at once."
 }
 
 # Builds only if a source has changed, because even an empty build reads all packages first.
@@ -117,8 +103,8 @@ build_product() {
     [[ $1 == dmcheck ]] || sources+=("$root/Tests")
     if [[ -x $root/.build/release/$1 && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]; then return; fi
     require_swift
-    announce_build 1150
     install_missing
+    announce_build 1150
     mkdir -p "$root/.build"
     touch "$stamp.new"
     swift_build --product "$1" 2>&1 | show_build "$1" "$root/.build/$1.log" \
@@ -126,26 +112,34 @@ build_product() {
     mv "$stamp.new" "$stamp"
 }
 
-# show_build PRODUCT FILE: shows a build's progress and errors, and saves its whole output in FILE.
+# show_build PRODUCT FILE: shows a build's time and errors, and saves its whole output in FILE.
+# SwiftPM's count of steps is no measure of progress: the last tenth of them takes over half of the time.
 show_build() {
-    local terminal='' line='' tenth last=0 shown=0
+    local terminal='' part line='' status began=$SECONDS shown=-1 seconds text
     [[ ! -t 2 || ${TERM:-} == dumb ]] || terminal=yes
-    if [[ $terminal ]]; then write_over "building $1: getting its packages" >&2; else say "building $1: getting its packages"; fi
-    tee "$2" | while IFS= read -r line || [[ $line ]]; do
-        if [[ $line =~ ^\[([0-9]+)/([1-9][0-9]*)\] ]]; then
-            tenth=$((10 * BASH_REMATCH[1] / BASH_REMATCH[2]))
-            line="building $1: ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} steps"
-            if [[ -z $terminal ]]; then
-                ((tenth <= last)) || say "$line"
-            elif ((SECONDS != shown)); then # At most once a second.
-                write_over "$line" >&2
-                shown=$SECONDS
-            fi
-            last=$tenth
-        elif [[ $line == *'error: '* ]]; then
+    : >"$2"
+    while true; do
+        seconds=$((SECONDS - began))
+        printf -v text 'building %s: %d:%02d so far%s' "$1" $((seconds / 60)) $((seconds % 60)) \
+            "${build_estimate:+, of $build_estimate}"
+        if [[ $terminal ]]; then
+            ((seconds == shown)) || write_over "$text" >&2
+        elif ((shown < 0 || seconds / 60 != shown / 60)); then
+            say "$text"
+        fi
+        shown=$seconds
+        # A large module is silent for minutes. After a time-out, whose status is above 128, the line is not complete.
+        status=0
+        IFS= read -r -t 1 part || status=$?
+        line+=$part
+        ((status <= 128)) || continue
+        [[ -z $line ]] || printf '%s\n' "$line" >>"$2"
+        if [[ $line == *'error: '* ]]; then
             [[ -z $terminal ]] || write_over '' >&2
             say "$line"
         fi
+        line=''
+        ((status == 0)) || break
     done
     [[ -z $terminal ]] || write_over '' >&2
 }

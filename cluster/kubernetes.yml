@@ -1,4 +1,4 @@
-# Three nodes and a daily backup, in any namespace. Put your image in place of localhost/dmcheck:latest, and then:
+# Three nodes and a daily backup, in any namespace. See that the lines "image:" name one that you can pull, and then:
 #
 #   dmcheck cluster-secret create --out cluster.secret --operator-token-out operator.token
 #   kubectl create secret generic dmcheck --from-file=cluster.secret --from-file=operator.token

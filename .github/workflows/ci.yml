@@ -12,7 +12,8 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container:
-      image: swift:6.3
+      # Debian has Chromium as a package; Ubuntu has only a snap.
+      image: swift:6.3-bookworm
       # Namespaces and small disks: without them the chaos run leaves some faults out.
       options: --privileged
     timeout-minutes: 90

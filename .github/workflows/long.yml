@@ -93,6 +93,33 @@ jobs:
           path: .build/screenshots/
           include-hidden-files: true
           if-no-files-found: ignore
+  # The only job that meets a real platform.
+  bluesky:
+    runs-on: ubuntu-latest
+    container: swift:6.3
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: Scripts/test-bluesky
+  packages:
+    runs-on: ubuntu-latest
+    container:
+      image: swift:6.3-bookworm
+      # debootstrap and the tests need mounts and namespaces.
+      options: --privileged
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      # Scripts/test-hosts gets Kubernetes with it.
+      - run: apt-get update -q && apt-get install -y -q bzip2 curl
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: Scripts/package --dir packages --fast --image
+      - run: Scripts/test-package packages/*.deb packages/*.tar.gz
+      - run: Scripts/test-image packages/*.image.tgz
+      - run: Scripts/test-hosts
   checks:
     strategy:
       fail-fast: false

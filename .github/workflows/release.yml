@@ -30,7 +30,7 @@ jobs:
       - name: build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          Scripts/package --dir packages --image
+          Scripts/package --dir packages --image ${{ github.event_name == 'push' && '--tag "$GITHUB_REF_NAME"' || '' }}
       - name: download the previous release, if there is one
         env:
           GH_TOKEN: ${{ github.token }}
@@ -85,7 +85,9 @@ jobs:
           tags=(--tag "$image:$version")
           [[ $version == *-* ]] || tags+=(--tag "$image:latest")
           docker buildx imagetools create "${tags[@]}" "$image:$version"-{x86_64,aarch64}
-          sed "s|localhost/dmcheck:latest|$image:$version|" source/cluster/compose.yml >compose.yml
+          for file in compose.yml compose-three.yml kubernetes.yml; do
+            sed "s|localhost/dmcheck:latest|$image:$version|" "source/cluster/$file" >"$file"
+          done
           cp source/cluster/Caddyfile .
       - name: publish
         env:
@@ -95,6 +97,7 @@ jobs:
           # GitHub does not allow ~ in file names.
           shopt -s nullglob
           for file in *~*; do mv "$file" "${file//\~/.}"; done
-          sha256sum dmcheck* >SHA256SUMS
+          files=(dmcheck* compose.yml compose-three.yml kubernetes.yml Caddyfile)
+          sha256sum "${files[@]}" >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
-            --prerelease=${{ contains(github.ref_name, '-') }} dmcheck* compose.yml Caddyfile SHA256SUMS
+            --prerelease=${{ contains(github.ref_name, '-') }} "${files[@]}" SHA256SUMS

@@ -137,6 +137,12 @@ class Tab {
     this.send("Page.crash").catch(() => {});
   }
 
+  async #checkAccessibility() {
+    if (!await this.evaluate("'axe' in window")) await this.evaluate(`${readFileSync(process.env.AXE, "utf8")}\n; 0`);
+    assert.deepEqual(await this.evaluate(
+      "axe.run({ preload: false }).then(found => found.violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"), []);
+  }
+
   /** Checks that the page fits a wide and a narrow window, and that axe finds nothing. Saves pictures if `prefix` is a path. */
   async checkLayout(prefix) {
     for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
@@ -146,9 +152,8 @@ class Tab {
         "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);
       for (const value of ["light", "dark"]) {
         await this.send("Emulation.setEmulatedMedia", { features: [{ name: "prefers-color-scheme", value }] });
-        await this.evaluate(`if (!window.axe) { ${readFileSync(process.env.AXE, "utf8")}\n}; 0`);
-        assert.deepEqual(await this.evaluate(
-          "axe.run({ preload: false }).then(found => found.violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"), []);
+        // Scripts/test-browser has said so if it has no axe.
+        if (process.env.AXE !== "") await this.#checkAccessibility();
         if (!prefix) continue;
         const { data } = await this.send("Page.captureScreenshot", { captureBeyondViewport: true });
         writeFileSync(`${prefix}-${size}-${value}.png`, data, "base64");

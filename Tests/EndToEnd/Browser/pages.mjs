@@ -129,14 +129,17 @@ await ada.shows("#checked", /^480$/);
 
 step("the tab gives every kind of answer the result that the command line gives it");
 const users = JSON.stringify(answers.map(({ user }) => ({ screenName: user })));
+const [began, requestsBefore] = [Date.now(), bluesky.times.length];
 const found = await ada.evaluate(`import("/volunteer/assets/bluesky.js").then(({ Bluesky }) =>
   new Bluesky("http://${platform}", undefined, () => {}).check(${users}))`);
+assert.ok(bluesky.times.length - requestsBefore <= 2 + 5 * (Date.now() - began) / 1000, "a tab makes five requests a second at most");
 for (const { user, expected } of answers) {
   const result = found.find(({ screenName }) => screenName === user);
   assert.equal(result ? [result.verdict, ...result.flags ?? []].join(" ") : "no result", expected, user);
 }
 
-step("it waits for the reset after a 429, renews its lease meanwhile, and repeats failed requests");
+step("it waits for the reset after a 429, tells other tabs, renews its lease meanwhile, and repeats failed requests");
+const grace = await browser.open(link);
 await call("PUT", `/v1/services/${service}`, { leaseSeconds: 12, graceSeconds: 0 });
 release = bluesky.hold();
 const before = bluesky.times.length;
@@ -148,17 +151,17 @@ bluesky.faults.push(
   [429, { error: "RateLimitExceeded" }, { "ratelimit-reset": reset }], [200, '{"profiles": ['], [502, "Bad Gateway"],
   [400, { error: "InvalidRequest" }]);
 release();
+// Tabs share their pace through the storage, which reaches another tab a moment later.
+await until("the other tab knows the pause", () => grace.evaluate(`localStorage["dmcheck.nextRequestAt"] >= ${reset * 1000}`));
 await ada.shows("#status", /asked for a pause/);
 await expectAllChecked();
 assert.ok(bluesky.times[before + 1] >= reset * 1000);
 assert.equal((await statistics("Ada")).bucketsDead, 0);
 
 step("two tabs and a command-line volunteer check one list; one tab is killed and one is reloaded");
-const grace = await takePart(await browser.open(link), "grace.example.com");
-const [began, requestsBefore] = [Date.now(), bluesky.times.length];
+await takePart(grace, "grace.example.com");
 await addUsers(2519, 97);
 await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 680);
-assert.ok(bluesky.times.length - requestsBefore <= 2 + 5 * (Date.now() - began) / 1000, "the tabs share five requests a second");
 release = bluesky.hold();
 const heldFrom = bluesky.times.length;
 await until("both tabs wait for Bluesky", () => bluesky.times.length >= heldFrom + 2);

@@ -1,0 +1,51 @@
+"""A made-up machine for the scripts: a PATH with the basic commands, and with the programs that a test puts there."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+BASICS = "bash basename cat chmod cp date dirname env grep head ln mkdir mktemp rm sed sleep tail tee timeout xargs".split()
+
+
+class MachineTest(unittest.TestCase):
+    """The scripts run in a copy, so that they neither find nor change the tools of this clone."""
+
+    def setUp(self):
+        self.clone = Path(tempfile.mkdtemp(prefix="dmcheck scripts "))
+        self.addCleanup(shutil.rmtree, self.clone)
+        for name in ("Scripts", "cluster", ".ci"):
+            shutil.copytree(ROOT / name, self.clone / name)
+        for name in ("Sources", "Tests"):
+            (self.clone / name).symlink_to(ROOT / name)
+        self.bin = self.clone / "bin"
+        self.bin.mkdir()
+        for name in BASICS:
+            (self.bin / name).symlink_to(shutil.which(name))
+        (self.clone / "calls").touch()
+        self.add("id", "echo 1000")
+
+    def add(self, name, body=""):
+        """Adds a program that notes each call."""
+        program = self.bin / name
+        program.write_text(f'#!/usr/bin/env bash\necho "${{0##*/}} $*" >>"$HOME/calls"\n{body}\n')
+        program.chmod(0o755)
+
+    def calls(self):
+        return (self.clone / "calls").read_text()
+
+    def shell(self, command, status=0, **variables):
+        environment = {"PATH": str(self.bin), "HOME": str(self.clone), **variables}
+        run = subprocess.run(
+            [self.bin / "bash", "-c", command, "test"], cwd=self.clone, env=environment, text=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        )
+        self.assertEqual(run.returncode, status, run.stdout)
+        return run.stdout
+
+
+def built_program():
+    return os.environ.get("DMCHECK_BIN", str(ROOT / ".build/release/dmcheck"))

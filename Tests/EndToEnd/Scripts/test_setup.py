@@ -1,0 +1,178 @@
+"""What the scripts do on machines that lack something."""
+
+import re
+import shutil
+
+from machine import ROOT, MachineTest
+
+INSTALL = "source Scripts/lib.sh; install_missing"
+OPENSSL_3 = '#define OPENSSL_VERSION_MAJOR 3\n#define OPENSSL_VERSION_TEXT "OpenSSL 3.0.0"\n'
+
+
+class Libraries(MachineTest):
+    def setUp(self):
+        super().setUp()
+        self.headers = self.clone / "include"
+        for name in ("openssl/evp.h", "zlib.h", "zip.h", "expat.h", "uchardet/uchardet.h"):
+            (self.headers / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.headers / name).touch()
+        (self.headers / "openssl/opensslv.h").write_text(OPENSSL_3)
+        self.set_sqlite(3037000, "3.37.0")
+        compiler = shutil.which("clang") or shutil.which("cc")
+        self.add("clang", f'exec "{compiler}" -nostdinc -I "$HOME/include" "$@"')
+        self.add("curl")
+
+    def set_sqlite(self, number, text):
+        (self.headers / "sqlite3.h").write_text(f'#define SQLITE_VERSION_NUMBER {number}\n#define SQLITE_VERSION "{text}"\n')
+
+    def remove_headers(self):
+        for name in ("sqlite3.h", "zip.h"):
+            (self.headers / name).unlink()
+
+    def test_the_lowest_versions_suffice(self):
+        self.assertEqual(self.shell(INSTALL), "")
+
+    def test_dnf_gets_its_own_names(self):
+        self.remove_headers()
+        self.add("dnf")
+        self.add("dpkg-query", "exit 1")
+        self.assertIn("run: sudo dnf install -y sqlite-devel libzip-devel\n", self.shell(INSTALL, status=1))
+
+    def test_pacman_gets_its_own_names(self):
+        self.remove_headers()
+        self.add("pacman")
+        self.assertIn("run: sudo pacman -S --needed --noconfirm sqlite libzip\n", self.shell(INSTALL, status=1))
+
+    def test_apt_asks_dpkg(self):
+        self.add("apt-get")
+        self.add("dpkg-query", '[[ $3 != libzip-dev ]] && echo "install ok installed"')
+        self.assertIn("run: sudo apt-get install -y libzip-dev\n", self.shell(INSTALL, status=1))
+
+    def test_an_unknown_system_is_told_what_is_missing(self):
+        self.remove_headers()
+        self.assertIn("Debian's libsqlite3-dev libzip-dev\n", self.shell(INSTALL, status=1))
+
+    def test_root_installs(self):
+        (self.headers / "zip.h").unlink()
+        self.add("id", "echo 0")
+        self.add("dnf")
+        self.shell(INSTALL)
+        self.assertIn("dnf install -y libzip-devel\n", self.calls())
+
+    def test_a_failed_installation_is_a_failure(self):
+        (self.headers / "zip.h").unlink()
+        self.add("id", "echo 0")
+        self.add("pacman", "exit 1")
+        self.assertIn("this command failed: pacman", self.shell(INSTALL, status=1))
+
+    def test_an_old_sqlite_is_refused_before_the_build(self):
+        self.set_sqlite(3036000, "3.36.0")
+        self.add("swift")
+        output = self.shell("Scripts/check cluster/sample-list.csv", status=1)
+        self.assertIn('has SQLite "3.36.0", and dmcheck needs 3.37', output)
+        self.assertNotIn("swift", self.calls())
+
+    def test_an_old_openssl_is_refused(self):
+        (self.headers / "openssl/opensslv.h").write_text('#define OPENSSL_VERSION_TEXT "OpenSSL 1.1.1w"\n')
+        self.assertIn('has "OpenSSL 1.1.1w", and dmcheck needs OpenSSL 3.0', self.shell(INSTALL, status=1))
+
+
+class Tools(MachineTest):
+    def add_installer(self, name, folder, *tools):
+        """Adds a package manager that puts these tools into a folder of .build/tools."""
+        self.add("tool")
+        links = "".join(f'ln -s "$HOME/bin/tool" ".build/tools/{folder}/{tool}"\n' for tool in tools)
+        self.add(name, f'[[ $* != *--version ]] || exit 0\nmkdir -p .build/tools/{folder}\n{links}')
+
+    def linters_run(self):
+        return set(re.findall(r"^(biome|tsc|ruff|shellcheck) ", self.calls(), re.M))
+
+    def test_a_bare_machine_names_every_check_that_it_leaves_out(self):
+        self.shell("Scripts/lint", DMCHECK_LEFT_OUT=str(self.clone / "left-out"))
+        named = re.findall(r"^left out: .* \((\w+)\);", (self.clone / "left-out").read_text(), re.M)
+        self.assertEqual(named, ["shellcheck", "biome", "ruff", "tsc"])
+
+    def test_a_check_that_is_left_out_fails_only_under_ci(self):
+        for script in ("lint", "check-configuration", "test-browser --short"):
+            with self.subTest(script):
+                self.assertIn("left out: ", self.shell(f"Scripts/{script}", CI="false"))
+                self.assertIn("left out: ", self.shell(f"Scripts/{script}", status=1, CI="true"))
+
+    def test_the_entry_point_of_ci_says_that_it_is_ci(self):
+        (self.clone / "Scripts/test").write_text("#!/usr/bin/env bash\nScripts/lint\n")
+        self.assertIn("under CI", self.shell(".ci/run", status=1))
+
+    def test_conda_gets_the_tools_once(self):
+        self.add("shellcheck")
+        self.add_installer("conda", "conda/bin", "biome", "tsc", "ruff")
+        for _ in range(2):
+            self.shell("Scripts/lint", CI="true")
+        self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
+        self.assertEqual(self.calls().count("conda create"), 1)
+
+    def test_npm_and_pip_get_the_tools_if_micromamba_cannot(self):
+        self.add("shellcheck")
+        self.add("micromamba", "exit 1")
+        self.add_installer("npm", "npm/node_modules/.bin", "biome", "tsc")
+        self.add_installer("python3", "python/bin", "ruff")
+        self.shell("Scripts/lint", CI="true")
+        self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
+
+    def test_each_tool_still_fails_the_lint_while_the_others_are_left_out(self):
+        for tool, status in (("shellcheck", 1), ("biome", 1), ("ruff", 1), ("tsc", 2)):
+            with self.subTest(tool):
+                self.add(tool, f"echo 'new.js: a finding'; exit {status}")
+                self.assertIn("a finding", self.shell("Scripts/lint", status=1))
+                (self.bin / tool).unlink()
+
+
+class Journeys(MachineTest):
+    def setUp(self):
+        super().setUp()
+        (self.clone / "Tests").unlink()
+        shutil.copytree(ROOT / "Tests/EndToEnd/Browser", self.clone / "Tests/EndToEnd/Browser")
+        (self.clone / "Tests/EndToEnd/Browser/added.mjs").touch()
+        self.add("chromium", "echo Chromium 140")
+        self.add("node")
+
+    def journeys(self, options, status=0):
+        self.shell(f"Scripts/test-browser {options}", status, DMCHECK_BIN=str(self.bin / "node"), AXE="axe.js")
+        return set(re.findall(r"(\w+)\.mjs", self.calls()))
+
+    def test_a_new_file_runs_for_every_change(self):
+        journeys = self.journeys("--short")
+        self.assertLessEqual({"added", "pages", "alone"}, journeys)
+        self.assertFalse(journeys & {"proxy", "large", "rig", "dashboard"})
+
+    def test_a_failed_journey_fails_the_run_and_stops_no_other(self):
+        self.add("node", "[[ $1 != *added.mjs ]]")
+        self.assertIn("proxy", self.journeys("", status=1))
+
+    def test_a_run_that_was_asked_for_fails_without_a_usable_browser(self):
+        self.add("chromium", "echo Chromium 140 snap")
+        self.assertEqual(self.journeys("", status=1), set())
+
+
+class BuildProgress(MachineTest):
+    def show(self, build):
+        return self.shell(f'source Scripts/lib.sh; build_estimate="10 to 20 minutes"; {{ {build}; }} | show_build dmcheck log')
+
+    def test_it_shows_the_time_and_no_count_of_steps(self):
+        output = self.show("echo '[478/531] Compiling Node'")
+        self.assertRegex(output, r"^(building dmcheck: \d+:\d\d so far, of 10 to 20 minutes\n)+$")
+
+    def test_an_error_that_arrives_in_pieces_is_shown_and_kept_whole(self):
+        output = self.show("echo first; printf 'a.swift: err'; sleep 1.5; printf 'or: no such module'")
+        self.assertIn("\na.swift: error: no such module\n", output)
+        self.assertEqual((self.clone / "log").read_text(), "first\na.swift: error: no such module\n")
+
+
+class Workflows(MachineTest):
+    def test_a_tag_that_is_not_the_version_is_refused(self):
+        self.assertIn("the tag is v0.0.0, but the program's version is", self.shell("Scripts/package --tag v0.0.0", status=1))
+
+    def test_the_nightly_workflow_runs_every_testing_script(self):
+        workflow = (ROOT / ".github/workflows/long.yml").read_text()
+        commands = re.findall(r"^[^#\n]*Scripts/([\w-]+)", workflow, re.M)
+        scripts = {script.name for script in ROOT.glob("Scripts/test-*")} | {"chaos", "fuzz", "planted-faults", "sanitize"}
+        self.assertEqual(scripts - set(commands), set())
