@@ -9,25 +9,27 @@ import Testing
 /// `Tests/Fixtures/PreviousVersion/README.md` describes the recording and how to renew it.
 @Suite("This program reads and writes the same bytes as the previous version")
 struct PreviousVersionTests {
-    @Test("the recorded log gives the recorded outcomes, digests and query results")
-    func I8_replaysTheLog() throws {
-        try replay(on: Recording.machine(path: nil))
+    @Test("the recorded log gives the recorded outcomes, digests and query results", arguments: RecordedVersion.all)
+    func I8_replaysTheLog(version: RecordedVersion) throws {
+        try replay(version, on: Recording.machine(path: nil))
     }
 
-    @Test("the recorded shard file opens and continues with the rest of the log")
-    func I8_opensTheFile() throws {
+    @Test("the recorded shard file opens and continues with the rest of the log", arguments: RecordedVersion.all)
+    func I8_opensTheFile(version: RecordedVersion) throws {
         let folder = URL.temporaryDirectory.appending(path: "previous-\(UUID())")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         let copy = folder.appending(path: "shard.db")
-        try Data(contentsOf: Recording.shardFile).write(to: copy)
+        try Data(contentsOf: version.file("shard.db")).write(to: copy)
         let machine = try Recording.machine(path: copy.path)
         try #require(machine.appliedIndex > 0)
-        try replay(on: machine)
+        try replay(version, on: machine)
     }
 
-    @Test("a snapshot keeps the previous layout until the state version rises, so the previous version can open it")
-    func layoutWaitsForTheStateVersion() throws {
+    @Test(
+        "a snapshot keeps the previous layout until the state version rises, so the previous version can open it",
+        arguments: RecordedVersion.all)
+    func layoutWaitsForTheStateVersion(version: RecordedVersion) throws {
         func layout(_ image: [UInt8]) throws -> (version: Int64, tables: Int64) {
             let file = try Connection(image: image)
             return try (
@@ -35,15 +37,16 @@ struct PreviousVersionTests {
                 file.number("SELECT count(*) FROM sqlite_schema WHERE type = 'table'")
             )
         }
-        let recorded = try layout(Array(Data(contentsOf: Recording.shardFile)))
+        let recorded = try layout(Array(Data(contentsOf: version.file("shard.db"))))
         let machine = try Recording.machine(path: nil)
-        try replay(on: machine)
+        try replay(version, on: machine)
         #expect(try layout(machine.snapshot()) == recorded)
     }
 
-    @Test("a sample of every message between nodes is read, and written again unchanged")
-    func messages() throws {
-        let recording = try Recording.load()
+    @Test(
+        "a sample of every message between nodes is read, and written again unchanged", arguments: RecordedVersion.all)
+    func messages(version: RecordedVersion) throws {
+        let recording = try Recording.load(version)
         func check<Message: Coded>(_ samples: [Data], _ type: Message.Type) throws {
             #expect(!samples.isEmpty)
             for sample in samples {
@@ -57,13 +60,16 @@ struct PreviousVersionTests {
         try check(recording.results, QueryResult.self)
     }
 
-    @Test("record this version", .enabled(if: ProcessInfo.processInfo.environment["DMCHECK_RECORD"] != nil))
+    @Test("all versions are recorded")
+    func found() { #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: ["1d2dc0b", "2122aee"])) }
+
+    @Test("record this version", .enabled(if: RecordedVersion.new != nil))
     func record() throws {
-        try Recording.write()
+        try Recording.write(#require(RecordedVersion.new))
     }
 
-    private func replay(on machine: ShardMachine) throws {
-        let recording = try Recording.load()
+    private func replay(_ version: RecordedVersion, on machine: ShardMachine) throws {
+        let recording = try Recording.load(version)
         try #require(recording.log.count > machine.appliedIndex && !recording.reads.isEmpty)
         for (index, entry) in zip(UInt64(1)..., recording.log) where index > machine.appliedIndex {
             let command = try CommandEnvelope(encoded: Array(entry.request)).command
@@ -76,6 +82,20 @@ struct PreviousVersionTests {
             #expect(Data(result.encoded()) == read.answer, "\(query) gave \(result)")
         }
     }
+}
+
+/// A folder of `Tests/Fixtures/PreviousVersion`.
+struct RecordedVersion {
+    let commit: String
+
+    private static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "../Fixtures/PreviousVersion")
+    static let all = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? [])
+        .filter { !$0.contains(".") }.sorted().map(Self.init)
+    /// The one that this run is to record.
+    static let new = ProcessInfo.processInfo.environment["DMCHECK_RECORD"].map(Self.init)
+
+    func file(_ name: String) -> URL { Self.folder.appending(path: "\(commit)/\(name)") }
 }
 
 /// The bytes that one version of the program produced for one shard.
@@ -94,35 +114,29 @@ private struct Recording: Codable {
     var queries = QueryCase.allSamples.map { Data($0.encoded()) }
     var results = QueryResultCase.allSamples.map { Data($0.encoded()) }
 
-    private static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .appending(path: "../Fixtures/PreviousVersion")
-    private static let file = folder.appending(path: "recording.json")
-    /// The shard after two thirds of the log.
-    static let shardFile = folder.appending(path: "shard.db")
-
     static func machine(path: String?) throws -> ShardMachine {
         try ShardMachine(path: path, shard: #require(ShardID(rawValue: 1)), keys: Shards.keys)
     }
 
-    static func load() throws -> Recording {
-        try JSONDecoder().decode(Recording.self, from: Data(contentsOf: file))
+    static func load(_ version: RecordedVersion) throws -> Recording {
+        try JSONDecoder().decode(Recording.self, from: Data(contentsOf: version.file("recording.json")))
     }
 
-    static func write() throws {
+    static func write(_ version: RecordedVersion) throws {
         var recording = Recording()
         let machine = try machine(path: nil)
         let entries = try workload()
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome
             recording.log.append(Exchange(request: Data(entry), answer: Data(outcome.encoded())))
-            if index == entries.count * 2 / 3 { try Data(machine.snapshot()).write(to: shardFile) }
+            if index == entries.count * 2 / 3 { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
         }
         recording.reads = try finalQueries.map {
             Exchange(request: Data($0.encoded()), answer: Data(try machine.query($0).encoded()))
         }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        try encoder.encode(recording).write(to: file)
+        try encoder.encode(recording).write(to: version.file("recording.json"))
     }
 
     /// A log with both platforms, and random work without and with redundancy.

@@ -10,33 +10,33 @@ import Testing
 struct RecordedBytesTests {
     private typealias Checksums = [String: [String]]
 
-    private static let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .appending(path: "../Fixtures/PreviousVersion/checksums.json")
-
-    private static func recorded() throws -> Checksums {
-        try JSONDecoder().decode(Checksums.self, from: Data(contentsOf: file))
+    private static func recorded(by version: RecordedVersion) throws -> Checksums {
+        try JSONDecoder().decode(Checksums.self, from: Data(contentsOf: version.file("checksums.json")))
     }
 
-    @Test("the samples of each message have the recorded bytes")
-    func messages() throws {
+    @Test("the samples of each message have the recorded bytes", arguments: RecordedVersion.all)
+    func messages(version: RecordedVersion) throws {
         let samples = Self.samples
-        for (name, checksums) in try Self.recorded() where Workload(rawValue: name) == nil {
+        for (name, checksums) in try Self.recorded(by: version) where Workload(rawValue: name) == nil {
             #expect(Set(checksums).subtracting(samples[name] ?? []) == [], "\(name)")
         }
     }
 
     @Test("a workload gives the recorded entries, outcomes, tables and query results", arguments: Workload.allCases)
     func I8_tables(workload: Workload) throws {
-        #expect(try workload.checksums() == Self.recorded()[workload.rawValue])
+        let checksums = try workload.checksums()
+        for version in RecordedVersion.all {
+            #expect(try checksums == Self.recorded(by: version)[workload.rawValue], "\(version)")
+        }
     }
 
-    @Test("record this version", .enabled(if: ProcessInfo.processInfo.environment["DMCHECK_RECORD"] != nil))
+    @Test("record this version", .enabled(if: RecordedVersion.new != nil))
     func record() throws {
         var all = Self.samples
         for workload in Workload.allCases { all[workload.rawValue] = try workload.checksums() }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-        try encoder.encode(all).write(to: Self.file)
+        try encoder.encode(all).write(to: #require(RecordedVersion.new).file("checksums.json"))
     }
 
     private static var samples: Checksums {

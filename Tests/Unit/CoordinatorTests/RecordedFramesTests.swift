@@ -11,8 +11,11 @@ import Testing
 /// `Tests/Fixtures/PreviousVersion/README.md` describes the recording.
 @Suite("The registry and the messages between nodes keep their bytes")
 struct RecordedFramesTests {
-    private static let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .appending(path: "../Fixtures/PreviousVersion/frames.txt")
+    private static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "../Fixtures/PreviousVersion")
+    private static let newVersion = ProcessInfo.processInfo.environment["DMCHECK_RECORD"]
+
+    private static func file(of version: String) -> URL { folder.appending(path: "\(version)/frames.txt") }
 
     private let node = NodeID(rawValue: 1 << 100 | 5)
     private let other = NodeID(rawValue: 1 << 120 | 6)
@@ -24,7 +27,10 @@ struct RecordedFramesTests {
 
     @Test("every recorded sample is still written the same, and read back")
     func samples() throws {
-        let recorded = try String(contentsOf: Self.file, encoding: .utf8).split(separator: "\n").map(String.init)
+        let recorded = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
+            .filter { !$0.contains(".") }
+            .flatMap { try String(contentsOf: Self.file(of: $0), encoding: .utf8).split(separator: "\n") }
+            .map(String.init)
         #expect(recorded.count > 60)
         #expect(Set(recorded).subtracting(try lines()) == [])
     }
@@ -39,9 +45,10 @@ struct RecordedFramesTests {
         #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
     }
 
-    @Test("record this version", .enabled(if: ProcessInfo.processInfo.environment["DMCHECK_RECORD"] != nil))
+    @Test("record this version", .enabled(if: newVersion != nil))
     func record() throws {
-        try (lines().joined(separator: "\n") + "\n").write(to: Self.file, atomically: true, encoding: .utf8)
+        let file = Self.file(of: try #require(Self.newVersion))
+        try (lines().joined(separator: "\n") + "\n").write(to: file, atomically: true, encoding: .utf8)
     }
 
     /// The name and the bytes of each sample.

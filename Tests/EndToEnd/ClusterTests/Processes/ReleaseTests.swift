@@ -40,7 +40,7 @@ extension RealNodes {
         }
 
         @Test("all releases are recorded")
-        func recorded() { #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4"])) }
+        func recorded() { #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4", "2122aee"])) }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
         /// counted.
@@ -83,6 +83,19 @@ extension RealNodes {
                 cells == [
                     ["dm", "non_dm", ""], ["protected", "", ""], hasBluesky ? ["dm", "", ""] : unchecked, unchecked,
                 ])
+        }
+
+        @Test(
+            "its dataset's schedule of 90 days starts a recheck",
+            arguments: releases.filter { !["b5d8cf4", "1b3b64f", "84331f4"].contains($0) },
+            ["folder.tar.gz", "backup.gz"])
+        func schedule(release: String, file: String) async throws {
+            try await unpack(file, of: release, daysLater: 91)
+            try await serve { api in
+                try await eventually("both accounts wait again") {
+                    try await api.operate(.GET, "/v1/datasets/job").json["waiting"].int == 2
+                }
+            }
         }
 
         @Test("a new node joins its folder's node and gets the same contents", arguments: releases)
