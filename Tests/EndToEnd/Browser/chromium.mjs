@@ -108,6 +108,7 @@ class Tab {
   }
 
   async fill(selector, text) {
+    await until(`${selector} is there`, () => this.evaluate(`document.readyState === "complete" && !!document.querySelector(${JSON.stringify(selector)})`));
     await this.evaluate(`{
       const field = document.querySelector(${JSON.stringify(selector)});
       field.focus();

@@ -168,7 +168,9 @@ const counts = await anna.evaluate(`(async () => {
 assert.deepEqual(counts, ['{}{}{"listSize":250,"hidden":25}', "{}{}{}", '{}{}{"listSize":250}']);
 
 step("a browser comes back without its link, and a withdrawn invite admits nobody");
-await Promise.all([anna.close(), ben.close()]);
+await anna.close();
+// A closed tab may or may not get to unregister. The quarantine below needs a volunteer who is still registered.
+ben.kill();
 await volunteers.shows("#invites", /open\s+3 of 4/);
 await volunteers.click("#invites button");
 await volunteers.shows("#invites", /revoked\s+3 of 4/);
@@ -186,7 +188,7 @@ await volunteers.shows("#clients", /Anna Müller\s*\d+\s+\w+ vouched for/);
 await volunteers.click('[aria-label="Quarantine: ben"]');
 await volunteers.fill("dialog input", "a test");
 await volunteers.click("dialog button");
-await volunteers.shows("#clients", /ben\s*\d+\s+(quarantined|unregistered)[\s\S]*Reinstate/);
+await volunteers.shows("#clients", /ben\s*\d+\s+quarantined[\s\S]*Reinstate/);
 await volunteers.click('[aria-label="Revert: ben"]');
 await volunteers.shows("dialog", /takes back [1-9]\d* results of ben/);
 await checkLayout(volunteers, "revert");

@@ -98,10 +98,6 @@ class Tools(MachineTest):
                 self.assertIn("left out: ", self.shell(f"Scripts/{script}", CI="false"))
                 self.assertIn("left out: ", self.shell(f"Scripts/{script}", status=1, CI="true"))
 
-    def test_the_entry_point_of_ci_says_that_it_is_ci(self):
-        (self.clone / "Scripts/test").write_text("#!/usr/bin/env bash\nScripts/lint\n")
-        self.assertIn("under CI", self.shell(".ci/run", status=1))
-
     def test_conda_gets_the_tools_once(self):
         self.add("shellcheck")
         self.add_installer("conda", "conda/bin", "biome", "tsc", "ruff")
@@ -151,6 +147,35 @@ class Journeys(MachineTest):
     def test_a_run_that_was_asked_for_fails_without_a_usable_browser(self):
         self.add("chromium", "echo Chromium 140 snap")
         self.assertEqual(self.journeys("", status=1), set())
+
+
+class Summary(MachineTest):
+    """Scripts/test on a machine without linters and browser. The build and the program's tests are made up."""
+
+    def setUp(self):
+        super().setUp()
+        for name in ("awk", "cmp", "cut", "find", "nice", "setsid", "shuf", "sort"):
+            (self.bin / name).symlink_to(shutil.which(name))
+        for name in ("swift", "curl", "ip", "faketime", "tests"):
+            self.add(name)
+        self.add("python3", "[[ $2 != pip ]]")
+        self.add("swiftc", """echo '"runtimeResourcePath": "/usr/lib/swift"'""")
+        (self.clone / "Package.swift").touch()
+        (self.clone / ".build/release").mkdir(parents=True)
+        for name in ("dmcheck", "dmcheckPackageTests.xctest"):
+            (self.clone / ".build/release" / name).symlink_to(self.bin / "tests")
+        (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
+        (self.clone / "Scripts/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
+
+    def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
+        summary = self.shell("Scripts/test").partition("== summary")[2]
+        self.assertIn("dmcheckPackageTests.xctest", self.calls())
+        self.assertIn("left out: types of JavaScript (tsc)", summary)
+        self.assertIn("left out: the pages in a browser", summary)
+        self.assertNotIn("everything passed", summary)
+
+    def test_the_entry_point_of_ci_fails(self):
+        self.assertIn("failed: lint and types configuration browser\n", self.shell(".ci/run", status=1))
 
 
 class BuildProgress(MachineTest):
