@@ -10,6 +10,8 @@ package enum Limits {
     static let streamSeconds = 3600.0
     /// The connect timeout. A node on the same continent needs less than a second.
     static let connectSeconds = 5.0
+    /// The same with the look-up of a name, which takes 5 seconds more for each name server that is silent.
+    static let connectByNameSeconds: Double = 12
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     static let authorityCheckSeconds = 3600.0
     /// How often it asks who the members are. A cluster that has grown is known before a node is likely to fail.
@@ -102,6 +104,8 @@ package enum Limits {
 
     /// How long a platform may take to answer. Generous, since an abandoned look-up may still be charged.
     static let platformAnswerSeconds = 30.0
+    /// For how long a platform that has never answered may be unreachable: enough for a few attempts.
+    static let firstContactSeconds: Double = 2
     /// The pause at a rate limit whose headers give no time in the future.
     static let unstatedRateLimitSeconds = 10.0
     /// That pause doubles with each refusal in a row, up to one window of Bluesky.

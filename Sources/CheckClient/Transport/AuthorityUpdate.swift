@@ -132,7 +132,9 @@ package struct AuthorityUpdate: Sendable {
     ) async throws -> Authority {
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.certificateVerification = .none
-        var configuration = HTTPClient.Configuration.singleAttempt(proxy: try proxies.proxy(to: node.description))
+        let proxy: ProxyServer? = try proxies.proxy(to: node.description)
+        var configuration: HTTPClient.Configuration = .singleAttempt(
+            proxy: proxy, connectSeconds: node.connectSeconds(by: proxy))
         configuration.tlsConfiguration = tls
         configuration.httpVersion = .http1Only
         if let alias { configuration.dnsOverride = [alias.name: alias.host] }

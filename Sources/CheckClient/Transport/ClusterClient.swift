@@ -8,14 +8,15 @@ import Synchronization
 /// A client that sends API calls to any available node of a cluster.
 ///
 /// The client retries after a lost answer, an unreachable node, `429` and `503`, for up to `patienceSeconds`. That does no
-/// harm, but a call that makes an invite, a token or a session may then make two. Close it when done.
+/// harm, but a call that makes an invite, a token or a session may then make two.
+///
+/// Its connections are closed at the end of ``with(_:isolation:_:)``, by ``close()``, or when the client is released.
 ///
 /// ```swift
 /// let nodes = try NodeAddress.list(["https://127.0.0.1:7480"])
 /// let credential = try Credential(token: operatorToken)
 /// let client = try ClusterClient(nodes: nodes, credential: credential, trust: .authority(file: "ca.pem"))
-/// let counts = try await client.send(.counts())
-/// await client.close()
+/// let counts = try await ClusterClient.with(client) { try await $0.send(.counts()) }
 /// ```
 public final class ClusterClient: Sendable {
     /// The nodes, in the order in which they are tried.
@@ -76,6 +77,11 @@ public final class ClusterClient: Sendable {
         patience = patienceSeconds ?? Limits.patienceSeconds
     }
 
+    deinit {
+        // An HTTP client that is released while it runs stops a debug build. A second shutdown does nothing.
+        for route in routes { route.http.shutdown { _ in } }
+    }
+
     /// Reads the authority's file again. Calls under way keep their connections.
     func reloadTrust() throws(ClientError) {
         let configuration = try trust.configuration(for: nodes)
@@ -103,7 +109,8 @@ public final class ClusterClient: Sendable {
 
     /// Uses a client and closes it, whatever happens.
     public static func with<Result: Sendable>(
-        _ client: ClusterClient, _ body: (ClusterClient) async throws -> Result
+        _ client: ClusterClient, isolation: isolated (any Actor)? = #isolation,
+        _ body: (ClusterClient) async throws -> Result
     ) async throws -> Result {
         do {
             let result = try await body(client)
@@ -129,8 +136,16 @@ struct NodeRoute: Sendable {
         alias = if case .pinned = trust { NodeAlias(node) } else { nil }
         if let alias { configuration.dnsOverride = [alias.name: alias.host] }
         configuration.proxy = proxy?.configuration
+        configuration.timeout.connect = .seconds(Int64(node.connectSeconds(by: proxy)))
         (self.node, self.proxy) = (node, proxy)
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }
+}
+
+extension NodeAddress {
+    /// The connect timeout, which includes the look-up of its name or its proxy's.
+    func connectSeconds(by proxy: ProxyServer?) -> Double {
+        hostName == nil && proxy == nil ? Limits.connectSeconds : Limits.connectByNameSeconds
     }
 }
 
@@ -145,6 +160,12 @@ public struct Credential: Hashable, Sendable {
     public init(id: String, secret: String) {
         self.id = id
         self.secret = secret
+    }
+
+    /// A new id and secret with which a volunteer can register. Store them to remain the same volunteer.
+    public static func random() -> Credential {
+        var generator = SystemRandomNumberGenerator()
+        return Profile(screenName: "", using: &generator).credential
     }
 
     /// Reads `ID.SECRET`, as an operator's token file holds it.

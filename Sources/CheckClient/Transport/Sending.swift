@@ -264,7 +264,8 @@ extension ClusterClient {
         let response = try await download(call, seconds: Limits.streamSeconds, endMark: mark) { $0 }
         // A node of an earlier release knows no mark.
         return WholeBody(
-            body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [])
+            body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [],
+            client: self)
     }
 
     /// Downloads the piece of a snapshot at `offset`. The node chooses its size.

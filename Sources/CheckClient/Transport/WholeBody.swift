@@ -5,12 +5,15 @@ import NIOCore
 struct WholeBody: AsyncSequence, Sendable {
     let body: HTTPClientResponse.Body
     let mark: [UInt8]
+    /// Kept alive, because releasing it would close the connection.
+    let client: ClusterClient
 
-    func makeAsyncIterator() -> Iterator { Iterator(pieces: body.makeAsyncIterator(), mark: mark) }
+    func makeAsyncIterator() -> Iterator { Iterator(pieces: body.makeAsyncIterator(), mark: mark, client: client) }
 
     struct Iterator: AsyncIteratorProtocol {
         var pieces: HTTPClientResponse.Body.AsyncIterator
         let mark: [UInt8]
+        let client: ClusterClient
         /// The last bytes, which may be the mark.
         var held: [UInt8] = []
 

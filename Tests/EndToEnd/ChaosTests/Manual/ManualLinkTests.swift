@@ -9,7 +9,7 @@ struct ManualLinkTests {
 
     @Test("the example of the Swift client is the one that the build compiles")
     func example() throws {
-        let file = ManualPage.root.appending(path: "Tests/Fixtures/Releases/Names/ManualExample.swift")
+        let file = ManualPage.root.appending(path: "Tests/Fixtures/Releases/Names/ScopedExample.swift")
         let page = try String(contentsOf: ManualPage.folder.appending(path: "API.md"), encoding: .utf8)
         #expect(page.contains("```swift\n\(try String(contentsOf: file, encoding: .utf8))```"))
     }
