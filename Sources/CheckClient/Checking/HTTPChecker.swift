@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import NIOCore
 import NIOHTTP1
+import NIOSSL
 
 /// A checker behind a URL: one `POST` of one user as JSON, answered `200` with one result as JSON.
 package struct HTTPChecker: Checker {
@@ -22,8 +23,10 @@ package struct HTTPChecker: Checker {
         }
         self.url = url
         self.seconds = seconds
-        http = HTTPClient(
-            eventLoopGroupProvider: .singleton, configuration: .singleAttempt(proxy: try proxies.proxy(to: url)))
+        var configuration: HTTPClient.Configuration = .singleAttempt(
+            proxy: try proxies.proxy(to: url), connectSeconds: Limits.connectByNameSeconds)
+        configuration.tlsConfiguration = SystemAuthorities().configuration
+        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 
     package func close() async {

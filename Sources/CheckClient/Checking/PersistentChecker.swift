@@ -25,8 +25,8 @@ package actor PersistentChecker: Checker {
     private static let failuresOfOutage: Int = 12
     /// With the last request's time, the checker gives up within two minutes.
     private static let patience: Duration = .seconds(90)
-    /// A rate limit that has been waited for this often, and for this long, will not end.
-    private static let endlessLimit: (refusals: Int, time: Duration) = (3, .seconds(120))
+    /// A rate limit will not end if it has refused this often, and for longer than the platform's window.
+    private static let refusalsOfEndlessLimit: Int = 3
 
     private let base: any Checker
     private let terms: PlatformTerms
@@ -183,8 +183,7 @@ package actor PersistentChecker: Checker {
             else { throw failure }
             return true
         }
-        let stuck: Duration = clock.now() - (stuckSince ?? clock.now())
-        stuckSince = stuckSince ?? clock.now()
+        if stuckSince == nil || failure.isWait && refusalsInARow == 0 { stuckSince = clock.now() }
         switch failure {
         case .permanent, .listsRefused: throw failure
         case .wait:
@@ -192,7 +191,9 @@ package actor PersistentChecker: Checker {
             if refusalsInARow == 0 || clock.now() >= lastRefusal + Self.hanging.time {
                 (refusalsInARow, lastRefusal) = (refusalsInARow + 1, clock.now())
             }
-            guard refusalsInARow >= Self.endlessLimit.refusals, stuck >= Self.endlessLimit.time else { throw failure }
+            guard refusalsInARow >= Self.refusalsOfEndlessLimit,
+                clock.now() - (stuckSince ?? .zero) > .seconds(terms.windowSeconds)
+            else { throw failure }
             throw .permanent("the platform's rate limit does not end")
         case .temporary(let reason, let mayBeCharged):
             // The wait for a rate limit is no time of failure.

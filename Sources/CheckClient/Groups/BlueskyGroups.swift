@@ -95,7 +95,10 @@ package struct BlueskyGroups: GroupSource {
     private func pack(behind code: String) async throws -> AccountGroup.Kind {
         struct Answer: Decodable { let url: String }
         let response: PlatformResponse = try await links.send(PlatformRequest(target: "/\(code.percentEncoded)"))
-        guard response.status < 500, response.status != 429 else {
+        if response.status == 429, let pause = response.rateLimitPause(prefix: "ratelimit") {
+            throw PlatformFailure.wait(seconds: pause)
+        }
+        guard [200, 400, 404, 410].contains(response.status) else {
             throw PlatformFailure.temporary("the host of short links answers \(response.status)")
         }
         guard response.status == 200 else {

@@ -41,7 +41,8 @@ package struct GroupReading {
 
     /// A platform that fails for this long is given up.
     private static let patience: Duration = .seconds(90)
-    /// A failure that may cost money, or a rate limit, is repeated this often in a row.
+    /// A failure that may cost money, or a rate limit, is repeated this often in a row. A rate limit is also waited for
+    /// until a whole window of the platform has passed.
     private static let costlyRepeats: Int = 3, waits: Int = 8
 
     private let source: any GroupSource
@@ -105,6 +106,7 @@ package struct GroupReading {
     /// Repeats a request for at most `size` accounts until it succeeds. One that may have been charged counts as read.
     private mutating func persist<Answer>(size: Int, _ request: (Int) async throws -> Answer) async throws -> Answer {
         var (failingSince, failures, costly, waits): (Duration, Int, Int, Int) = (clock.now(), 0, 0, 0)
+        var waited: Double = 0
         while true {
             try Task.checkCancellation()
             let asked: Int = min(size, allowance ?? size)
@@ -114,7 +116,8 @@ package struct GroupReading {
                     (allowance, costly) = (allowance.map { $0 - asked }, costly + 1)
                 }
                 switch failure {
-                case .wait(let seconds) where waits < Self.waits:
+                case .wait(let seconds) where waits < Self.waits || waited <= Double(terms.windowSeconds):
+                    waited += max(1, seconds)
                     onWait(seconds)
                     try await clock.sleep(.seconds(seconds))
                     (failingSince, waits) = (clock.now(), waits + 1)

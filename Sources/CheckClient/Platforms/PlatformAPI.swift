@@ -1,10 +1,4 @@
-import AsyncHTTPClient
 import Foundation
-import NIOCore
-import NIOHTTP1
-import NIOHTTPCompression
-import NIOPosix
-import NIOSSL
 import Values
 
 extension PlatformTerms {
@@ -99,69 +93,6 @@ package struct PlatformResponse: Sendable {
 package protocol PlatformAPI: Sendable {
     func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse
     func close() async
-}
-
-/// A platform's API over HTTP, verified by the system's certificate authorities.
-package struct PlatformConnection: PlatformAPI {
-    private let base: String
-    private let http: HTTPClient
-    private let seconds: Double
-
-    /// - Parameter seconds: How long one answer may take.
-    /// - Throws: ``ClientError/badInput(_:)`` if `base` is no `http` or `https` URL.
-    package init(
-        base: String, proxies: ProxySettings = .none, seconds: Double = Limits.platformAnswerSeconds
-    ) throws(ClientError) {
-        guard let parts = URLComponents(string: base), ["http", "https"].contains(parts.scheme),
-            parts.host?.isEmpty == false, parts.query == nil
-        else { throw .badInput("the platform's address '\(base)' is not a URL; write https://HOST") }
-        self.base = base
-        self.seconds = seconds
-        var configuration: HTTPClient.Configuration = .singleAttempt(
-            proxy: try proxies.proxy(to: base), connectSeconds: seconds / 3)
-        configuration.decompression = .enabled(limit: .size(Limits.answerBytes))
-        http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-    }
-
-    package func send(_ request: PlatformRequest) async throws(PlatformFailure) -> PlatformResponse {
-        var message = HTTPClientRequest(url: base + request.target)
-        message.headers = ["accept": "application/json", "user-agent": "dmcheck/\(ProgramVersion.text)"]
-        if let token = request.token { message.headers.add(name: "authorization", value: "Bearer \(token)") }
-        if let form = request.form {
-            message.method = .POST
-            message.headers.add(name: "content-type", value: "application/x-www-form-urlencoded")
-            message.body = .bytes(ByteBuffer(string: form))
-        }
-        do {
-            return try await withDeadline(seconds: seconds) { [message] in
-                let response = try await http.execute(message, timeout: .milliseconds(Int64(seconds * 1000)))
-                let body = try await response.body.collect(upTo: Limits.answerBytes)
-                let headers = Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first
-                }
-                return PlatformResponse(status: Int(response.status.code), headers: headers, body: String(buffer: body))
-            }
-        } catch {
-            throw .temporary(
-                "\(base) does not answer: \(AttemptError.reason(error))", mayBeCharged: !Self.isConnectFailure(error))
-        }
-    }
-
-    /// Whether the request certainly was not sent.
-    private static func isConnectFailure(_ error: any Error) -> Bool {
-        let failures: [HTTPClientError] = [
-            .connectTimeout, .tlsHandshakeTimeout, .invalidProxyResponse, .proxyAuthenticationRequired,
-            .httpProxyHandshakeTimeout, .socksHandshakeTimeout, .getConnectionFromPoolTimeout,
-        ]
-        if let error = error as? HTTPClientError { return failures.contains(error) }
-        if let error = error as? IOError { return [ECONNREFUSED, ENETUNREACH].contains(error.errnoCode) }
-        if let error = error as? NIOSSLError, case .handshakeFailed = error { return true }
-        return error is NIOConnectionError || error is NIOSSLExtraError
-    }
-
-    package func close() async {
-        // It fails only if it is closed already.
-        try? await http.shutdown()
-    }
 }
 
 extension Platform {

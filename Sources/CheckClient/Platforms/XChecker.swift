@@ -17,6 +17,8 @@ package actor XChecker: Checker {
     private var hasSeenField = false
     /// Whether the volunteer's own account may be verified; `nil` until X was asked.
     private var isVerified: Bool?
+    /// How many answers in a row have had the status 429.
+    private var refusals: Int = 0
 
     package init(api: any PlatformAPI, tokens: XTokenFile, now: @escaping @Sendable () -> Date = { Date() }) {
         self.api = api
@@ -121,7 +123,8 @@ package actor XChecker: Checker {
     /// - Parameter listScope: the scope that the request needs, if it is for a list.
     func pause(after response: PlatformResponse, listScope: String? = nil) throws -> Double? {
         if let refusal = refusal(in: response, listScope: listScope) { throw refusal }
-        let pause = response.rateLimitPause(prefix: "x-rate-limit")
+        let pause = response.rateLimitPause(prefix: "x-rate-limit", after: response.status == 429 ? refusals : 0)
+        refusals = response.status == 429 ? refusals + 1 : 0
         if response.status == 429, let pause { throw PlatformFailure.wait(seconds: pause) }
         return pause
     }
@@ -154,10 +157,11 @@ package actor XChecker: Checker {
                 "the app has no access to \(isForList ? "lists in " : "")X's API; add it to a project that has a plan "
                     + "in X's developer console, then start again. A new login does not help")
         }
-        let detail = (problem?.detail ?? problem?.title ?? "no reason given").prefix(200)
         switch response.status {
         case 401: return .permanent("X refuses the token in \(tokens.path): it has expired or was revoked; \(remedy)")
         case 403:
+            // Without a reason it may come from a gateway on the way, and says nothing about the token.
+            guard let detail = (problem?.detail ?? problem?.title ?? problem?.type)?.prefix(200) else { return nil }
             let (work, scope): (String, String) = (isForList ? "lists" : "look-ups", listScope ?? "users.read")
             return denial(
                 "X does not allow \(work) with this token (\(detail)), they need the scope \(scope); \(remedy)")

@@ -33,6 +33,7 @@ package struct XToken: Codable, Hashable, Sendable {
             response = try await api.send(PlatformRequest(target: "/2/oauth2/token", form: form))
         } catch {
             // Token requests are never charged.
+            if case .permanent(let reason, _) = error { throw .permanent(reason) }
             throw .temporary(error.description)
         }
         if response.status == 429, let pause = response.rateLimitPause(prefix: "x-rate-limit") {

@@ -150,6 +150,10 @@ package struct AttemptError: Error {
         if text.contains("CERTIFICATE_REQUIRED") { return "that is the node's peer port (--peer), not its HTTP port" }
         if text.contains("failedToValidateHostname") { return "it is issued for another host" }
         if text.contains("Connection refused") { return "connection refused" }
+        if text.contains("Network is unreachable") || text.contains("No route to host") {
+            return "no network leads there"
+        }
+        if text.hasPrefix("DNS error") { return "the host's name cannot be looked up" }
         if error is DeadlineExceeded || text.contains("deadlineExceeded") || text.contains("Timeout") {
             return "no answer in time"
         }

@@ -3,7 +3,8 @@ import NIOSSL
 
 /// Which certificates a client accepts from a node.
 public enum Trust: Hashable, Sendable {
-    /// Those of the system's authorities, for the node's host. `SSL_CERT_FILE` names another file of authorities.
+    /// Those of the system's authorities, for the node's host. `SSL_CERT_FILE` names another file of authorities, and
+    /// `SSL_CERT_DIR` further folders.
     case system
     /// Those of the authority in this PEM file (the cluster's `certs/ca.pem`), for the node's host. If a node is addressed
     /// by name, it may have a public certificate, so the system's authorities are accepted too.
@@ -12,18 +13,6 @@ public enum Trust: Hashable, Sendable {
     /// even where a node has a public one. Use it when the addresses come from somebody else.
     case pinned(file: String)
 
-    /// Where Debian, Fedora, openSUSE and others keep their authorities.
-    private static let systemFiles = [
-        "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
-        "/etc/ssl/cert.pem",
-    ]
-
-    /// `nil` on a system without authorities, such as a minimal container.
-    private static var systemFile: String? {
-        let named = ProcessInfo.processInfo.environment["SSL_CERT_FILE"].map { [$0] } ?? []
-        return (named + systemFiles).first { FileManager.default.isReadableFile(atPath: $0) }
-    }
-
     /// The TLS configuration for connections to `nodes`.
     ///
     /// - Throws: ``ClientError/badInput(_:)`` when the file cannot be read or holds no certificate.
@@ -31,13 +20,18 @@ public enum Trust: Hashable, Sendable {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         configuration.certificateVerification = .fullVerification
+        let system = SystemAuthorities()
         switch self {
         case .system:
-            configuration.trustRoots = Self.systemFile.map { .file($0) } ?? .default
+            configuration.trustRoots =
+                system.file.map { .file($0) } ?? (system.folderFiles.isEmpty ? .default : .certificates([]))
+            configuration.additionalTrustRoots = system.folderFiles.map { .file($0) }
         case .authority(let file):
             configuration.trustRoots = .certificates(try Self.certificates(in: file))
-            if nodes.contains(where: { $0.hostName != nil }), let system = Self.systemFile {
-                configuration.additionalTrustRoots = [.file(system)]
+            if nodes.contains(where: { $0.hostName != nil }) {
+                configuration.additionalTrustRoots = ([system.file].compactMap(\.self) + system.folderFiles).map {
+                    .file($0)
+                }
             }
         case .pinned(let file):
             configuration.trustRoots = .certificates(try Self.certificates(in: file))
@@ -56,6 +50,60 @@ public enum Trust: Hashable, Sendable {
         }
         return certificates
     }
+}
+
+/// The certificate authorities of this machine, and those that `SSL_CERT_FILE` and `SSL_CERT_DIR` name.
+struct SystemAuthorities: Sendable {
+    /// Where Debian, Fedora, openSUSE and others keep their authorities.
+    private static let usualFiles: [String] = [
+        "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+        "/etc/ssl/cert.pem",
+    ]
+    private static let usualFolder: String = "/etc/ssl/certs"
+
+    private let namedFile: String?
+    private let namedFolders: [String]
+
+    init(environment: [String: String] = ProcessInfo.processInfo.environment) {
+        namedFile = environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 }
+        namedFolders = (environment["SSL_CERT_DIR"] ?? "").split(separator: ":").map(String.init)
+    }
+
+    /// The PEM files in the named folders. The system's own folder has what its file has, so it is not read again.
+    var folderFiles: [String] {
+        namedFolders.filter { $0 != Self.usualFolder }.flatMap { folder in
+            ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).map { "\(folder)/\($0)" }
+        }.filter(Self.holdsCertificates)
+    }
+
+    /// The named file, or else the system's. `nil` on a system without authorities, such as a minimal container.
+    var file: String? { ([namedFile].compactMap(\.self) + Self.usualFiles).first(where: Self.isReadable) }
+
+    /// For hosts outside the cluster. The named authorities add to the system's, because they may be only the cluster's.
+    var configuration: TLSConfiguration {
+        let files: [String] = [Self.usualFiles.first(where: Self.isReadable), namedFile].compactMap(\.self)
+        var configuration: TLSConfiguration = .makeClientConfiguration()
+        // Only this setting takes a folder.
+        configuration.trustRoots = Self.isReadable(Self.usualFolder) ? .file(Self.usualFolder) : .certificates([])
+        configuration.additionalTrustRoots = (files.filter(Self.holdsCertificates) + folderFiles).map { .file($0) }
+        return configuration
+    }
+
+    /// What to do about a certificate that none of them has signed.
+    var remedy: String {
+        if let namedFile, !Self.holdsCertificates(namedFile) {
+            return "SSL_CERT_FILE names \(namedFile), which cannot be read or holds no certificate; give it a PEM file"
+        }
+        guard file != nil else { return "install the package ca-certificates, or name a PEM file in SSL_CERT_FILE" }
+        return
+            "if a proxy inspects HTTPS here, name its authority's PEM file in SSL_CERT_FILE; also check this machine's clock"
+    }
+
+    private static func holdsCertificates(_ path: String) -> Bool {
+        (try? NIOSSLCertificate.fromPEMFile(path))?.isEmpty == false
+    }
+
+    private static func isReadable(_ path: String) -> Bool { FileManager.default.isReadableFile(atPath: path) }
 }
 
 /// A server name that no public certificate covers (RFC 6761). A node that is asked for it shows the cluster's certificate.

@@ -58,7 +58,10 @@ struct OwnVolunteer: Sendable {
                     checker: try CheckerChoice.platform(Self.platform).checker(
                         environment: environment, tokenFile: nil),
                     configuration: configuration, save: { saved.save($0) }
-                ) { notice, _ in if notice.isWarning { logger.warning("the node's volunteer: \(notice)") } }
+                ) { notice, _ in
+                    if notice.isWarning { logger.warning("the node's volunteer: \(notice)") }
+                    if case .waiting(.window, _) = notice { logger.info("the node's volunteer: \(notice)") }
+                }
                 run.afterRegistering = {
                     do { _ = try await owner.send(.vouch(profile.id)) } catch {
                         logger.warning("the node's volunteer is not vouched for", metadata: ["cause": "\(error)"])

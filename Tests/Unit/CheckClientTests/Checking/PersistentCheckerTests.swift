@@ -122,11 +122,13 @@ struct PersistentCheckerTests {
         #expect(await checker.failed.isEmpty && world.now < .seconds(100))
     }
 
-    @Test("a rate limit is waited for, unless it never ends")
-    func rateLimit() async throws {
+    @Test(
+        "a rate limit is waited for until a whole window has passed",
+        arguments: [(PlatformTerms.bluesky, 300), (.x, 900)])
+    func rateLimit(terms: PlatformTerms, window: Int) async throws {
         let world = World { _, _ in .wait(seconds: 60) }
-        let checker = world.checker()
-        for _ in 0..<2 {
+        let checker = world.checker(terms)
+        while world.now <= .seconds(window) {
             await #expect(throws: PlatformFailure.wait(seconds: 60)) { try await world.run(checker, names) }
             world.time.withLock { $0 += .seconds(60) }
         }

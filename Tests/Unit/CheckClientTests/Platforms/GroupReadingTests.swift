@@ -51,6 +51,12 @@ struct GroupReadingTests {
         #expect(progress.members == 2 && progress.ending == .lastPage && !progress.isCutShort)
     }
 
+    @Test("short waits go on for the platform's whole window")
+    func window() async throws {
+        let refusals = [Result<GroupPage, any Error>](repeating: .failure(PlatformFailure.wait(seconds: 10)), count: 31)
+        #expect(try await read(Script(refusals + [page("a", isLast: true)])).members == 1)
+    }
+
     @Test("a failure that does not end is thrown", arguments: [PlatformFailure.temporary("502"), .wait(seconds: 60)])
     func failing(failure: PlatformFailure) async {
         await #expect(throws: failure) { try await read(Script([page("a"), .failure(failure)])) }

@@ -104,6 +104,20 @@ final class XCheckerTests: Sendable {
         #expect(second.finalReason.contains("Native App"))
     }
 
+    @Test("a 403 that is not in X's form is not blamed on the token")
+    func gateway() async throws {
+        let x = XStandIn(faults: [PlatformResponse(status: 403, body: #"{"message":"Forbidden"}"#)])
+        #expect(try await PlatformRun(checker(x), "open").failure == .temporary("X answers 403"))
+    }
+
+    @Test("each 429 without headers doubles the pause")
+    func unstatedLimit() async throws {
+        let checker = try checker(XStandIn(faults: Array(repeating: PlatformResponse(status: 429, body: ""), count: 3)))
+        for seconds in [10.0, 20, 40] {
+            #expect(try await PlatformRun(checker, "open").failure == .wait(seconds: seconds))
+        }
+    }
+
     @Test("an error or a missing field inside a good answer is no verdict")
     func partialErrors() async throws {
         let checker = try checker(XStandIn())
