@@ -22,7 +22,7 @@ struct Dmcheck: AsyncParsableCommand {
             DMCHECK_TOKEN_FILE, or by the local data folder (--data, DMCHECK_DATA, ./dmcheck-data).
 
             Exit: 0 done; 1 refused or failed, with one line on standard error; 2 wrong usage.
-            """,
+            """.withUnbrokenCommands,
         version: ProgramVersion.text,
         groupedSubcommands: [
             CommandGroup(name: "One person's", subcommands: [CheckCommand.self, LoginCommand.self]),

@@ -8,7 +8,7 @@ struct CheckCommand: AsyncParsableCommand {
         commandName: "check", abstract: "Check the accounts of a spreadsheet or a link, and get a table of answers.",
         discussion: """
             dmcheck check people.csv -o answers.csv
-            dmcheck check people.xlsx --ask dm,followings -o answers.xlsx --graph follows.graphml
+            dmcheck check people.xlsx --ask dm,followings -o all.xlsx --graph net.graphml
             dmcheck check https://bsky.app/starter-pack/NAME/KEY -o people.xlsx
             dmcheck check https://bsky.app/profile/NAME/followers --only dm
             dmcheck check @eff.org @nature.com --details
@@ -21,7 +21,7 @@ struct CheckCommand: AsyncParsableCommand {
 
             Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, a group is not whole, or \
             nothing was written; 2 wrong usage.
-            """)
+            """.withUnbrokenCommands)
 
     @OptionGroup var source: DatasetSource
 

@@ -18,7 +18,7 @@ struct XLoginCommand: AsyncParsableCommand {
             refreshes it.
 
             \(policy)
-            """)
+            """.withUnbrokenCommands)
 
     private static let policy: String =
         "X's developer policy forbids several apps for one use case, working around rate limits, and passing more than "

@@ -8,7 +8,7 @@ struct RevertCommand: AsyncParsableCommand {
             Its observations in the period (by default all) no longer count. Earlier verdicts and relations come back, \
             and the users are checked again. The client can still take leases: quarantine it first. The cluster \
             finishes the job even if you interrupt this command. "dmcheck client unrevert ID" undoes it.
-            """)
+            """.withUnbrokenCommands)
 
     @Argument(help: "The client's id.")
     var id: String

@@ -43,7 +43,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
                 "discoverFor=" adds found users without marking them; maxDepth=0 adds none. \
                 "dmcheck service show NAME" lists all settings.
-                """)
+                """.withUnbrokenCommands)
 
         @Argument(help: "The service's name.")
         var name: String

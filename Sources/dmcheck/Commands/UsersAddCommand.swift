@@ -15,7 +15,7 @@ struct UsersAddCommand: AsyncParsableCommand {
 
             Known users are mixed into buckets to measure the clients. "--known dm" gives all users of the list that \
             verdict. "--known verdict" reads each user's verdict from the column or field named verdict.
-            """)
+            """.withUnbrokenCommands)
 
     @Argument(help: "A file of accounts; - for standard input.", completion: .file())
     var file: String?

@@ -9,7 +9,8 @@ struct WorkCommand: AsyncParsableCommand {
         discussion: """
             dmcheck work LINK
             dmcheck work
-            dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json --checker 'exec:python3 check.py'
+            dmcheck work --url https://HOST:7480 --ca ca.pem --profile me.json
+            dmcheck work LINK --checker 'exec:python3 check.py'
 
             Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data).
             With an operator's access to the node, the volunteer is vouched for, unless its checker is the demo.

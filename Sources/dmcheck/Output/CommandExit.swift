@@ -18,7 +18,7 @@ package struct CommandExit: Hashable, Sendable {
             self.init(standardOutput: "", standardError: "dmcheck: " + error.message.oneLine, code: 2)
         case let error as ExitCode: self.init(standardOutput: "", standardError: "", code: error.rawValue == 0 ? 0 : 1)
         default:
-            let message = Dmcheck.fullMessage(for: error)
+            let message = Dmcheck.fullMessage(for: error).replacing(String.noBreakSpace, with: " ")
             switch Dmcheck.exitCode(for: error) {
             case .success: self.init(standardOutput: message, standardError: "", code: 0)
             case .validationFailure: self.init(standardOutput: "", standardError: message, code: 2)
@@ -56,6 +56,19 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
 }
 
 extension String {
+    fileprivate static let noBreakSpace: String = "\u{A0}"
+
+    /// A help text in which no line ends inside a quoted command. ``CommandExit`` prints ordinary spaces again.
+    var withUnbrokenCommands: String {
+        split(separator: "\"", omittingEmptySubsequences: false)
+            .enumerated()
+            .map { place, part in
+                let isCommand: Bool = !place.isMultiple(of: 2) && part.hasPrefix("dmcheck ")
+                return isCommand ? String(part).replacing(" ", with: Self.noBreakSpace) : String(part)
+            }
+            .joined(separator: "\"")
+    }
+
     /// The text with its lines joined by blanks.
     fileprivate var oneLine: String {
         split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.joined(separator: " ")

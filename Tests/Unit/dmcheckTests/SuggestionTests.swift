@@ -22,6 +22,24 @@ struct SuggestionTests {
         #expect(ending.code == 2 && ending.standardError.contains(advice), "\(ending.standardError)")
     }
 
+    @Test("no help breaks a line inside a command")
+    func wholeCommands() async throws {
+        var commands: [[String]] = [[]]
+        var examples = 0
+        while let words = commands.popLast() {
+            let help = try #require(await CommandLineParsing.ending(of: words + ["--help"])).standardOutput
+            let listed = help.split(separator: "SUBCOMMANDS:").dropFirst().joined()
+            commands += listed.matches(of: /\n  ([a-z][a-z-]*)/).map { words + [String($0.1)] }
+            #expect(!help.contains(/"dmcheck[^"]*\n/), "\(words)")
+            #expect(!help.contains("\u{A0}"), "\(words)")
+            for block in help.split(separator: "\n\n") where block.hasPrefix("dmcheck ") {
+                examples += 1
+                #expect(block.split(separator: "\n").allSatisfy { $0.hasPrefix("dmcheck ") }, "\(block)")
+            }
+        }
+        #expect(examples >= 4)
+    }
+
     @Test("the help has the commands by who uses them")
     func groups() async throws {
         let help = try #require(await CommandLineParsing.ending(of: ["--help"])).standardOutput
