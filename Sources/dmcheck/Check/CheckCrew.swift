@@ -1,5 +1,6 @@
 import CheckClient
 import Foundation
+import Tables
 import Values
 
 import struct Checks.DatasetProgress
@@ -13,6 +14,8 @@ struct CheckCrew: Sendable {
     struct Ending: Sendable {
         /// The accounts for which a platform kept failing.
         var failed: Set<String> = []
+        /// The platforms on which only `--limit` can have left accounts out.
+        var limited: Set<Platform> = []
         /// Why answers are missing, and what to do.
         var remarks: [String] = []
         /// Why a platform could not be used, if none was.
@@ -24,15 +27,19 @@ struct CheckCrew: Sendable {
     private static let pollInterval: Duration = .milliseconds(100)
 
     private let command: CheckCommand
+    /// Names the column of accounts, so that a wrong choice shows before it costs time or money.
+    private let place: String
     private let socket: String
     private let progress: DatasetProgress
     private let platforms: [Platform]
 
     private var questions: [Question] { command.source.questions }
 
+    /// - Parameter column: the heading of the accounts, if they come from a file.
     /// - Throws: if the token for X cannot be used.
-    init(_ command: CheckCommand, socket: String, progress: DatasetProgress) throws {
+    init(_ command: CheckCommand, column: String?, socket: String, progress: DatasetProgress) throws {
         self.command = command
+        place = column.map { " in column \(TableError.quoted($0).shown())" } ?? ""
         self.socket = socket
         self.progress = progress
         platforms = Platform.allCases.filter { platform in
@@ -64,7 +71,7 @@ struct CheckCrew: Sendable {
             $0 + waiting(on: platform, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
         }
         let cost = Cost(
-            of: "checking \(waiting(on: platform)) accounts", reads: reads, on: platform,
+            of: "checking \(waiting(on: platform)) accounts\(place)", reads: reads, on: platform,
             remark: command.depth > 0 ? ", and with --depth many times that" : "")
         try cost.confirm(canAsk: command.source.file != "-")
     }
@@ -149,7 +156,7 @@ struct CheckCrew: Sendable {
         let runs: [Task<VolunteerOutcome, Never>] = volunteers.map { volunteer in Task { await volunteer.run() } }
         var failure: (any Error)?
         do {
-            var meter = ProgressMeter(isQuiet: command.json)
+            var meter = ProgressMeter(place: place, isQuiet: command.json)
             while volunteers.contains(where: \.isRunning) {
                 var loads: [(LoneVolunteer, Workload)] = []
                 for volunteer in volunteers {
@@ -196,6 +203,7 @@ struct CheckCrew: Sendable {
                 if failed.isEmpty { ending.unreachable = remark } else { isAnyUsable = true }
             } else {
                 isAnyUsable = true
+                if volunteer.limit != nil { ending.limited.insert(volunteer.platform) }
                 if !failed.isEmpty {
                     ending.remarks.append(
                         "\(volunteer.title) kept failing for some accounts; run the same command again later")

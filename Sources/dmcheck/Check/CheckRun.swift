@@ -35,7 +35,6 @@ struct CheckRun: Sendable {
         let input = try await CheckInput(source, scratchFolder: parent) { answers.count($0) }
         answers.finish()
         let job = Job(input: input, output: try await CheckOutput(command, input, of: file.origin), answers: answers)
-        if !command.json, file.origin.isFile { Terminal.printError(CheckSummary.choice(in: input.layout)) }
         let kept = try KeptWork(in: parent, contents: input.digest, terms: terms(of: input), isFresh: command.fresh)
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
@@ -87,8 +86,9 @@ struct CheckRun: Sendable {
         try await CheckCrew.prepare(for: command, socket: node.socket)
         let record: DatasetRecord = try await dataset(of: job, in: node.datasets)
         let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
-        let crew = try CheckCrew(command, socket: node.socket, progress: progress)
         var summary = CheckSummary(command, of: file, layout: job.input.layout, progress: progress)
+        let crew = try CheckCrew(
+            command, column: file.origin.isFile ? summary.column : nil, socket: node.socket, progress: progress)
         summary.isBrief = job.output.isForReading
         if !command.json, progress.accounts(where: \.isDone) > 0 {
             Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
@@ -107,7 +107,7 @@ struct CheckRun: Sendable {
             summary.remarks = ending.remarks
             summary.unreadLists = ending.unreadLists
             summary.advice = job.output.advice
-            try await write(job, record, from: node.datasets, failed: ending.failed, counting: &summary)
+            try await write(job, record, from: node.datasets, after: ending, counting: &summary)
             return summary
         }
         return summary
@@ -144,7 +144,7 @@ struct CheckRun: Sendable {
     }
 
     private func write(
-        _ job: Job, _ record: DatasetRecord, from access: DatasetAccess, failed: Set<String>,
+        _ job: Job, _ record: DatasetRecord, from access: DatasetAccess, after ending: CheckCrew.Ending,
         counting summary: inout CheckSummary
     ) async throws {
         Terminal.endProgress()
@@ -169,21 +169,26 @@ struct CheckRun: Sendable {
             guard var answered = found,
                 answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
             else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
-            let isFailed: Bool =
-                answered.answer.map { failed.contains($0.user.screenName.withoutVariant.folded.lowercased()) } ?? false
-            let isUnreached: Bool = answered.flags.contains(.notChecked) && command.source.limit != nil && !isFailed
-            if answered.answer == nil || isUnreached, let earlier = job.answers.answer(of: row) {
+            let name: ScreenName? = answered.answer?.user.screenName
+            let isFailed: Bool = name.map { ending.failed.contains($0.withoutVariant.folded.lowercased()) } ?? false
+            if isFailed, answered.answer?.flags.remove(.notChecked) != nil { answered.answer?.flags.insert(.failed) }
+            let isBeyondLimit: Bool =
+                answered.flags.contains(.notChecked) && name.map { ending.limited.contains($0.platform) } ?? false
+            var isEarlier: Bool = false
+            if answered.answer == nil || isBeyondLimit, let earlier = job.answers.answer(of: row) {
                 if graph != nil { summary.unreadLists += 1 }
                 summary.countKept(earlier, isNew: answered.answer == nil)
                 answered = AnswerRow(
                     ownCells: answered.ownCells, answer: earlier, profile: KeptAnswers.profile(of: row))
-            } else if isFailed, answered.answer?.flags.remove(.notChecked) != nil {
-                answered.answer?.flags.insert(.failed)
+            } else if file.group == nil, let completed = job.answers.completing(answered, from: row) {
+                answered = completed
+                isEarlier = true
             }
             if file.group != nil {
                 answered = GroupDownload.completed(answered, by: row, asksDM: source.questions.contains(.dm))
             }
-            summary.count(answered, isByID: row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false)
+            let isByID: Bool = row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
+            summary.count(answered, isByID: isByID, isEarlier: isEarlier)
             return answered
         }
         let place: OutputFile = try await self.place(for: job.input)

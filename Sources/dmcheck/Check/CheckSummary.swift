@@ -3,12 +3,17 @@ import Checks
 import Node
 import Tables
 
+import enum Values.Question
+import enum Values.Verdict
+
 /// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
 struct CheckSummary: Encodable, Sendable {
     let column: String
     let reading: FileReading
     private let group: GroupReport?
     private let isOfFile: Bool
+    private let columnNumber: Int
+    private let questions: [Question]
     /// Whether a person has the whole table before their eyes, so that counts would only repeat it.
     var isBrief: Bool = false
     private(set) var accounts: Int
@@ -28,6 +33,8 @@ struct CheckSummary: Encodable, Sendable {
     /// Rows with the answer that the file had already.
     private(set) var kept: Int = 0
     private var keptWithoutID: Int = 0
+    /// Rows that are flagged `failed` or `notChecked`, and have the answer that the file had.
+    private var notRenewed: Int = 0
     /// The hashes of their names, which take little memory.
     private var keptAccounts: Set<Int> = []
     /// The answered rows that have a name and an id, and those of them whose id is nobody's or has another name.
@@ -53,12 +60,10 @@ struct CheckSummary: Encodable, Sendable {
     init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, progress: DatasetProgress) {
         (group, isOfFile, withoutDetails) = (file.group, file.origin.isFile, command.source.details ? 0 : nil)
         (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
+        columnNumber = layout.accountColumn + 1
+        questions = command.source.questions
         accounts = progress.accounts()
         (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
-    }
-
-    static func choice(in layout: TableLayout) -> String {
-        "accounts are in column \(layout.accountColumn + 1), \"\(layout.headings[layout.accountColumn].shown())\""
     }
 
     private static let wrongIDs: String =
@@ -88,11 +93,14 @@ struct CheckSummary: Encodable, Sendable {
         }
     }
 
-    /// - Parameter isByID: the file has given the row a name and an id.
-    mutating func count(_ row: AnswerRow, isByID: Bool) {
+    /// - Parameters:
+    ///   - isByID: the file has given the row a name and an id.
+    ///   - isEarlier: the row has the file's answer, because the check has found none.
+    mutating func count(_ row: AnswerRow, isByID: Bool, isEarlier: Bool) {
         rows += 1
+        if isEarlier { notRenewed += 1 }
         for flag in row.flags { byFlag[flag.rawValue, default: 0] += 1 }
-        if isByID, row.answer?.checkedAt != nil {
+        if isByID, !isEarlier, row.answer?.checkedAt != nil {
             byID += 1
             if row.answer?.verdict == .nonexistent || !row.flags.isDisjoint(with: [.renamed, .nonexistent]) {
                 doubtfulByID += 1
@@ -102,7 +110,8 @@ struct CheckSummary: Encodable, Sendable {
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
         if row.answer?.showsProfile == true, row.profile?.followersCount == nil { withoutDetails? += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
-        if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, row.answer?.checkedAt == nil {
+        if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, isEarlier || row.answer?.checkedAt == nil
+        {
             uncheckedWithID += 1
         }
         if row.flags.contains(.listSkipped) { listSkipped += 1 }
@@ -125,41 +134,103 @@ struct CheckSummary: Encodable, Sendable {
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
         var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        if notRenewed > 0 { reasons.insert("the earlier answer and its date stay in \(notRenewed) of them", at: 0) }
         if let fault = group?.fault { reasons.append(fault) }
         if uncheckedWithID > 0, isOfFile {
             reasons.append("if a name has passed to another account, empty the id in its row")
         }
         throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
     }
+}
+
+/// The summary for people: the answer, then a line each for the other counts, the source and the files. Only what needs
+/// attention adds a line. Rows without an answer are left to the error message that follows.
+extension CheckSummary {
+    private typealias Fact = (name: String, value: String)
 
     private var text: String {
-        var facts: [(name: String, value: String)] = group?.facts ?? []
-        if isOfFile { facts += [("column of accounts", TableError.quoted(column))] + reading.sourceFacts }
-        facts += [("rows", "\(rows), with \(accounts) different accounts")]
-        facts += RowFilter.verdicts.compactMap { verdict in
-            byVerdict[verdict.name].map { ("  \(verdict.name)", "\($0)") }
+        let facts: [Fact] = countFacts + sourceFacts + fileFacts + warningFacts
+        return [questions.map(answer(to:)).joined(separator: "; "), TextTable.facts(facts)]
+            .filter { !$0.isEmpty }.joined(separator: "\n")
+    }
+
+    /// Whether several rows have one account.
+    private var hasRepeats: Bool { rows - invalid > accounts }
+
+    private func answer(to question: Question) -> String {
+        guard question == .dm else {
+            var coverage: Dataset.Coverage = byQuestion?[question]?.coverage ?? Dataset.Coverage()
+            // They are counted among the flags.
+            coverage.skippedLists = 0
+            let done: Int = byQuestion?[question]?.done ?? 0
+            return "\(question.rawValue) of \(Wording.count(done, "account")): \(coverage.text)"
         }
-        for flag in AnswerFlag.allCases {
-            guard let count = byFlag[flag.rawValue] else { continue }
-            let note: String = flag == .listSkipped ? " (to read them, give a higher --max-connections)" : ""
-            facts += [("  \(flag.rawValue)", "\(count)\(note)")] + (flag == .invalid ? reading.invalidFacts : [])
+        let answered: Int = byVerdict.values.reduce(0, +)
+        guard answered > 0 else { return "no account has a verdict" }
+        let open: Int = byVerdict[Verdict.dm.name] ?? 0
+        return "\(open) of \(Wording.count(answered, hasRepeats ? "row" : "account")) "
+            + "\(open == 1 ? "accepts" : "accept") direct messages"
+    }
+
+    /// The other verdicts and the flags, in one line.
+    private var countFacts: [Fact] {
+        let others: [String] = RowFilter.verdicts.filter { $0 != .dm && questions.contains(.dm) }
+            .compactMap { verdict in byVerdict[verdict.name].map { "\($0) \(verdict.name)" } }
+        let flags: [String] = AnswerFlag.allCases.compactMap { flag in
+            guard let count = byFlag[flag.rawValue], flag != .notChecked, flag != .failed else { return nil }
+            if flag == .invalid { return reading.invalidCells > 0 ? nil : "\(count) invalid (empty)" }
+            return "\(count) \(flag.rawValue)" + (flag == .listSkipped ? " (give a higher --max-connections)" : "")
         }
-        if kept > 0 { facts.append(("kept", "\(kept) rows have the answers and dates that the file had")) }
-        if let count = withoutDetails, count > 0 { facts.append(("details", "missing in \(count) rows")) }
+        let keptRows: String =
+            "\(kept == 1 ? "1 row has" : "\(kept) rows have") the answers and dates that the file had"
+        return Self.line(of: [
+            ("others", others.joined(separator: ", ")), ("flags", flags.joined(separator: ", ")),
+            ("kept", kept > 0 ? keptRows : ""),
+        ])
+    }
+
+    private var sourceFacts: [Fact] {
+        var parts: [String?] = group.map { [$0.title] + $0.omissions } ?? []
+        if isOfFile {
+            parts = [
+                "column \(columnNumber) \(TableError.quoted(column))",
+                reading.idColumn.map { "ids from \(TableError.quoted($0))" },
+                reading.sheet.map { "sheet \(TableError.quoted($0))" }, reading.encoding,
+            ]
+        }
+        if hasRepeats { parts.append(Wording.count(accounts, "different account")) }
+        return Self.line(of: [("read", parts.compactMap(\.self).joined(separator: ", "))])
+    }
+
+    private var fileFacts: [Fact] {
+        let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
+        return Self.line(of: [("answers", output ?? ""), ("graph", edges ?? ""), ("note", advice ?? "")])
+    }
+
+    private var warningFacts: [Fact] {
+        var facts: [Fact] = isOfFile ? reading.omissionFacts : []
+        if reading.invalidCells > 0 {
+            let cells: [String] = reading.firstInvalid.map { "row \($0.line) \(TableError.quoted($0.value))" }
+            let empty: String = reading.emptyCells > 0 ? "\(Wording.count(reading.emptyCells, "empty cell")), and " : ""
+            let more: String = reading.invalidCells > cells.count ? ", ..." : ""
+            let others: String = "\(Wording.count(reading.invalidCells, "cell")) without an account"
+            facts.append(("invalid", "\(empty)\(others): \(cells.joined(separator: ", "))\(more)"))
+        }
+        if let count = withoutDetails, count > 0 {
+            facts.append(("details", "missing in \(Wording.count(count, "row"))"))
+        }
         if keptWithoutID > 0 {
-            facts.append(
-                (
-                    "",
-                    "nobody was found for \(keptWithoutID) of them; if you have corrected such a name, empty its checkedAt"
-                ))
+            let remedy: String = "if you have corrected such a name, empty its checkedAt"
+            facts.append(("note", "nobody was found for \(keptWithoutID) of the kept rows; \(remedy)"))
         }
-        facts +=
-            byQuestion?.lines(ofAccounts: accounts - keptAccounts.count).map { ("question \($0.question)", $0.text) }
-            ?? []
-        if let output { facts.append(("answers", output)) }
-        if let graph, let follows { facts.append(("graph", "\(graph), with \(follows) follows")) }
-        if let advice { facts.append(("note", advice)) }
         if let warning { facts.append(("warning", warning)) }
-        return TextTable.facts(facts)
+        return facts
+    }
+
+    /// Joins the facts that are not empty, under the name of the first.
+    private static func line(of facts: [Fact]) -> [Fact] {
+        let given: [Fact] = facts.filter { !$0.value.isEmpty }
+        guard let first = given.first else { return [] }
+        return [(first.name, first.value + given.dropFirst().map { "; \($0.name): \($0.value)" }.joined())]
     }
 }

@@ -7,7 +7,7 @@ import struct CheckClient.AccountProfile
 /// Which answers of an earlier answer table a check keeps, with their dates.
 ///
 /// It keeps those that are younger than `--max-age`, and all that a group's pages have given. With `--limit`, the rows without an answer are asked first, then
-/// those with the oldest, and the rest is kept.
+/// those with the oldest, and the rest is kept. A row that is `failed` or `notChecked` keeps its answer beside that flag.
 struct KeptAnswers: Sendable {
     private let questions: [Question]
     private let needsDetails: Bool
@@ -81,8 +81,45 @@ struct KeptAnswers: Sendable {
         row.earlier?.details.flatMap(AccountProfile.init(cells:))
     }
 
+    /// A row that is flagged `failed` or `notChecked`, with what the file had in place of what is missing; `nil` for other
+    /// rows, and if the file adds nothing.
+    func completing(_ checked: AnswerRow, from row: TableRow) -> AnswerRow? {
+        let gaps: Set<AnswerFlag> = [.notChecked, .failed]
+        guard var answer = checked.answer, !answer.flags.isDisjoint(with: gaps), let earlier = Self.statement(of: row)
+        else { return nil }
+        if answer.checkedAt == nil {
+            let flags: Set<AnswerFlag> = answer.flags.intersection(gaps).union(earlier.flags.subtracting(gaps))
+            answer = earlier
+            answer.flags = flags
+        } else if questions.contains(.dm), answer.verdict == nil, earlier.verdict != nil {
+            // A list was read, and only the verdict is missing.
+            answer.verdict = earlier.verdict
+            answer.since = earlier.since
+            answer.previousVerdict = earlier.previousVerdict
+            answer.checkedAt = earlier.checkedAt
+            answer.flags.formUnion(earlier.flags.intersection([.followingOnly, .conditional, .demo]))
+        } else {
+            return nil
+        }
+        let profile: AccountProfile? = checked.answer?.checkedAt == nil ? Self.profile(of: row) : checked.profile
+        return AnswerRow(ownCells: checked.ownCells, answer: answer, profile: profile)
+    }
+
     /// What the row says about its account; `nil` unless that answers every question.
     func answer(of row: TableRow) -> AccountAnswer? {
+        guard let answer = Self.statement(of: row) else { return nil }
+        let isWhole: Bool = questions.allSatisfy { question in
+            switch question {
+            case .dm: answer.verdict != nil
+            case .followings: row.earlier?.followings != nil
+            case .followers: row.earlier?.followers != nil
+            }
+        }
+        return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo]) ? answer : nil
+    }
+
+    /// What the row says about its account, if it has a date.
+    private static func statement(of row: TableRow) -> AccountAnswer? {
         guard let user = row.user, let earlier = row.earlier, earlier.onlyForID.isEmpty,
             let checkedAt = Timestamp(earlier.checkedAt)
         else { return nil }
@@ -96,13 +133,6 @@ struct KeptAnswers: Sendable {
         (answer.followings, answer.followers) = (
             earlier.followings.flatMap { Int($0) }, earlier.followers.flatMap { Int($0) }
         )
-        let isWhole: Bool = questions.allSatisfy { question in
-            switch question {
-            case .dm: answer.verdict != nil
-            case .followings: earlier.followings != nil
-            case .followers: earlier.followers != nil
-            }
-        }
-        return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo]) ? answer : nil
+        return answer
     }
 }

@@ -25,8 +25,9 @@ final class LoneVolunteer: Sendable {
 
     let platform: Platform
     let checker: PersistentChecker
+    /// `--limit`, if the platform charges.
+    let limit: Int?
     private let terms: PlatformTerms
-    private let limit: Int?
     private let pace: Double
     private let readsLists: Bool
     private let isQuiet: Bool

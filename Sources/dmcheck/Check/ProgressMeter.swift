@@ -7,13 +7,18 @@ struct ProgressMeter {
     /// A log gets a line for each tenth of the work, once a check has taken this many seconds.
     private static let secondsUntilLog: Double = 5
 
+    /// Where the accounts come from, as words that follow "answers".
+    private let place: String
     private let isQuiet: Bool
     private let began: ContinuousClock.Instant = .now
     private var loggedTenths: Int = 0
     /// The share of the answers that earlier runs have found.
     private var earlierShare: Double?
 
-    init(isQuiet: Bool) { self.isQuiet = isQuiet }
+    init(place: String, isQuiet: Bool) {
+        self.place = place
+        self.isQuiet = isQuiet
+    }
 
     mutating func show(_ loads: [(volunteer: LoneVolunteer, load: Workload)]) {
         let elapsed: Double = (ContinuousClock.now - began) / .seconds(1)
@@ -30,7 +35,7 @@ struct ProgressMeter {
         let earlier: Double = earlierShare ?? Double(sum.finished) / Double(max(1, sum.finished + sum.unfinished))
         earlierShare = earlier
         let percent = Int(100 * (earlier + (1 - earlier) * done / max(1, done + left)))
-        var line: String = "\(percent) %  \(sum.finished) of \(sum.finished + sum.unfinished) answers"
+        var line: String = "\(percent) %  \(sum.finished) of \(sum.finished + sum.unfinished) answers\(place)"
         if !times.contains(nil), let seconds = times.compactMap(\.self).max() {
             line += ", about \(Wording.duration(seconds: seconds)) left"
         }

@@ -64,13 +64,19 @@ extension Dataset {
 extension FileReading {
     /// Where the accounts come from, and what is left out.
     var sourceFacts: [(name: String, value: String)] {
-        let others: String = otherSheets.map(TableError.quoted).joined(separator: ", ")
         let facts: [(name: String, value: String?)] = [
             ("column of ids", idColumn.map(TableError.quoted)), ("sheet", sheet.map(TableError.quoted)),
-            ("not read", others.isEmpty ? nil : "the rows of other sheets: \(others); --sheet chooses one"),
             ("encoding", encoding),
         ]
-        return facts.compactMap { fact in fact.value.map { (fact.name, $0) } } + remarks.map { ("ids", $0) }
+        return facts.compactMap { fact in fact.value.map { (fact.name, $0) } } + omissionFacts
+    }
+
+    /// The sheets and ids that are not used.
+    var omissionFacts: [(name: String, value: String)] {
+        let others: String = otherSheets.map(TableError.quoted).joined(separator: ", ")
+        let sheets: [(name: String, value: String)] =
+            others.isEmpty ? [] : [("not read", "the rows of other sheets: \(others); --sheet chooses one")]
+        return sheets + remarks.map { ("ids", $0) }
     }
 
     /// The rows without an account. They stand below their count.

@@ -25,12 +25,17 @@ struct GroupReport: Encodable, Sendable {
     private static let titleLength: Int = 50
 
     var facts: [(name: String, value: String)] {
+        [("group", title), ("members", (["\(members) read"] + omissions).joined(separator: ", "))]
+    }
+
+    /// The members that have no row.
+    var omissions: [String] {
         let gone: Int = (expected ?? 0) - members - hidden
         let notes: [String?] = [
-            "\(members) read", hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
+            hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
             gone > 0 && fault == nil ? "\(gone) more are counted but not shown, as gone or blocked accounts are" : nil,
         ]
-        return [("group", title), ("members", notes.compactMap(\.self).joined(separator: ", "))]
+        return notes.compactMap(\.self)
     }
 
     /// Why its table is not the whole group, and what to do; `nil` if it is.

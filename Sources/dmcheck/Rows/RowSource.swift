@@ -39,6 +39,20 @@ enum RowSource: Hashable, Sendable {
     var isFile: Bool { if case .file = self { true } else { false } }
     var isNames: Bool { if case .names = self { true } else { false } }
 
+    /// The endings of tables, which make a file's name look like a Bluesky handle.
+    private static let fileEndings: Set<String> = [
+        "csv", "tsv", "tab", "txt", "json", "jsonl", "ndjson", "gz", "xls", "xlsx", "xlsm", "ods", "numbers",
+    ]
+
+    /// The failure for a file that does not exist, and whose name may be an account's.
+    var missingAtSign: CommandFailure? {
+        guard case .file(let path) = self, !FileManager.default.fileExists(atPath: path),
+            ScreenName(path) != nil || path.hasPrefix("did:"),
+            !Self.fileEndings.contains(URL(filePath: path).pathExtension.lowercased())
+        else { return nil }
+        return CommandFailure("cannot read \(path): there is no such file; if you mean the account, write @\(path)")
+    }
+
     /// The page of a post, or a profile's tab, does not say whether its owner or a group is meant.
     private static func isAccount(_ text: String) -> Bool {
         guard !text.hasPrefix("@") else { return true }

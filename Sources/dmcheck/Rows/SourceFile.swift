@@ -19,6 +19,7 @@ struct SourceFile: Sendable {
     ///   - isFresh: forgets what earlier runs have read.
     init(_ source: DatasetSource, withAnswers: Bool, isFresh: Bool = false, isQuiet: Bool) async throws {
         (self.source, origin) = (source, try source.rows)
+        if let failure = origin.missingAtSign { throw failure }
         guard !origin.isFile else { return }
         let terms: [String] = ["rows", "\(withAnswers)", "\(source.details)"]
         let kept = try KeptWork(

@@ -46,7 +46,7 @@ extension RealNodes {
             }
 
             /// Words with a dot are files in the folder.
-            func start(_ line: String) throws -> CommandRun.Started {
+            func start(_ line: String, environment: [String: String] = [:]) throws -> CommandRun.Started {
                 let words = line.split(separator: " ").map { $0.contains(".") ? path(String($0)) : String($0) }
                 let base = "http://127.0.0.1:\(port)"
                 return try CommandRun.Started(
@@ -54,7 +54,7 @@ extension RealNodes {
                     environment: [
                         "DMCHECK_BLUESKY_URL": base, "DMCHECK_X_URL": base, "DMCHECK_BLUESKY_RATE": "1000",
                         "XDG_STATE_HOME": path("state"),
-                    ])
+                    ].merging(environment) { $1 })
             }
 
             @discardableResult
@@ -189,6 +189,91 @@ extension RealNodes {
                 try await desk.check("in.csv -o out.csv --max-age 1d")
                 #expect(desk.asked.dropFirst(before) == ["c.example"])
                 #expect(try desk.table("out.csv", "verdict", "previousVerdict") == ["dm", "non_dm", ""])
+            }
+        }
+
+        @Test("the summary of a clean run begins with the answer, and says each thing once")
+        func summary() async throws {
+            let settings = ["a.example": "all", "b.example": "following", "c.example": "none"]
+            try await Desk.with(settings, follows: ["a.example": ["b.example"]]) { desk in
+                try desk.write("Name,Bluesky\nAnn,a.example\nBob,b.example\nCy,c.example\nDi,\n", to: "in.csv")
+                let said = try await desk.check("in.csv -o out.csv --ask dm,followings --graph g.csv").errorOutput
+                #expect(
+                    said.replacing(desk.folder + "/", with: "") == """
+                        1 of 3 accounts accepts direct messages; followings of 3 accounts: 1 of 1 entries read
+                        others   2 non_dm; flags: 1 invalid (empty), 1 followingOnly
+                        read     column 2 "Bluesky", UTF-8
+                        answers  out.csv; graph: g.csv, with 1 follow
+
+                        """)
+            }
+        }
+
+        @Test("a row that fails or is not checked keeps its verdict and date, and is asked about again")
+        func keepsEarlier() async throws {
+            let settings = ["a.example": "all", "b.example": "following", "user1": "all"]
+            try await Desk.with(settings) { desk in
+                try desk.write("handle\na.example\nb.example\n@user1\n", to: "in.csv")
+                try desk.write("token", to: "x.token")
+                try await desk.check("in.csv -o in.csv --details --checker-token-file x.token --limit 1")
+                let columns = { try desk.table("in.csv", "accountID", "verdict", "checkedAt", "followersCount") }
+                let before = try columns()
+
+                try desk.set(settings.merging(["a.example": "none", "b.example": "broken"]) { $1 })
+                // The second run reads the flags that the first has written.
+                for options in ["--limit 1", "--fresh --max-age 1d"] {
+                    try await desk.check("in.csv -o in.csv --details \(options)", status: 1)
+                    #expect(try columns().dropFirst() == before.dropFirst())
+                    #expect(
+                        try desk.table("in.csv", "verdict", "previousVerdict", "flags") == [
+                            "non_dm dm", "non_dm failed followingOnly", "dm notChecked",
+                        ])
+                }
+            }
+        }
+
+        @Test("without a network it names the cause, and leaves an answer table as it is")
+        func noNetwork() async throws {
+            try await Desk.with(["a.example": "all"]) { desk in
+                try desk.write("handle\na.example\n", to: "in.csv")
+                try await desk.check("in.csv -o in.csv")
+                let before = try desk.table("in.csv", "verdict", "checkedAt", "flags")
+                let nobody = ["DMCHECK_BLUESKY_URL": "http://127.0.0.1:\(desk.port + 1)"]
+                let run = try await desk.start("in.csv -o in.csv", environment: nobody).ended()
+                #expect(run.status == 1)
+                #expect(run.errorOutput.contains("connection refused; check the network"))
+                #expect(try desk.table("in.csv", "verdict", "checkedAt", "flags") == before)
+            }
+        }
+
+        @Test("a name look-up that takes five seconds still connects")
+        func slowLookUp() async throws {
+            try await Desk.with(["a.example": "all"]) { desk in
+                try desk.write("handle\na.example\n", to: "in.csv")
+                try desk.write(
+                    """
+                    #define _GNU_SOURCE
+                    #include <dlfcn.h>
+                    #include <unistd.h>
+                    typedef int LookUp(const char *, const char *, const void *, void *);
+                    int getaddrinfo(const char *host, const char *port, const void *hints, void *result) {
+                        if (host && host[0] == 'l') usleep(5200000);
+                        return ((LookUp *)dlsym(RTLD_NEXT, "getaddrinfo"))(host, port, hints, result);
+                    }
+                    """, to: "slow.c")
+                let compiler = try CommandRun.Started(
+                    ["-shared", "-fPIC", "-o", desk.path("slow.so"), desk.path("slow.c")], of: "clang",
+                    scratch: desk.folder, environment: [:])
+                try #require(await compiler.ended().status == 0)
+                let inherited = ProcessInfo.processInfo.environment
+                let environment = [
+                    "DMCHECK_BLUESKY_URL": "http://localhost:\(desk.port)",
+                    "LD_PRELOAD": "\(desk.path("slow.so")) \(inherited["LD_PRELOAD"] ?? "")",
+                    "ASAN_OPTIONS": "\(inherited["ASAN_OPTIONS"] ?? ""):verify_asan_link_order=0",
+                ]
+                let run = try await desk.start("in.csv -o out.csv", environment: environment).ended()
+                try #require(run.status == 0, "\(run.errorOutput)")
+                #expect(try desk.table("out.csv", "verdict") == ["dm"])
             }
         }
 

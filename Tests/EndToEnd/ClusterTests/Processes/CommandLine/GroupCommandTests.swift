@@ -200,6 +200,17 @@ extension RealNodes {
             }
         }
 
+        @Test("a name without its @ is told so, and a missing file is not")
+        func missingAtSign() async throws {
+            try await Desk.with { desk in
+                let (name, file) = (
+                    try await desk.run("check m1.example", status: 1), try await desk.run("check m1.csv", status: 1)
+                )
+                #expect(name.said.contains("write @m1.example"))
+                #expect(!file.said.contains("@"))
+            }
+        }
+
         @Test("bios are not written into a code page, and that is told before any look-up")
         func codePage() async throws {
             try await Desk.with { desk in
