@@ -28,6 +28,21 @@ extension Dataset {
         }
     }
 
+    /// Accounts by whether a sender can begin a conversation with them. Those for which it is not known are in neither count.
+    public struct ByCanWrite: Model {
+        /// A sender can.
+        public var yes: Int = 0
+        /// No sender can.
+        public var no: Int = 0
+
+        package static let schemaName: String = "DatasetByCanWrite"
+        package init() {}
+
+        package mutating func count(_ canWrite: Bool?, times: Int = 1) {
+            if canWrite == true { yes += times } else if canWrite == false { no += times }
+        }
+    }
+
     /// The accounts of a dataset, by how far one question is.
     public struct QuestionProgress: Model {
         /// Those that have its answer.

@@ -9,7 +9,7 @@ package struct ViewDataset: APIOperation {
         .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
-    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
     @QueryItem(note: "only the rows with all these flags, with commas") package var flags: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
     @QueryItem(.length(0...1000), note: "only the rows with this text in an own cell, a name or a bio")
@@ -66,6 +66,7 @@ package struct DatasetView: Model {
         package var value: String?
         package var rows: Int = 0
         package var byVerdict: [String: Int] = [:]
+        package var byCanWrite: Dataset.ByCanWrite?
 
         package static let schemaName: String = "DatasetViewGroup"
         package static let schemaNote: String = "value: absent for the sum of all further values"
@@ -104,6 +105,7 @@ package struct DatasetNetwork: Model {
         package var name: String = ""
         package var accountID: String?
         package var verdict: String?
+        package var canWrite: String?
         package var followers: Int?
         package var hasSkippedList: Bool?
         package var followedBy: Int = 0
@@ -152,7 +154,7 @@ package struct DatasetCurve: Model {
 
 package struct DatasetWaits: Model {
     package enum Reason: String, Sendable {
-        case noVolunteer, paused, noService, unconfirmed, behind
+        case noVolunteer, paused, noService, unconfirmed, behind, noVouchedVolunteer, sender, source
     }
 
     package struct Wait: Model {
@@ -160,9 +162,12 @@ package struct DatasetWaits: Model {
         package var platform: String = ""
         package var accounts: Int = 0
         package var service: String?
+        package var text: String?
 
         package static let schemaName: String = "DatasetWait"
-        package static let schemaNote: String = "reason: noVolunteer, paused, noService, unconfirmed or behind"
+        package static let schemaNote: String =
+            "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
+            + "sender (one cannot be used) or source (the group was not read whole)"
         package init() {}
     }
 

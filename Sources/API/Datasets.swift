@@ -21,6 +21,8 @@ package struct AddDataset: APIOperation {
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
     @QueryItem(note: ChangeDataset.detailsNote) package var details: Bool = false
+    @QueryItem(.length(1...4000), note: ChangeDataset.fromNote) package var from: String? = nil
+    @QueryItem(.length(1...1000), note: ChangeDataset.sourceNote) package var source: String? = nil
 
     package init(name: String = "") { self.name = name }
 }
@@ -31,6 +33,9 @@ package struct ChangeDataset: APIOperation {
     static let maxAgeNote: String = "older answers are asked again; by default 7 days on Bluesky, and none on X"
     static let everyNote: String = "the cluster rechecks it once in each such period; 0, the default, is never"
     static let detailsNote: String = "keep each account's displayName, bio, counts and createdAt; false erases them"
+    static let fromNote: String =
+        "who will write: up to \(CommonLimits.senders) accounts on Bluesky, with commas; none removes them"
+    static let sourceNote: String = "the address of a group on Bluesky, which each recheck reads again; none removes it"
 
     package static let endpoint: Endpoint<Dataset> = Endpoint(
         Self(), .PATCH, "/v1/datasets/{name}", "Change a dataset's terms, and queue what they want",
@@ -42,6 +47,11 @@ package struct ChangeDataset: APIOperation {
     @Field(.range(0...Int(Int32.max)), note: ChangeDataset.maxAgeNote) package var maxAgeSeconds: Int? = nil
     @Field(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
     @Field(note: ChangeDataset.detailsNote) package var details: Bool? = nil
+    @Field(.length(1...4000), note: ChangeDataset.fromNote) package var from: String? = nil
+    @Field(.length(1...1000), note: ChangeDataset.sourceNote) package var source: String? = nil
+
+    /// A change with no field set.
+    package static var empty: ChangeDataset { ChangeDataset() }
 }
 
 package struct ExportDatasetChanges: APIOperation {
@@ -88,7 +98,7 @@ package struct ExportDataset: APIOperation {
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
     @QueryItem(note: "csv if not given") package var format: TableFormat? = nil
-    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
 }
 
@@ -97,7 +107,7 @@ package struct ListDatasetRows: APIOperation {
         Self(), .GET, "/v1/datasets/{name}/rows", "The rows of the answer table", access: .operator,
         answers: .json(200, "A page of rows, which can be short"), problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
-    @QueryItem(note: "only the rows with these verdicts, with commas") package var only: String? = nil
+    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
     @QueryItem(note: "only the rows with this text in an own cell, in any letter case") package var q: String? = nil
 }
@@ -146,7 +156,7 @@ extension Call {
     /// The rows of a dataset's answer table.
     ///
     /// - Parameters:
-    ///   - only: Keeps the rows with these verdicts.
+    ///   - only: Keeps the rows with these verdicts. `canWrite` keeps those that a sender can write to.
     ///   - changedSince: Keeps the rows whose verdict has changed since this time (RFC 3339).
     ///   - containing: Keeps the rows with this text in one of the dataset's own cells.
     public static func datasetRows(
@@ -182,6 +192,22 @@ extension Call {
         let change = ChangeDataset(
             ask: ask?.joined(separator: ","), maxConnections: maxConnections, maxAgeSeconds: maxAgeSeconds,
             everySeconds: everySeconds, details: details)
+        return changeDataset(name, change)
+    }
+
+    /// Says who will write, so that the dataset's table gets `canWrite`. An empty list removes the senders.
+    ///
+    /// - Parameter senders: Up to ten accounts on Bluesky.
+    public static func setSenders(_ senders: [String], of dataset: String) -> Self where Answer == Dataset {
+        changeDataset(dataset, ChangeDataset(from: senders.isEmpty ? "none" : senders.joined(separator: ",")))
+    }
+
+    /// Sets the address of the group on Bluesky that each recheck reads again. `nil` removes it.
+    public static func setSource(_ link: String?, of dataset: String) -> Self where Answer == Dataset {
+        changeDataset(dataset, ChangeDataset(source: link ?? "none"))
+    }
+
+    package static func changeDataset(_ name: String, _ change: ChangeDataset) -> Self where Answer == Dataset {
         var call = Self(change, waitSeconds: secondsForAllRows) { $0.$name = name }
         call.body = call.body ?? [String: Int]()
         return call
@@ -243,6 +269,14 @@ public struct Dataset: Model {
     public var waiting: Int = 0
     /// Accounts by their current verdict.
     @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
+    /// The senders by their present names; `nil` if it has none.
+    public var from: [String]?
+    /// Accounts by whether a sender can write to them; `nil` if it has no senders.
+    public var byCanWrite: ByCanWrite?
+    /// The address of the group that each recheck reads again.
+    public var source: String?
+    /// When that group was last read.
+    public var sourceReadAt: Date?
     /// Sentences that say why work does not move, and what to do.
     public var waitingFor: [String] = []
     /// Longer lists are skipped.

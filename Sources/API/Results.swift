@@ -76,6 +76,11 @@ public struct CheckResult: Hashable, Sendable {
             "hidden", .optional(.integer), .range(0...Int(Int32.max)),
             note: "the accounts that a list leaves out because they have opted out; on the row that completes it, "
                 + "only under a lease with takesCounts"),
+        FieldDescription(
+            "ties", .optional(.integer), .range(0...3),
+            note:
+                "only within dmcheck check, on X: 1 if the account follows the token's owner, plus 2 if the owner follows it"
+        ),
     ]
 
     /// The maximum size of a note.

@@ -100,6 +100,16 @@ package enum Limits {
     package static let uploadSeconds: Int = 900
     /// Bytes of rows at which one step or one answer ends.
     static let datasetBytesPerStep: Int = 256 * 1024
+    /// How long a private lease lasts without a report. So the work of a volunteer that dies is free within a minute.
+    package static let privateLeaseSeconds: Int = 60
+    /// The requests that a lease on ties takes, unless there are more senders. That is a second at Bluesky's pace.
+    static let requestsPerTieLease: Int = 10
+    /// How long accounts that do not fill a request for ties wait for further ones.
+    static let tieBatchSeconds: Int = 10
+    /// How often a volunteer may report that the platform fails for an account's ties.
+    static let tieAttempts: Int = 3
+    /// After this time, a sender that was gone or had opted out is looked up again.
+    static let senderRetrySeconds: Int = 900
 
     // MARK: Accounts
 

@@ -122,6 +122,8 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var followings: String?, followers: String?
     /// The cells of ``AnswerColumn/details``, if the table has them.
     package var details: [String]?
+    /// The same for ``AnswerColumn/reach``.
+    package var reach: [String]?
 
     package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
     {

@@ -2,24 +2,28 @@ import Coding
 
 /// A column that an answer table adds to its owner's. The raw value is the heading, and the cases are in the table's order.
 package enum AnswerColumn: String, Sendable, CaseIterable {
-    case accountID, currentName, verdict, followings, followers, checkedAt, changedAt, previousVerdict, flags
+    case accountID, currentName, verdict, canWrite, why, via, followsYou, youFollow, followings, followers
+    case checkedAt, changedAt, previousVerdict, flags
     case displayName, bio, followersCount, followingsCount, postsCount, createdAt
 
     /// When a table has a column.
     package enum Condition: Hashable, Sendable {
         case always
         case asked(Question)
+        case senders
         case details
     }
 
     /// Stands before a heading that the owner's columns have too.
     package static let prefix: String = "dmcheck_"
     package static let details: [AnswerColumn] = allCases.filter { $0.condition == .details }
+    package static let reach: [AnswerColumn] = allCases.filter { $0.condition == .senders }
 
     package var condition: Condition {
         switch self {
         case .accountID, .currentName, .checkedAt, .flags: .always
         case .verdict, .changedAt, .previousVerdict: .asked(.dm)
+        case .canWrite, .why, .via, .followsYou, .youFollow: .senders
         case .followings: .asked(.followings)
         case .followers: .asked(.followers)
         case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: .details
@@ -33,6 +37,8 @@ package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy 
     /// What a list's check found, if the question `dm` was not asked.
     case protected, suspended, nonexistent
     case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
+    /// How the row stands to the group that its table follows. `added` is a row that the owner has typed in.
+    case new, left, added
 }
 
 extension Set<AnswerFlag> {

@@ -49,4 +49,10 @@ package enum CommonLimits {
     package static let longestList: Int = 1_000_000
     /// The age beyond which a new dataset asks again by default where that is free. About 0.2 % of the verdicts change in it.
     package static let datasetMaxAgeSeconds: Int = 7 * 86_400
+    /// The senders of a check or a dataset. Each costs one request for ``tiesPerRequest`` accounts.
+    package static let senders: Int = 10
+    /// The accounts whose ties with one sender Bluesky tells in one request.
+    package static let tiesPerRequest: Int = 30
+    /// The characters of a note about a row.
+    package static let rowNoteLength: Int = 2000
 }

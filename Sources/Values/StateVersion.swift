@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 8
+    package static let newest: UInt32 = 9
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -40,4 +40,6 @@ package enum StateVersion {
     package static let typedCauses: UInt32 = 8
     /// From this version on, a user that keeps its id after a revert leaves the count of `possiblyRenamed`.
     package static let keptAccounts: UInt32 = 8
+    /// Added the senders, the ties, the group and the notes of a dataset.
+    package static let reach: UInt32 = 9
 }

@@ -78,6 +78,9 @@ package actor PersistentChecker: Checker {
         self.hasReachedPlatform = hasReachedPlatform
     }
 
+    /// The checker that it wraps, if that is Bluesky's.
+    package nonisolated var bluesky: BlueskyChecker? { base as? BlueskyChecker }
+
     package func close() async { await base.close() }
 
     package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {

@@ -28,23 +28,32 @@ package struct BlueskyGroups: GroupSource {
         switch group {
         case .followers(let actor):
             let owner: ActorProfile = try await owner(actor)
-            return found(.followers(id: owner.did), "followers of \(owner.name ?? owner.did)", owner.followersCount)
+            return found(
+                .followers(id: owner.did), "followers of \(owner.name ?? owner.did)", owner.followersCount,
+                as: .followers(of: owner.did))
         case .followings(let actor):
             let owner: ActorProfile = try await owner(actor)
-            return found(.followings(id: owner.did), "follows of \(owner.name ?? owner.did)", owner.followsCount)
+            return found(
+                .followings(id: owner.did), "follows of \(owner.name ?? owner.did)", owner.followsCount,
+                as: .followings(of: owner.did))
         case .list(let actor, let key):
             struct Answer: Decodable { let list: ListView }
             // With a handle in it, the address of a list finds nothing.
-            let uri: String = "at://\(try await owner(actor ?? "").did)/app.bsky.graph.list/\(key)"
+            let id: String = try await owner(actor ?? "").did
+            let uri: String = "at://\(id)/app.bsky.graph.list/\(key)"
             let list: ListView = try await get(Answer.self, "graph.getList", [("list", uri), ("limit", "1")]).list
-            return found(.list(id: uri), list.name?.value ?? "list \(key)", list.listItemCount)
+            return found(
+                .list(id: uri), list.name?.value ?? "list \(key)", list.listItemCount, as: .list(owner: id, key: key))
         case .pack(let actor, let key):
             struct Pack: Decodable { let list: ListView? }
             struct Answer: Decodable { let starterPack: Pack }
-            let uri: String = "at://\(try await owner(actor).did)/app.bsky.graph.starterpack/\(key)"
+            let id: String = try await owner(actor).did
+            let uri: String = "at://\(id)/app.bsky.graph.starterpack/\(key)"
             guard let list = try await get(Answer.self, "graph.getStarterPack", [("starterPack", uri)]).starterPack.list
             else { throw GroupRefusal("the starter pack is there, but the list of its members was deleted") }
-            return found(.list(id: list.uri), list.name?.value ?? "starter pack \(key)", list.listItemCount)
+            return found(
+                .list(id: list.uri), list.name?.value ?? "starter pack \(key)", list.listItemCount,
+                as: .pack(owner: id, key: key))
         case .shortLink(let code): return try await find(pack(behind: code))
         }
     }
@@ -70,8 +79,13 @@ package struct BlueskyGroups: GroupSource {
         return GroupPage(members: members, next: page.cursor == "" ? nil : page.cursor)
     }
 
-    private func found(_ source: FoundGroup.Source, _ title: String, _ size: Int?) -> FoundGroup {
-        FoundGroup(source: source, title: title, size: size, lookups: 1, pageSize: BlueskyPlatform.terms.usersPerPage)
+    private func found(_ source: FoundGroup.Source, _ title: String, _ size: Int?, as kind: AccountGroup.Kind)
+        -> FoundGroup
+    {
+        var group = FoundGroup(
+            source: source, title: title, size: size, lookups: 1, pageSize: BlueskyPlatform.terms.usersPerPage)
+        group.address = BlueskyPlatform.address(of: kind)
+        return group
     }
 
     private func owner(_ actor: String) async throws -> ActorProfile {

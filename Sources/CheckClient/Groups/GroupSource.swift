@@ -32,6 +32,8 @@ package struct FoundGroup: Codable, Hashable, Sendable {
     package let lookups: Int
     /// The most members on one page.
     package let pageSize: Int
+    /// On Bluesky, its address with the id of its owner.
+    package var address: String?
 
     package init(source: Source, title: String, size: Int?, lookups: Int, pageSize: Int) {
         (self.source, self.title, self.size, self.lookups, self.pageSize) = (source, title, size, lookups, pageSize)

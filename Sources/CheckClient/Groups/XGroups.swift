@@ -95,7 +95,9 @@ package struct XGroups: GroupSource {
         }
         var results: [String?: CheckResult] = [:]
         let users: [UserReference] = accounts.map { UserReference(screenName: $0.id, accountID: $0.id) }
-        for case (_, .result(let result)) in answer.lines(for: users, byID: true, byVerified: isVerified) {
+        for case (_, .result(let result)) in answer.lines(
+            for: users, byID: true, byVerified: isVerified, withTies: checker.tellsTies)
+        {
             results[result.accountID] = result
         }
         return GroupPage(

@@ -101,9 +101,12 @@ extension Platform {
     /// - Parameters:
     ///   - tokenFile: for a platform that needs a token.
     ///   - requestsPerSecond: replaces the published limit of a platform that is paced here.
-    package func checker(api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?) -> any Checker {
+    ///   - tellsTies: has results on X tell the follows between their accounts and the token's owner.
+    package func checker(api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, tellsTies: Bool = false)
+        -> any Checker
+    {
         switch self {
-        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""))
+        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""), tellsTies: tellsTies)
         case .bluesky: BlueskyChecker(api: paced(api, requestsPerSecond), lookUpsAtOnce: Limits.lookUpsAtOnce)
         }
     }
@@ -112,10 +115,11 @@ extension Platform {
     ///
     /// - Parameter links: connects to the host of short links, if the platform has one.
     package func groupSource(
-        api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, links: () throws -> any PlatformAPI
+        api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, tellsTies: Bool = false,
+        links: () throws -> any PlatformAPI
     ) rethrows -> any GroupSource {
         switch self {
-        case .x: XGroups(XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? "")))
+        case .x: XGroups(XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""), tellsTies: tellsTies))
         case .bluesky: BlueskyGroups(BlueskyChecker(api: paced(api, requestsPerSecond)), links: try links())
         }
     }

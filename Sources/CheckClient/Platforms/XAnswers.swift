@@ -64,7 +64,10 @@ struct Lookup: Decodable {
     /// A user that the answer does not explain gets no line, and is asked about again.
     ///
     /// - Parameter byVerified: whether the viewer is verified. An account may accept messages from such users alone.
-    func lines(for users: [UserReference], byID: Bool, byVerified: Bool) -> [(UserReference, CheckerLine)] {
+    /// - Parameter withTies: whether a result tells the follows between its account and the viewer.
+    func lines(for users: [UserReference], byID: Bool, byVerified: Bool, withTies: Bool = false) -> [(
+        UserReference, CheckerLine
+    )] {
         let accounts = Dictionary(grouping: data ?? []) { $0.key(byID: byID) }
         let problems = Dictionary(grouping: errors ?? []) { ($0.value ?? $0.resourceID)?.lowercased() }
         // X also leaves this field out if there is no connection, so only an error tells that it is not known.
@@ -81,12 +84,15 @@ struct Lookup: Decodable {
             let follows = isOpen && account.connections?.contains("followed_by") == true
             // `followsChecker` is what makes a result conditional, on every node.
             let isConditional: Bool = follows || isOpen && byVerified
-            return .result(
-                CheckResult(
-                    screenName: name, accountID: account.id, verdict: verdict,
-                    followsChecker: isConditional ? true : nil,
-                    note: isConditional && !follows ? "the volunteer is verified" : nil
-                ).named(account.name).described(by: account.profile))
+            var result = CheckResult(
+                screenName: name, accountID: account.id, verdict: verdict, followsChecker: isConditional ? true : nil,
+                note: isConditional && !follows ? "the volunteer is verified" : nil)
+            if withTies, let connections = account.connections ?? (lacksConnections ? nil : []) {
+                let bits: Int64 =
+                    (connections.contains("followed_by") ? 1 : 0) + (connections.contains("following") ? 2 : 0)
+                result.details["ties"] = .integer(bits)
+            }
+            return .result(result.named(account.name).described(by: account.profile))
         }
         return users.compactMap { user in line(for: user).map { (user, $0) } }
     }
@@ -144,12 +150,14 @@ struct XAccount: Decodable {
 
 /// The volunteer's own account.
 struct Viewer: Decodable {
+    let id: String?
+    let username: String?
     let verified: Bool?
     let verifiedType: String?
     let subscriptionType: String?
 
     enum CodingKeys: String, CodingKey {
-        case verified
+        case id, username, verified
         case verifiedType = "verified_type"
         case subscriptionType = "subscription_type"
     }

@@ -2,6 +2,7 @@ import Foundation
 
 import struct Values.AccountID
 import enum Values.Platform
+import struct Values.ScreenName
 
 /// Looks accounts up at X with the volunteer's own token. One run is for up to 100 users, with one request for those
 /// with an id and one for the others, or for one page of a list.
@@ -10,6 +11,8 @@ package actor XChecker: Checker {
     /// They cost nothing extra.
     static let profileFields: String = "public_metrics,description,created_at"
 
+    /// Whether results tell who follows the token's owner and whom the owner follows. A cluster must not learn that.
+    nonisolated let tellsTies: Bool
     private let api: any PlatformAPI
     private let tokens: XTokenFile
     private let now: @Sendable () -> Date
@@ -20,7 +23,11 @@ package actor XChecker: Checker {
     /// How many answers in a row have had the status 429.
     private var refusals: Int = 0
 
-    package init(api: any PlatformAPI, tokens: XTokenFile, now: @escaping @Sendable () -> Date = { Date() }) {
+    package init(
+        api: any PlatformAPI, tokens: XTokenFile, tellsTies: Bool = false,
+        now: @escaping @Sendable () -> Date = { Date() }
+    ) {
+        self.tellsTies = tellsTies
         self.api = api
         self.tokens = tokens
         self.now = now
@@ -51,7 +58,7 @@ package actor XChecker: Checker {
             if let wait { say(.pause(seconds: wait)) }
             let answer = try Lookup(response)
             try requireField(in: answer)
-            for (user, line) in answer.lines(for: batch, byID: isByID, byVerified: isVerified) {
+            for (user, line) in answer.lines(for: batch, byID: isByID, byVerified: isVerified, withTies: tellsTies) {
                 if isByID, user.needsName(after: line) { byName.append(user) } else { say(line) }
             }
         }
@@ -60,6 +67,23 @@ package actor XChecker: Checker {
     private static func target(of users: [UserReference], byID: Bool) -> String {
         (byID ? "/2/users?ids=" : "/2/users/by?usernames=")
             + users.map { $0.key(byID: byID).percentEncoded }.joined(separator: ",")
+    }
+
+    /// The account whose token it has.
+    package func owner() async throws -> (id: AccountID, name: ScreenName) {
+        struct Answer: Decodable { let data: Viewer? }
+        let response: PlatformResponse = try await get("/2/users/me")
+        if response.decoded(as: XProblem.self)?.isAboutAppToken == true {
+            throw PlatformFailure.permanent(appTokenRefusal)
+        }
+        _ = try pause(after: response)
+        let viewer: Viewer? = response.decoded(as: Answer.self)?.data
+        guard let id = viewer?.id.flatMap({ AccountID($0) }), let name = viewer?.username.flatMap({ ScreenName($0) })
+        else {
+            throw PlatformFailure.temporary(
+                "X answers \(response.status), and does not say whose token it is; try again later")
+        }
+        return (id, name)
     }
 
     /// Asks X once. Unless it says no, the answer is yes: a conditional result is safe.

@@ -14,6 +14,8 @@ package struct VolunteerRun: Sendable {
     let tell: @Sendable (VolunteerNotice, VolunteerTotals) -> Void
     /// Runs after the registration, before the first lease.
     package var afterRegistering: @Sendable () async -> Void = {}
+    /// Runs beside the volunteer, with its checker, and is cancelled when the volunteer ends.
+    package var privateWorker: PrivateWorker?
 
     package init(
         client: ClusterClient, profile: Profile, invite: String?, displayName: String? = nil, checker: any Checker,
@@ -48,6 +50,7 @@ package struct VolunteerRun: Sendable {
         var outcome = VolunteerOutcome.stopped
         await withDiscardingTaskGroup { group in
             group.addTask { for await _ in stops { feed.yield(.stop) } }
+            if let privateWorker { group.addTask { await privateWorker.run() } }
             loop: for await input in inputs {
                 if case .runEnded(let lease, _) = input { runs.ended(lease) }
                 if case .platformFailed(let lease, _) = input { runs.ended(lease) }

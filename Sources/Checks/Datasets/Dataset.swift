@@ -40,8 +40,12 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     /// Set by the catalog.
     package var createdAt: Timestamp = Timestamp(milliseconds: 0)
     package var terms: DatasetTerms?
+    package internal(set) var hasNotes: Bool = false
+    /// Counts the changes of its notes, so that a copy of its table is known to be outdated.
+    var noteEdits: Int = 0
 
     package var hasDetails: Bool { terms?.hasDetails == true }
+    package var hasSenders: Bool { terms?.senders != nil }
 
     package init(id: DatasetID, name: DatasetName) {
         self.id = id
@@ -57,6 +61,8 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.accountColumn = try coder.field(7, \.accountColumn)
         record.createdAt = try coder.field(8, \.createdAt)
         record.terms = try coder.field(9, \.terms)
+        record.hasNotes = try coder.field(10, \.hasNotes)
+        record.noteEdits = try coder.field(11, \.noteEdits)
         return record
     }
 }
@@ -81,6 +87,13 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
         self.cells = cells
     }
 
+    /// The row with the user that the node has found for it.
+    func known(as uid: Int64) -> DatasetRow {
+        var row: DatasetRow = self
+        row.binding = .known(uid: max(1, uid))
+        return row
+    }
+
     /// An upper bound of the encoded size.
     package var size: Int {
         cells.count + (user?.screenName.ascii.count ?? 0) + (user?.accountID?.ascii.count ?? 0) + 16
@@ -103,6 +116,8 @@ package struct AnsweredRow: Hashable, Sendable, PackedRecord {
     package var users: [UserAddress] = []
     /// Empty unless the dataset asks for details and the account has some. ``AnsweredPage`` encodes it too.
     package var profile: String = ""
+    /// Empty unless the dataset has senders or a group. ``AnsweredPage`` encodes them too.
+    package var facts = PrivateFacts()
 
     package init(number: Int, cells: [UInt8], answer: AccountAnswer?) {
         self.number = number
@@ -139,11 +154,16 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
             $0.rows.allSatisfy(\.users.isEmpty) ? nil : $0.rows.map(\.users)
         }
         for (index, users) in zip(page.rows.indices, users ?? []) { page.rows[index].users = users }
-        // A row with a profile has users.
+        // A row with a profile or with private facts has users.
+        func hasFacts(_ page: Self) -> Bool { page.rows.contains { $0.facts != PrivateFacts() } }
         let profiles: [String]? = try coder.trailing {
-            $0.rows.allSatisfy(\.profile.isEmpty) || users == nil ? nil : $0.rows.map(\.profile)
+            $0.rows.allSatisfy(\.profile.isEmpty) && !hasFacts($0) || users == nil ? nil : $0.rows.map(\.profile)
         }
         for (index, profile) in zip(page.rows.indices, profiles ?? []) { page.rows[index].profile = profile }
+        let facts: [Counted<PrivateFacts>]? = try coder.trailing {
+            profiles != nil && hasFacts($0) ? $0.rows.map { Counted($0.facts) } : nil
+        }
+        for (index, facts) in zip(page.rows.indices, facts ?? []) { page.rows[index].facts = facts.value }
         return page
     }
 }

@@ -6,6 +6,7 @@ struct DatasetCalls: ShardPart {
     private var passes: DatasetPasses { DatasetPasses(stores: stores) }
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
     private var answers: AnswerReader { AnswerReader(stores: stores) }
+    private var reach: ReachCalls { ReachCalls(stores: stores) }
     private var lists: ListSource { ListSource(stores: stores) }
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
@@ -32,6 +33,7 @@ struct DatasetCalls: ShardPart {
                 case .adoptUnder(let terms, let id, let lane):
                     try marking.adoptNextRows(of: id, asking: terms.questions, under: terms, lane: lane)
                 case .pass(let id, let terms): try pass(through: id, under: terms)
+                case .reach(let command): DatasetStep(reach: try reach.apply(command))
                 }
             return .dataset(step)
         } catch let refusal as CheckRefusal {
@@ -68,6 +70,8 @@ struct DatasetCalls: ShardPart {
         case .figures(let ids): return .dataset(.figures(try ids.map(figures)))
         case .asked(let service, let asOf, let page):
             return .dataset(.asked(try answers.askedAccounts(service, asOf: asOf, page)))
+        case .reach(let query):
+            return context.hasReach ? .dataset(.reach(try reach.answer(query))) : .refused(.notConfigured)
         }
     }
 
@@ -120,15 +124,9 @@ struct DatasetCalls: ShardPart {
             }
             answered.users =
                 try [UserAddress(shard: context.shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+            // Only the latest ties are kept, so the past has none.
+            if asOf == nil { try reach.complete(&answered, of: user, in: part) }
         }
         return answered
-    }
-}
-
-extension DatasetRow {
-    fileprivate func known(as uid: Int64) -> DatasetRow {
-        var row: DatasetRow = self
-        row.binding = .known(uid: max(1, uid))
-        return row
     }
 }

@@ -13,6 +13,7 @@ final class DatasetCatalog {
         CREATE UNIQUE INDEX dataset_catalog_name ON dataset_catalog(name) WHERE record IS NOT NULL;
         """
 
+    let notes: NotesTable
     private let context: ShardContext
     private let sql: StatementCache
     /// When the upload that has been silent longest is abandoned.
@@ -21,6 +22,7 @@ final class DatasetCatalog {
     init(_ context: ShardContext, _ sql: StatementCache) throws {
         self.context = context
         self.sql = sql
+        notes = NotesTable(sql: sql)
         try noteExpiry()
     }
 
@@ -55,12 +57,14 @@ final class DatasetCatalog {
         ) { try ($0[0], $0[1]) }
         guard let entry else { throw CheckRefusal.unknownDataset }
         guard entry.isUpload else { return entry.replaced }
-        let old: DatasetID? = try id(of: record.name)
-        if let old {
+        let previous: DatasetRecord? = try self.record(named: record.name)
+        let old: DatasetID? = previous?.id
+        var record: DatasetRecord = record
+        if let previous {
             guard replacing else { throw CheckRefusal.datasetExists }
-            try delete(old)
+            try sql.run("DELETE FROM dataset_catalog WHERE id = ?", previous.id)
+            record.hasNotes = previous.hasNotes
         }
-        var record = record
         record.createdAt = context.now
         try sql.run(
             "UPDATE dataset_catalog SET name = ?, touched = NULL, replaced = ?, record = ? WHERE id = ?",
@@ -74,8 +78,19 @@ final class DatasetCatalog {
         var terms: DatasetTerms = record.terms ?? DatasetTerms(takingOver: record.questions)
         terms.apply(change, at: context.now)
         (record.terms, record.questions) = (terms, terms.questions)
-        try sql.run("UPDATE dataset_catalog SET record = ? WHERE id = ?", record.encoded(), record.id)
+        try save(record)
         return (record.id, terms)
+    }
+
+    func noteChangeOfNotes(in name: DatasetName) throws {
+        guard var record = try record(named: name) else { return }
+        record.hasNotes = try notes.hasAny(in: name)
+        record.noteEdits += 1
+        try save(record)
+    }
+
+    func save(_ record: DatasetRecord) throws {
+        try sql.run("UPDATE dataset_catalog SET record = ? WHERE id = ?", record.encoded(), record.id)
     }
 
     /// Returns `nil` if the upload was published.
@@ -101,6 +116,7 @@ final class DatasetCatalog {
     }
 
     func delete(_ id: DatasetID) throws {
+        if let record = try record(id), record.hasNotes { try notes.erase(in: record.name) }
         try sql.run("DELETE FROM dataset_catalog WHERE id = ?", id)
         try noteExpiry()
     }
@@ -114,6 +130,13 @@ final class DatasetCatalog {
 
     func record(named name: DatasetName) throws -> DatasetRecord? {
         try sql.first("SELECT record FROM dataset_catalog WHERE name = ? AND record IS NOT NULL", name.text) {
+            try $0.record(0) as DatasetRecord
+        }
+    }
+
+    /// `nil` while it is being uploaded.
+    func record(_ id: DatasetID) throws -> DatasetRecord? {
+        try sql.first("SELECT record FROM dataset_catalog WHERE id = ? AND record IS NOT NULL", id) {
             try $0.record(0) as DatasetRecord
         }
     }

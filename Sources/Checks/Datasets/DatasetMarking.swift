@@ -21,25 +21,34 @@ struct DatasetMarking: ShardPart {
         guard part.state != .whole else { return DatasetStep() }
         (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
         part.detailsSince = terms?.hasDetails == true ? context.now : nil
+        part.hasPrivateData = terms?.stateVersion ?? 0 >= StateVersion.reach
         // A new version of a dataset finishes the last recheck of the old one.
         part.scheduledAt = terms?.lastScheduled(at: context.now)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.hasAccounts {
             // What a name means can depend on the row before.
-            for row in rows {
-                if case .known(let uid) = row.binding {
-                    try adopt(row, at: uid, lane: lane, into: &part)
-                } else {
-                    try adopt([row], lane: lane, into: &part)
-                }
-            }
+            for row in rows { try adopt(row, lane: lane, into: &part) }
         } else {
             try adopt(rows, lane: lane, into: &part)
         }
         (part.state, part.nextRow) = (next == nil ? .whole : .adopting, next ?? 0)
         datasets.save(part)
         return DatasetStep(next: next)
+    }
+
+    /// Adds a row to a dataset that is whole. Returns its user; `nil` if the row is left out.
+    func append(_ row: DatasetRow, to id: DatasetID) throws -> Int64? {
+        var part: DatasetPart = try datasets.livePart(id)
+        try tables.insert(row, into: id)
+        try adopt(row, lane: .normal, into: &part)
+        datasets.save(part)
+        return try tables.rowUser(row.number, of: id)?.user.flatMap { try users.find($0.screenName)?.uid }
+    }
+
+    private func adopt(_ row: DatasetRow, lane: Lane, into part: inout DatasetPart) throws {
+        guard case .known(let uid) = row.binding else { return try adopt([row], lane: lane, into: &part) }
+        try adopt(row, at: uid, lane: lane, into: &part)
     }
 
     private func adopt(_ rows: [DatasetRow], lane: Lane, into part: inout DatasetPart) throws {
@@ -88,6 +97,10 @@ struct DatasetMarking: ShardPart {
             if user.marks.contains(.unboundRows) { _ = try ask(about: &user, for: part, lane: lane) }
             return
         }
+        if part.state != .whole, let old = part.terms?.predecessor {
+            try datasets.reach.copyTies(of: user.uid, from: old, to: part.id)
+        }
+        try GroupMembers(stores: stores).noteAdoption(of: user.uid, into: part)
         var standing: Standing = .otherAccount
         if otherID.isEmpty {
             _ = try ask(about: &user, for: part, firstTime: isNew ? part.questions : [], lane: lane)
@@ -146,6 +159,9 @@ struct DatasetMarking: ShardPart {
             try adopt(owner, inRow: number, otherID: "", lane: .normal, isNew: false, into: &part)
             datasets.save(part)
             if uid != user.uid { datasets.noteLeaving(user.uid, part) }
+        }
+        for (id, _) in rows where try datasets.hasPrivateData && !tables.contains(user.uid, in: id) {
+            try datasets.reach.erase(user.uid, in: id)
         }
         if context.hasJobs { identities.noteChange(of: user.uid) }
     }

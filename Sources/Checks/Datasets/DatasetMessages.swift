@@ -32,16 +32,21 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     /// Takes the terms, and goes on with the pass that they begin. An event and a job would do it too, but later.
     case pass(DatasetID, DatasetTerms)
 
+    case reach(ReachCommand)
+
     var stateVersion: UInt32 {
         switch self {
         case .begin, .keep, .publish, .abandon, .remove, .store, .adopt, .recheck, .erase: StateVersion.datasets
-        case .change, .storeKnown, .adoptUnder, .pass: StateVersion.jobs
+        case .storeKnown: StateVersion.jobs
+        case .change(_, let change): change.stateVersion
+        case .adoptUnder(let terms, _, _), .pass(_, let terms): terms.stateVersion
+        case .reach: StateVersion.reach
         }
     }
 
     private enum Tag: UInt8, CaseTag {
         case begin = 1, keep = 2, publish = 3, abandon = 4, remove = 5, store = 6, adopt = 7, recheck = 8, erase = 9
-        case change = 10, storeKnown = 11, adoptUnder = 12, pass = 13
+        case change = 10, storeKnown = 11, adoptUnder = 12, pass = 13, reach = 14
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -59,6 +64,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .storeKnown(let id, let rows, let uids): writer.put(Tag.storeKnown, id, rows, uids)
         case .adoptUnder(let terms, let id, let lane): writer.put(Tag.adoptUnder, Counted(terms), id, lane)
         case .pass(let id, let terms): writer.put(Tag.pass, id, Counted(terms))
+        case .reach(let command): writer.put(Tag.reach, command)
         }
     }
 
@@ -78,6 +84,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .adoptUnder:
             self = try .adoptUnder(reader.take(Counted<DatasetTerms>.self).value, reader.take(), reader.take())
         case .pass: self = try .pass(reader.take(), reader.take(Counted<DatasetTerms>.self).value)
+        case .reach: self = try .reach(reader.take())
         }
     }
 }
@@ -93,8 +100,10 @@ package struct DatasetStep: Hashable, Sendable, PackedRecord {
     /// Accounts with a new task, and those whose tasks were all under way.
     package var requeued: Int = 0
     package var running: Int = 0
+    package var reach: ReachAnswer?
 
-    package init(begun: DatasetID? = nil, dropped: DatasetID? = nil, next: Int? = nil) {
+    package init(begun: DatasetID? = nil, dropped: DatasetID? = nil, next: Int? = nil, reach: ReachAnswer? = nil) {
+        self.reach = reach
         self.begun = begun
         self.dropped = dropped
         self.next = next
@@ -104,6 +113,7 @@ package struct DatasetStep: Hashable, Sendable, PackedRecord {
         var step = try Self(begun: coder.next(\.begun), dropped: coder.next(\.dropped), next: coder.next(\.next))
         step.requeued = try coder.next(\.requeued)
         step.running = try coder.next(\.running)
+        step.reach = try coder.trailing { $0.reach.map(Counted.init) }?.value
         return step
     }
 }
@@ -123,9 +133,10 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
     /// The users that are marked for a service, or for any.
     case asked(ServiceName?, asOf: Timestamp?, Page)
     case figures([DatasetID])
+    case reach(ReachQuery)
 
     private enum Tag: UInt8, CaseTag {
-        case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7
+        case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -137,6 +148,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .follows(let filter, let page): writer.put(Tag.follows, filter, page)
         case .asked(let service, let asOf, let page): writer.put(Tag.asked, service, asOf, page)
         case .figures(let ids): writer.put(Tag.figures, ids)
+        case .reach(let query): writer.put(Tag.reach, query)
         }
     }
 
@@ -149,6 +161,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .follows: self = try .follows(reader.take(), reader.take())
         case .asked: self = try .asked(reader.take(), asOf: reader.take(), reader.take())
         case .figures: self = try .figures(reader.take())
+        case .reach: self = try .reach(reader.take())
         }
     }
 
@@ -158,6 +171,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
         case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
         case .figures: Needs(version: StateVersion.jobs)
+        case .reach: Needs(version: StateVersion.reach)
         }
     }
 }
@@ -171,8 +185,11 @@ package enum DatasetResult: Hashable, Sendable, Coded {
     case asked(Listing<AccountAnswer>)
     /// In the order of the query.
     case figures([DatasetFigures])
+    case reach(ReachAnswer)
 
-    private enum Tag: UInt8, CaseTag { case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7 }
+    private enum Tag: UInt8, CaseTag {
+        case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
+    }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -182,6 +199,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .follows(let listing): writer.put(Tag.follows, listing)
         case .asked(let listing): writer.put(Tag.asked, listing)
         case .figures(let figures): writer.put(Tag.figures, figures)
+        case .reach(let answer): writer.put(Tag.reach, Counted(answer))
         }
     }
 
@@ -194,6 +212,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .follows: self = try .follows(reader.take())
         case .asked: self = try .asked(reader.take())
         case .figures: self = try .figures(reader.take())
+        case .reach: self = try .reach(reader.take(Counted<ReachAnswer>.self).value)
         }
     }
 }

@@ -29,6 +29,8 @@ struct DatasetNeeds: ShardPart {
             || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
             || expectsProfile(with: last, to: question, in: part) && datasets.profiles.profile(of: user.uid) == nil
                 && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
+            || question == part.questions.first && service.platform == .bluesky
+                && GroupMembers(stores: stores).needsCheck(user.uid, after: last, in: part)
     }
 
     /// Every result can bring a profile. A dataset that lacks one asks its first question again.

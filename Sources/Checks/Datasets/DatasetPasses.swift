@@ -32,6 +32,8 @@ struct DatasetPasses: ShardPart {
             part.makeStale(upTo: min(moment, context.now))
         }
         if terms.settings.everySeconds != part.terms?.settings.everySeconds { part.nextPeriod = nil }
+        if terms.group?.reading != part.terms?.group?.reading { part.groupReadAt = context.now }
+        if terms.stateVersion >= StateVersion.reach { part.hasPrivateData = true }
         let added: [Question] = terms.questions.filter { !part.questions.contains($0) }
         (part.terms, part.questions) = (terms, terms.questions)
         part.detailsSince = terms.hasDetails ? part.detailsSince ?? context.now : nil
@@ -81,6 +83,10 @@ struct DatasetPasses: ShardPart {
             for var user in try marking.accounts(firstNamedIn: rows, of: id) {
                 datasets.noteChange(ofUser: user.uid)
                 guard part.terms != nil else { continue }
+                // The end of the entry makes a new task for ties that have failed.
+                if part.hasPrivateData, try datasets.reach.hasFailed(user.uid, in: id) {
+                    try datasets.reach.removeTask(of: user.uid, in: id)
+                }
                 let effect: DatasetMarking.Effect = try marking.ask(
                     about: &user, for: part, firstTime: pass.newQuestions)
                 pass.requeued += effect == .requeued ? 1 : 0

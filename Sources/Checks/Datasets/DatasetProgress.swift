@@ -10,6 +10,10 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         static let undecided: Int = 0x40
         static let otherAccount: Int = 0x80
         static let countedElsewhere: Int = 0x800
+        /// From state version 9 on.
+        static let waitsForTies: Int = 0x8000
+        static let canWrite: Int = 0x1_0000
+        static let cannotWrite: Int = 0x2_0000
 
         /// The first platform has no bit.
         static func of(_ platform: Platform) -> Int {
@@ -49,16 +53,29 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         }
     }
 
+    mutating func noteMissingTies(hasFailed: Bool) { proxy |= hasFailed ? Bit.failed : Bit.waitsForTies }
+
     package var platform: Platform { Platform.allCases.first { proxy & Bit.of($0) != 0 } ?? .first }
     /// The verdict that counts.
     package internal(set) var verdict: Verdict? {
         get { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
         set { proxy = proxy & ~Bit.verdict | Int(newValue?.rawValue ?? 0) }
     }
+    /// Whether one of the dataset's senders can write to it; `nil` if that is not known.
+    package internal(set) var canWrite: Bool? {
+        get { proxy & Bit.canWrite != 0 ? true : proxy & Bit.cannotWrite != 0 ? false : nil }
+        set {
+            proxy &= ~(Bit.canWrite | Bit.cannotWrite)
+            if let newValue { proxy |= newValue ? Bit.canWrite : Bit.cannotWrite }
+        }
+    }
+    /// It has its verdict, and its ties with the senders are not read yet.
+    package var waitsForTies: Bool { proxy & Bit.waitsForTies != 0 }
     package func hasFailed(_ question: Question) -> Bool { isOtherAccount || proxy & Bit.failed(question) != 0 }
     var hasAnyFailed: Bool { proxy & Bit.failed != 0 }
     package func waits(for question: Question) -> Bool { proxy & Bit.waits(for: question) != 0 }
-    package var isWaiting: Bool { Question.allCases.contains(where: waits) }
+    package var waitsForQuestion: Bool { Question.allCases.contains(where: waits) }
+    package var isWaiting: Bool { waitsForQuestion || waitsForTies }
     /// Nothing waits, and a question has failed.
     package var isFailed: Bool { !isWaiting && proxy & Bit.failed != 0 }
     package var isDone: Bool { !isWaiting && !isFailed }

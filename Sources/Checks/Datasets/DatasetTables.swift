@@ -34,6 +34,15 @@ struct DatasetPart: NumberedRecord {
     var pass: DatasetPass?
     /// Set while it asks for details. Later leases have asked for the profiles of all its accounts.
     var detailsSince: Timestamp?
+    /// Whether it has ever had senders or a group, so that ``ReachTables`` may have rows of it.
+    var hasPrivateData: Bool = false
+    /// When this shard learnt of the end of the group's last reading.
+    var groupReadAt: Timestamp?
+    /// The last private lease or report.
+    var privateWorkAt: Timestamp?
+    /// Only in the catalog's shard: the leases on senders and group, and the row numbers that new members have taken.
+    var catalogLeases: [CatalogLease] = []
+    var addedRows: Int = 0
 
     var isDropped: Bool { state == .erasing || state == .erased }
 
@@ -45,7 +54,10 @@ struct DatasetPart: NumberedRecord {
             nextRow: coder.field(4, \.nextRow), progress: coder.field(5, \.progress),
             terms: coder.field(6, \.terms), figures: coder.field(7, \.figures), staleUpTo: coder.field(8, \.staleUpTo),
             scheduledAt: coder.field(9, \.scheduledAt), nextPeriod: coder.field(10, \.nextPeriod),
-            pass: coder.field(11, \.pass), detailsSince: coder.field(12, \.detailsSince))
+            pass: coder.field(11, \.pass), detailsSince: coder.field(12, \.detailsSince),
+            hasPrivateData: coder.field(13, \.hasPrivateData), groupReadAt: coder.field(14, \.groupReadAt),
+            privateWorkAt: coder.field(15, \.privateWorkAt), catalogLeases: coder.rows(16, \.catalogLeases),
+            addedRows: coder.field(17, \.addedRows))
     }
 }
 

@@ -12,8 +12,16 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
     package var recheckUpTo: Timestamp?
     /// Whether the profiles of its accounts are kept.
     package var details: Bool?
+    /// They take the place of the dataset's senders. An empty list removes those.
+    package var senders: Senders?
+    package var group: DatasetGroup?
 
-    package init(questions: [Question] = []) { self.questions = questions }
+    package var stateVersion: UInt32 { senders == nil && group == nil ? StateVersion.jobs : StateVersion.reach }
+
+    package init(questions: [Question] = [], senders: Senders? = nil) {
+        self.questions = questions
+        self.senders = senders
+    }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
         var change = try Self(questions: coder.rows(1, \.questions))
@@ -22,6 +30,8 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
         change.everySeconds = try coder.field(4, \.everySeconds)
         change.recheckUpTo = try coder.field(5, \.recheckUpTo)
         change.details = try coder.field(6, \.details)
+        change.senders = try coder.field(7, \.senders)
+        change.group = try coder.field(8, \.group)
         try coder.require([change.maxAgeSeconds, change.everySeconds].allSatisfy { $0 ?? 0 <= Int32.max }, "seconds")
         return change
     }
@@ -32,7 +42,7 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
 /// A dataset from before state version 8 has none, and starts no work, until it is set or rechecked.
 package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// Counts the changes, so that a shard knows the newer of two copies.
-    private(set) var version: Int = 0
+    package private(set) var version: Int = 0
     /// The sum of all changes.
     package private(set) var settings = DatasetChange()
     /// For each question, the time from which `maxAge` counts back.
@@ -42,6 +52,10 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// The number of rechecks that were ordered, and the time of the last.
     private(set) var rechecks: Int = 0
     package private(set) var recheckedAt: Timestamp?
+    package internal(set) var senders: Senders?
+    package internal(set) var group: DatasetGroup?
+    /// The version of the dataset that this one has replaced, if that had senders.
+    private(set) var predecessor: DatasetID?
 
     /// The terms of a new dataset.
     package init(_ change: DatasetChange, at now: Timestamp) { apply(change, at: now) }
@@ -55,9 +69,26 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
     package var questions: [Question] { settings.questions }
     package var hasDetails: Bool { settings.details == true }
+    var stateVersion: UInt32 { senders == nil && group == nil ? StateVersion.jobs : StateVersion.reach }
 
-    mutating func apply(_ change: DatasetChange, at now: Timestamp) {
+    /// Lets a volunteer's report, a deletion or a revert change the senders or the group. Returns whether it has.
+    mutating func revise(_ body: (inout DatasetTerms) -> Void) -> Bool {
+        let before: DatasetTerms = self
+        body(&self)
+        guard self != before else { return false }
         version += 1
+        return true
+    }
+
+    mutating func apply(_ change: DatasetChange, at now: Timestamp, isReplacement: Bool = false) {
+        version += 1
+        if let new = change.senders {
+            senders = new.all.isEmpty ? nil : new.keepingIDs(of: senders, matchesFormerNames: isReplacement)
+            senders?.edition = version
+        }
+        if let new = change.group, new.kind != group?.kind {
+            group = new.kind.map { DatasetGroup($0, edition: version, at: now) }
+        }
         let all: [Question] = Question.allCases.filter { questions.contains($0) || change.questions.contains($0) }
         askedAt = all.map { (change.maxAgeSeconds == nil ? asked($0) : nil) ?? now }
         settings.questions = all
@@ -72,16 +103,29 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         }
     }
 
-    /// The terms of the dataset's next version. It has its own questions and details, and keeps the limits and the schedule that it does not set.
-    package func replaced(by change: DatasetChange, at now: Timestamp) -> DatasetTerms {
+    /// The terms of the dataset's next version. It has its own questions, details and group. It keeps the limits, the
+    /// schedule and the senders that it does not set.
+    ///
+    /// - Parameter id: the version that is replaced.
+    package func replaced(by change: DatasetChange, of id: DatasetID? = nil, at now: Timestamp) -> DatasetTerms {
+        var change: DatasetChange = change
+        change.senders = change.senders ?? senders.map { Senders($0.all) }
+        if change.senders?.all.isEmpty == false { change.questions.append(.dm) }
         var terms: DatasetTerms = self
         (terms.settings.questions, terms.askedAt, terms.settings.details) = ([], [], nil)
-        terms.apply(change, at: now)
+        terms.group = nil
+        terms.apply(change, at: now, isReplacement: true)
+        terms.predecessor = senders != nil && terms.senders != nil ? id : nil
         return terms
     }
 
     /// The last recheck that was ordered has made the answers up to this time stale.
     var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }
+
+    /// When the last recheck began, by order or by schedule.
+    package func lastRecheck(at time: Timestamp) -> Timestamp? {
+        [recheckedAt, lastScheduled(at: time)].compactMap(\.self).max()
+    }
 
     /// When the schedule last began a recheck.
     func lastScheduled(at time: Timestamp) -> Timestamp? {
@@ -124,6 +168,9 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         terms.scheduledFrom = try coder.field(4, \.scheduledFrom)
         terms.rechecks = try coder.field(5, \.rechecks)
         terms.recheckedAt = try coder.field(6, \.recheckedAt)
+        terms.senders = try coder.field(7, \.senders)
+        terms.group = try coder.field(8, \.group)
+        terms.predecessor = try coder.field(9, \.predecessor)
         return terms
     }
 }

@@ -11,6 +11,7 @@ final class Datasets {
     let tables: DatasetTables
     let figures: FiguresTable
     let profiles: Profiles
+    let reach: ReachTables
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
@@ -38,12 +39,16 @@ final class Datasets {
         tables = DatasetTables(sql: sql)
         figures = FiguresTable(sql: sql)
         profiles = Profiles(context)
+        reach = ReachTables(sql: sql)
         watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
     }
 
     /// A shard without datasets spends no time on them.
     var isInUse: Bool { !parts.isEmpty }
+
+    /// Whether ``reach`` may have rows.
+    var hasPrivateData: Bool { parts.values.contains(where: \.hasPrivateData) }
 
     func whole(_ id: DatasetID) -> DatasetPart? { parts[id].flatMap { $0.state == .whole ? $0 : nil } }
 
@@ -106,7 +111,16 @@ final class Datasets {
             guard let part = parts[account.dataset], !part.isDropped, let user = try users.find(uid: uid) else {
                 continue
             }
-            let (standing, figures) = try needs.count(of: user, in: part, firstRow: account.firstRow)
+            var (standing, figures) = try needs.count(of: user, in: part, firstRow: account.firstRow)
+            if part.hasPrivateData {
+                // An account that is counted under a twin still needs ties for its own rows.
+                let isCounted: Bool = standing != .countedElsewhere
+                var own: Standing =
+                    try isCounted ? standing : needs.ownCount(of: user, in: part, firstRow: account.firstRow).0
+                own = try TieKeeping(stores: needs.stores).update(user, in: part, standing: own)
+                try GroupMembers(stores: needs.stores).update(user, in: part)
+                if isCounted { standing = own }
+            }
             try setFigures(figures, of: uid, in: part.id)
             guard standing != account.standing else { continue }
             changeProgress(of: part.id) {
@@ -183,7 +197,10 @@ final class Datasets {
     func userDeleted(_ uid: Int64) throws {
         guard isInUse else { return }
         try profiles.erase(uid)
-        for (id, number) in try tables.rows(ofUser: uid) { try tables.deleteRow(number, of: id, uid: nil) }
+        for (id, number) in try tables.rows(ofUser: uid) {
+            try tables.deleteRow(number, of: id, uid: nil)
+            if parts[id]?.hasPrivateData == true { try reach.erase(uid, in: id) }
+        }
         try uncount(uid)
     }
 
@@ -212,12 +229,31 @@ final class Datasets {
     /// Changes a dataset's terms in the catalog, and tells every shard, so that they apply even if no node asks for it.
     func change(_ name: DatasetName, by change: DatasetChange) throws {
         let (id, terms) = try catalog.change(name, by: change)
+        announce(terms, of: id)
+    }
+
+    /// The same for what a volunteer's report, a deletion or a revert changes about its senders or its group.
+    func reviseTerms(of id: DatasetID, _ revise: (inout DatasetTerms) -> Void) throws {
+        guard var record = try catalog.record(id), var terms = record.terms, terms.revise(revise) else { return }
+        record.terms = terms
+        try catalog.save(record)
+        announce(terms, of: id)
+    }
+
+    private func announce(_ terms: DatasetTerms, of id: DatasetID) {
         for shard in context.shards { channels.emit(.datasetChanged(id, terms), to: shard) }
+    }
+
+    /// Frees the ties that a client holds, when it has left or is no longer vouched for.
+    func endPrivateLeases(of client: ClientID) throws {
+        if hasPrivateData { try reach.endLeases(of: client, at: context.now) }
     }
 
     func drop(_ id: DatasetID) throws {
         guard try (parts[id] ?? tables.part(id))?.isDropped != true else { return }
-        save(DatasetPart(id: id, state: .erasing, terms: parts[id]?.terms))
+        save(
+            DatasetPart(
+                id: id, state: .erasing, terms: parts[id]?.terms, hasPrivateData: parts[id]?.hasPrivateData == true))
     }
 
     func erase(_ id: DatasetID) throws -> DatasetStep {
@@ -232,6 +268,7 @@ final class Datasets {
             try tables.deleteAccounts(of: uid, in: id)
             try setFigures(AccountFigures(), of: uid, in: id)
             try eraseUnwantedProfile(of: uid)
+            if part.hasPrivateData { try reach.erase(uid, in: id) }
             identities.noteChange(of: uid)
         }
         if next == nil { save(DatasetPart(id: id, state: .erased)) }

@@ -102,7 +102,7 @@ extension OutboxEvent {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults: true
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
-        case .datasetChanged: context.hasJobs
+        case .datasetChanged(_, let terms): context.configuration.stateVersion >= terms.stateVersion
         case .account: context.hasAccounts
         case .measured, .rootChanged, .review: context.hasRoots
         }
@@ -135,6 +135,7 @@ extension ShardMachine {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults, .compared, .measured: try home.take(event)
         case .rootChanged(let client, let status):
             if try parts.trust.statuses.set(status, of: client) { try parts.trust.review(context.sampledServices) }
+            if status.vouchedAt == nil || status.hasLeft { try parts.datasets.endPrivateLeases(of: client) }
             try home.take(event)
         case .trustChanged(let client, let status):
             try parts.trust.statuses.set(status, of: client)

@@ -100,7 +100,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs].count { $0 }
+        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs, hasReach].count { $0 }
         try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
@@ -130,6 +130,9 @@ final class ShardContext {
     var hasJobs: Bool { configuration.stateVersion >= StateVersion.jobs }
     var hasTypedCauses: Bool { configuration.stateVersion >= StateVersion.typedCauses }
     var countsKeptAccounts: Bool { configuration.stateVersion >= StateVersion.keptAccounts }
+
+    /// Whether state version 9 is in force.
+    var hasReach: Bool { configuration.stateVersion >= StateVersion.reach }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -12,7 +12,7 @@ enum ShardSchema {
         steps: [firstTables, ShardFile.clusterColumn],
         deferredSteps: [
             version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table,
-            version7.joined(), FiguresTable.table + ListLimits.table + Profiles.table,
+            version7.joined(), FiguresTable.table + ListLimits.table + Profiles.table, version9.joined(),
         ],
         conversion: FirstReleaseShard.convert)
 
@@ -36,6 +36,8 @@ enum ShardSchema {
         RelationsTable.tables, SkippedLists.table, DeletedNames.accountsTable, UsersTable.pastsTable, Identities.tables,
         TrustStatuses.rootsTable, DoubtsTable.table, RevertOrders.reviewsTable, ClientsTable.namesTable,
     ]
+
+    private static let version9: [String] = [ReachTables.tables, NotesTable.table]
 
     private static let users = """
         CREATE TABLE state(key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;

@@ -49,6 +49,9 @@ package struct ResultDetails: Hashable, Sendable {
     /// The entries that a list leaves out because they have opted out.
     var hidden: Int? { count("hidden") }
 
+    /// The follows between the account and the owner of the checker's token, as ``Ties/init(reported:)`` reads them.
+    var ties: Int? { count("ties") }
+
     /// The limit under which a list was skipped. The shard sets it, from state version 8 on.
     var maxConnections: Int? {
         get { count("maxConnections") }

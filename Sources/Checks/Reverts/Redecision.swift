@@ -48,6 +48,9 @@ struct Redecision: ShardPart {
         let observed = try user.tasks.compactMap { $0.service == pass.service ? try observations.reloaded($0) : nil }
         let current = CurrentVerdict(observed, service: pass.service)
         if !pass.isUndo { try datasets.profiles.erase(user.user.uid, from: pass.lease) }
+        if !pass.isUndo, datasets.hasPrivateData, context.schema(of: pass.service) == .verdict {
+            try datasets.reach.eraseAnswers(of: user.user.uid, since: pass.lease.granted)
+        }
         if datasets.asksForDetails { datasets.noteDoubt(about: user.user.uid) }
         if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
             identities.noteRedecision(of: user.user.uid)

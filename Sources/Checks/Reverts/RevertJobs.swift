@@ -96,7 +96,9 @@ final class RevertJobs: ShardPart {
         if var progress = job.review, let order = job.order {
             job.isDone = try review.step(&progress, of: order.id)
             job.review = progress
-        } else {
+        } else if try job.order.map({ $0.undoneAt == nil }) != true
+            || !ReachCalls(stores: stores).revertSome(of: job.work)
+        {
             try visitLeases(for: &job)
         }
         try sql.run(

@@ -9,16 +9,20 @@ package struct DatasetRowsCall: OperatorCall {
 
     let dataset: DatasetID
     private var rows: [DatasetRow]
+    /// The reading of the dataset's group that has shown the rows' accounts; `nil` for the rows of an upload.
+    private let reading: Int?
     /// The commands of each shard that are not sent yet.
     private var unsent: [ShardID: Deque<[DatasetRow]>] = [:]
     private var outstanding: Int = 0
 
-    package init(dataset: DatasetID, rows: [DatasetRow]) {
+    package init(dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: Int? = nil) {
         self.dataset = dataset
+        self.reading = reading
         self.rows = rows
     }
 
     var needs: Needs {
+        if reading != nil { return Needs(version: StateVersion.reach) }
         if rows.contains(where: { $0.knownUser != nil }) { return Needs(version: StateVersion.jobs) }
         return Needs(
             version: rows.contains { $0.user?.screenName.isID == true } ? StateVersion.accounts : StateVersion.datasets)
@@ -53,10 +57,13 @@ package struct DatasetRowsCall: OperatorCall {
     private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
         guard let rows = unsent[shard]?.popFirst() else { return }
         outstanding += 1
-        let uids: [Int64] = rows.compactMap(\.knownUser?.uid)
-        node.admit(
-            .dataset(uids.isEmpty ? .store(dataset, rows) : .storeKnown(dataset, rows, uids: uids)), to: shard,
-            then(shard))
+        node.admit(.dataset(command(for: rows)), to: shard, then(shard))
+    }
+
+    private func command(for rows: [DatasetRow]) -> DatasetCommand {
+        let uids: [Int64] = rows.map { $0.knownUser?.uid ?? 0 }
+        if let reading { return .reach(.addMembers(dataset, reading: reading, rows, uids: uids)) }
+        return rows.first?.knownUser == nil ? .store(dataset, rows) : .storeKnown(dataset, rows, uids: uids)
     }
 
     private static func commands(of rows: [DatasetRow]) -> Deque<[DatasetRow]> {

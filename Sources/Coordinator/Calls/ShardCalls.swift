@@ -252,6 +252,21 @@ extension QueryCall {
         }
     }
 
+    package static func reach(_ query: ReachQuery, of shard: ShardID) -> Self where Answer == ReachAnswer {
+        Self(.dataset(.reach(query)), of: .shard(shard)) {
+            if case .dataset(.reach(let answer)) = $0 { answer } else { nil }
+        }
+    }
+
+    /// The answers are in the order of the shards.
+    package static func reachOfAll(_ query: ReachQuery) -> Self where Answer == [ReachAnswer] {
+        Self(ofAll: .dataset(.reach(query))) {
+            if case .dataset(.reach(let answer)) = $0 { answer } else { nil }
+        } sum: { (answers: [ReachAnswer], _) in
+            answers
+        }
+    }
+
     package static func past(_ query: PastQuery, of shard: ShardID) -> Self where Answer == PastResult {
         Self(.past(query), of: .shard(shard)) { if case .past(let result) = $0 { result } else { nil } }
     }

@@ -8,7 +8,7 @@ import Tables
 actor AnswerCopy {
     /// The conditions that the database can test.
     struct Conditions: Sendable {
-        var verdicts: [Values.Verdict]?
+        var only: RowFilter.Answers?
         var flags: Set<AnswerFlag> = []
         var changedSince: Timestamp?
         /// In lower case.
@@ -18,6 +18,7 @@ actor AnswerCopy {
     struct Row: Sendable {
         let number: Int
         let verdict: Values.Verdict?
+        let canWrite: Bool?
         let cells: JoinedCells
     }
 
@@ -50,7 +51,7 @@ actor AnswerCopy {
             in: folder,
             tables: """
                 CREATE TABLE answers(number INTEGER PRIMARY KEY, verdict INTEGER, flags INTEGER, changed INTEGER,
-                    account TEXT, look BLOB, cells BLOB, words TEXT);
+                    account TEXT, look BLOB, cells BLOB, words TEXT, canWrite INTEGER);
                 """)
     }
 
@@ -64,10 +65,12 @@ actor AnswerCopy {
             }
             for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
             try sql.run(
-                "INSERT INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?)", count, Int(row.answer?.verdict?.rawValue ?? 0),
+                "INSERT INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", count, Int(row.answer?.verdict?.rawValue ?? 0),
                 Self.mask(of: row.flags), row.lastChange.at?.milliseconds,
                 row.answer.map { ($0.currentName ?? $0.user.screenName.withoutVariant).folded }, row.look?.encoded(),
-                JoinedCells(cells).bytes, searchedColumns.map { cells[$0].text }.joined(separator: "\n").lowercased())
+                JoinedCells(cells).bytes,
+                (searchedColumns.map { cells[$0].text } + [row.note.text]).joined(separator: "\n").lowercased(),
+                row.reach.canWrite)
             count += 1
         }
     }
@@ -89,16 +92,18 @@ actor AnswerCopy {
     }
 
     private func rows(from first: Int, _ conditions: Conditions) throws -> [Row] {
-        let verdicts: Int = conditions.verdicts?.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? -1
+        let verdicts: Int = conditions.only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? -1
         return try sql.all(
             """
-            SELECT number, verdict, cells FROM answers WHERE number >= ?1 AND number < ?2 AND (1 << verdict) & ?3
+            SELECT number, verdict, cells, canWrite FROM answers WHERE number >= ?1 AND number < ?2
+                AND ((1 << verdict) & ?3 OR ?7 AND canWrite)
                 AND flags & ?4 = ?4 AND (?5 IS NULL OR changed >= ?5) AND (?6 IS NULL OR instr(words, ?6))
             """, first, first + Self.rowsAtOnce, verdicts, Self.mask(of: conditions.flags),
-            conditions.changedSince?.milliseconds, conditions.text
+            conditions.changedSince?.milliseconds, conditions.text, conditions.only?.canWrite == true
         ) {
             try Row(
-                number: $0[0], verdict: Values.Verdict(rawValue: UInt8($0[1] as Int)), cells: JoinedCells(bytes: $0[2]))
+                number: $0[0], verdict: Values.Verdict(rawValue: UInt8($0[1] as Int)), canWrite: $0[3],
+                cells: JoinedCells(bytes: $0[2]))
         }
     }
 

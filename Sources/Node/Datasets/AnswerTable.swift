@@ -16,6 +16,11 @@ package struct AnswerRow: Sendable {
     private var lastProfile: AccountProfile?
     /// The users of its account.
     private(set) var users: [UserAddress] = []
+    /// Its ties with the dataset's senders; `nil` if they are not read.
+    package private(set) var ties: Ties?
+    package var reach = Reach()
+    var note = RowNote()
+    private var events: [RowEvent] = []
 
     package init(
         ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil, profile: AccountProfile? = nil
@@ -26,12 +31,38 @@ package struct AnswerRow: Sendable {
         self.earlier = earlier
     }
 
-    init(_ row: AnsweredRow, columns: Int) throws(CodingError) {
+    init(_ row: AnsweredRow, of dataset: DatasetRecord) throws(CodingError) {
+        let columns: Int = dataset.headings.count
         let stored = try StoredCells(encoded: row.cells)
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
         self.init(
             ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
-        (users, look) = (row.users, stored.look?.limited(to: columns))
+        users = row.users
+        look = stored.look?.limited(to: columns)
+        events = row.facts.events
+        guard let senders = dataset.terms?.senders, let answer else { return }
+        if row.facts.fingerprint == senders.fingerprint {
+            ties = row.facts.ties
+        } else if row.facts.ties != nil {
+            // The senders have just changed, and the shard still has the earlier ones.
+            self.answer?.flags.insert(.notChecked)
+        }
+        reach = Reach(of: answer, ties: ties, from: senders)
+    }
+
+    /// The changes of its answer `canWrite` and of its membership in the group, oldest first. A first answer is none.
+    var privateChanges: [(at: Timestamp, change: String, from: String, to: String)] {
+        var last: Bool?
+        return events.compactMap { event in
+            switch event.kind {
+            case .joined: return (event.at, "joined", "", "")
+            case .left: return (event.at, "left", "", "")
+            case .canWrite, .cannotWrite:
+                let canWrite: Bool = event.kind == .canWrite
+                guard let before = exchange(&last, with: canWrite), before != canWrite else { return nil }
+                return (event.at, AnswerColumn.canWrite.rawValue, Reach.word(for: before), Reach.word(for: canWrite))
+            }
+        }
     }
 
     /// `nil` for an account that is gone or has opted out, whatever an earlier check has found.
@@ -62,24 +93,36 @@ package struct AnswerRow: Sendable {
     }
 }
 
-/// The columns of a dataset's answer table: the owner's, then the added ones.
+/// The columns of a dataset's answer table: the owner's, then the added ones, then the notes.
 package struct AnswerTable: Sendable {
+    /// They are no ``AnswerColumn``s, because a check must keep them like the owner's other columns.
+    private static let noteColumns: [String] = ["contactedAt", "note"]
+
     package let headings: [String]
+    /// The name of each column after the owner's. Its heading may have a prefix.
+    let addedNames: [String]
     private let added: [AnswerColumn]
 
-    package init(ownHeadings: [String], questions: [Question], hasDetails: Bool = false) {
+    package init(
+        ownHeadings: [String], questions: [Question], hasDetails: Bool = false, hasSenders: Bool = false,
+        hasNotes: Bool = false
+    ) {
         added = AnswerColumn.allCases.filter { column in
             switch column.condition {
             case .always: true
             case .asked(let question): questions.contains(question)
+            case .senders: hasSenders
             case .details: hasDetails
             }
         }
-        headings = ownHeadings + added.map { Self.heading($0.rawValue, beside: ownHeadings) }
+        addedNames = added.map(\.rawValue) + (hasNotes ? Self.noteColumns : [])
+        headings = ownHeadings + addedNames.map { Self.heading($0, beside: ownHeadings) }
     }
 
     init(of dataset: DatasetRecord) {
-        self.init(ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails)
+        self.init(
+            ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails,
+            hasSenders: dataset.hasSenders, hasNotes: dataset.hasNotes)
     }
 
     /// The heading of an added column. The owner's column keeps its own.
@@ -88,12 +131,16 @@ package struct AnswerTable: Sendable {
     }
 
     package var addedHeadings: [(column: AnswerColumn, heading: String)] {
-        zip(added, headings.suffix(added.count)).map { ($0, $1) }
+        zip(added, headings.suffix(addedNames.count)).map { ($0, $1) }
     }
 
     package func cells(of row: AnswerRow) -> [Cell] { row.ownCells + addedCells(of: row) }
 
-    package func addedCells(of row: AnswerRow) -> [Cell] { Self.cells(added, of: row) }
+    package func addedCells(of row: AnswerRow) -> [Cell] {
+        let answers: [Cell] = Self.cells(added, of: row)
+        guard addedNames.count > added.count else { return answers }
+        return answers + [Cell(row.note.contactedAt?.text ?? ""), Cell(row.note.text)]
+    }
 
     package static func cells(_ columns: [AnswerColumn], of row: AnswerRow) -> [Cell] {
         let (change, profile): ((at: Timestamp?, from: Verdict?), AccountProfile?) = (row.lastChange, row.profile)
@@ -102,6 +149,11 @@ package struct AnswerTable: Sendable {
             case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
             case .currentName: Cell(row.answer?.currentName?.folded ?? "")
             case .verdict: Cell(row.answer?.verdict?.name ?? "")
+            case .canWrite: Cell(Reach.word(for: row.reach.canWrite))
+            case .why: Cell(row.reach.why?.rawValue ?? "")
+            case .via: Cell(row.reach.via.joined(separator: " "))
+            case .followsYou: Cell(Reach.word(for: row.reach.followsYou))
+            case .youFollow: Cell(Reach.word(for: row.reach.youFollow))
             case .followings: cell(row.answer?.followings)
             case .followers: cell(row.answer?.followers)
             case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
@@ -119,32 +171,4 @@ package struct AnswerTable: Sendable {
     }
 
     private static func cell(_ count: Int?) -> Cell { count.map { Cell(String($0), kind: .number) } ?? Cell("") }
-}
-
-/// Which rows of an answer table are wanted.
-package struct RowFilter: Sendable {
-    /// The verdicts that `only` may name.
-    package static let verdicts: [Verdict] = Service.Schema.verdict.verdicts
-
-    package var only: [Verdict]?
-    var changedSince: Timestamp?
-    /// A part of an own cell, in lower case.
-    var text: String?
-
-    package init(only: [Verdict]? = nil) { self.only = only }
-
-    /// The verdicts of a text such as `dm,unknown`; `nil` if one is not a verdict.
-    package static func verdicts(in text: String) -> [Verdict]? {
-        let words: [Verdict?] = text.split(separator: ",", omittingEmptySubsequences: false).map { word in
-            verdicts.first { $0.name == word.trimmingCharacters(in: .whitespaces) }
-        }
-        return words.contains(nil) ? nil : words.compactMap(\.self)
-    }
-
-    package func keeps(_ row: AnswerRow) -> Bool {
-        if let only, !only.contains(where: { $0 == row.answer?.verdict }) { return false }
-        if let changedSince, row.lastChange.at.map({ $0 < changedSince }) ?? true { return false }
-        guard let text, !text.isEmpty else { return true }
-        return row.ownCells.contains { $0.text.lowercased().contains(text) }
-    }
 }

@@ -24,7 +24,7 @@ struct AnswerView: Sendable {
             for row in rows where keeps(row) {
                 view.matching += 1
                 try order.add(key(of: row), number: row.number)
-                if let groupColumn { groups.count(row.verdict, under: row.cells[groupColumn]) }
+                if let groupColumn { groups.count(row, under: row.cells[groupColumn]) }
             }
         }
         let numbers: [Int] = try order.next(positions.count, skipping: positions.lowerBound)
@@ -33,7 +33,7 @@ struct AnswerView: Sendable {
         }
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
         (view.headings, view.groups) = (copy.keys, groups.largest)
-        let added: [String] = copy.table.addedHeadings.map(\.column.rawValue)
+        let added: [String] = copy.table.addedNames
         view.added = Dictionary(uniqueKeysWithValues: zip(added, copy.keys.suffix(added.count)))
         return view
     }
@@ -135,17 +135,21 @@ private struct Groups {
 
     /// By the raw value of the verdict, which is 0 without one.
     private var counts: [String?: [Int]] = [:]
+    private var byCanWrite: [String?: Dataset.ByCanWrite] = [:]
 
-    mutating func count(_ verdict: Values.Verdict?, under value: String) {
+    mutating func count(_ row: AnswerCopy.Row, under value: String) {
         let hasRoom: Bool =
             value.utf8.count <= Self.longestValue && (counts.count < Self.counted || counts[value] != nil)
-        counts[hasRoom ? value : nil, default: Array(repeating: 0, count: 16)][Int(verdict?.rawValue ?? 0)] += 1
+        let key: String? = hasRoom ? value : nil
+        counts[key, default: Array(repeating: 0, count: 16)][Int(row.verdict?.rawValue ?? 0)] += 1
+        if row.canWrite != nil { byCanWrite[key, default: Dataset.ByCanWrite()].count(row.canWrite) }
     }
 
     var largest: [DatasetView.Group] {
         let all: [DatasetView.Group] = counts.map { value, counts in
             var group = DatasetView.Group()
             (group.value, group.rows) = (value, counts.reduce(0, +))
+            group.byCanWrite = byCanWrite[value]
             for verdict in Values.Verdict.allCases where counts[Int(verdict.rawValue)] > 0 {
                 group.byVerdict[verdict.name] = counts[Int(verdict.rawValue)]
             }
@@ -158,6 +162,10 @@ private struct Groups {
         for group in named.dropFirst(Self.shown) + all.filter({ $0.value == nil }) {
             rest.rows += group.rows
             rest.byVerdict.merge(group.byVerdict, uniquingKeysWith: +)
+            guard var sum = group.byCanWrite else { continue }
+            sum.yes += rest.byCanWrite?.yes ?? 0
+            sum.no += rest.byCanWrite?.no ?? 0
+            rest.byCanWrite = sum
         }
         return named.prefix(Self.shown) + (rest.rows > 0 ? [rest] : [])
     }

@@ -110,9 +110,24 @@ package struct DatasetAccess: Sendable {
         }
     }
 
-    /// The dataset of a node that has at most one.
-    package func onlyDataset() async throws -> DatasetRecord? {
-        try await run(QueryCall.datasets(after: "", limit: 1)).records.first
+    package func allRecords(patiently: Bool = true) async throws -> [DatasetRecord] {
+        var all: [DatasetRecord] = []
+        while true {
+            let (records, hasMore) = try await run(
+                QueryCall.datasets(after: all.last?.name.text ?? "", limit: CommonLimits.pageItems),
+                patiently: patiently)
+            all += records
+            guard hasMore else { return all }
+        }
+    }
+
+    /// The id of the sender, in any dataset, that has this name or `id:ID`.
+    func sender(named name: ScreenName) async throws -> AccountID? {
+        guard name.platform == .bluesky, environment.registry()?.stateVersion ?? 0 >= StateVersion.reach else {
+            return nil
+        }
+        let senders: [Sender] = try await allRecords(patiently: false).flatMap { $0.terms?.senders?.all ?? [] }
+        return senders.first { $0.name == name || $0.id != nil && $0.id == name.id }?.id
     }
 
     func remove(_ name: DatasetName) async throws {
@@ -137,7 +152,7 @@ package struct DatasetAccess: Sendable {
 
     /// Changes a dataset's terms, and returns when every shard has queued what they want.
     @discardableResult
-    func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
+    package func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
         try await step(.change(name, change), patiently: false)
         do {
             let record: DatasetRecord = try await record(named: name, patiently: true)

@@ -30,6 +30,9 @@ struct DatasetChanges: Sendable {
                 guard let mention = row.answer?.mention, !row.users.isEmpty, try changes.isNew(mention.key) else {
                     return nil
                 }
+                for change in row.privateChanges where change.at >= since {
+                    try changes.add([mention.label, change.change, change.from, change.to], at: change.at)
+                }
                 return (mention, row.users)
             }
             for (account, history) in try await zip(accounts, finder.histories(of: accounts.map(\.users), since: since))

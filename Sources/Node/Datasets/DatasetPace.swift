@@ -62,10 +62,11 @@ struct DatasetPace {
             let count: Int = progress.accounts { $0.platform == platform }
             if count > 0 { answer.byPlatform[platform.rawValue] = count }
         }
-        guard progress.accounts(where: \.isWaiting) > 0 else { return answer }
+        answer.waits = try await access.privateProgress(of: [record])[0]?.waits(progress, of: record.name) ?? []
+        guard progress.accounts(where: \.waitsForQuestion) > 0 else { return answer }
         let reasons = try await WaitingReasons(
             registry: access.run(RegistryReadCall()), totals: access.run(QueryCall.statistics()).totals)
-        answer.waits = Platform.allCases.flatMap { waits(on: $0, reasons) }
+        answer.waits += Platform.allCases.flatMap { waits(on: $0, reasons) }
         return answer
     }
 

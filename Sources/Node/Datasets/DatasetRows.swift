@@ -32,7 +32,9 @@ package struct DatasetRows: Sendable {
         position = page.next
         width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
         try await joinHistories(of: &page.rows)
-        return try page.rows.map { ($0.number, try AnswerRow($0, columns: record.headings.count)) }
+        var rows: [(number: Int, row: AnswerRow)] = try page.rows.map { ($0.number, try AnswerRow($0, of: record)) }
+        if record.hasNotes { try await access.addNotes(to: &rows, of: record) }
+        return rows
     }
 
     /// A shard answers with the past of its own user. That is the account's, unless the user has twins.

@@ -11,6 +11,7 @@ extension DatasetAccess {
 
     /// Leaves out the datasets that were dropped meanwhile.
     package func summaries(of records: [DatasetRecord], patiently: Bool = false) async throws -> [Dataset] {
+        let privateWork: [PrivateProgress?] = try await privateProgress(of: records, patiently: patiently)
         let progress: [DatasetProgress?] = try await progress(of: records, patiently: patiently)
         let isWaiting: Bool = progress.contains { $0?.accounts(where: \.isWaiting) ?? 0 > 0 }
         let obstacles: Obstacles? = isWaiting ? try await obstacles() : nil
@@ -18,14 +19,16 @@ extension DatasetAccess {
         let figures: [DatasetFigures?] =
             registry.stateVersion < StateVersion.jobs
             ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
-        return zip(records, zip(progress, figures)).compactMap { record, counts in
-            guard case (let progress?, let figures) = counts else { return nil }
+        return records.indices.compactMap { index in
+            let record: DatasetRecord = records[index]
+            guard let progress = progress[index] else { return nil }
             var dataset = Dataset(record, progress)
             dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
             dataset.describeTerms(of: record, progress, registry, now: environment.now())
-            guard let figures else { return dataset }
+            guard let figures = figures[index] else { return dataset }
             dataset.describeAnswers(of: record, progress, figures)
             obstacles?.describePace(of: &dataset, record, progress, figures, now: environment.now())
+            if let work = privateWork[index] { dataset.describePrivateWork(work, of: record, progress) }
             return dataset
         }
     }
@@ -96,7 +99,9 @@ private struct Obstacles {
         of dataset: inout Dataset, _ record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures,
         now: Timestamp
     ) {
-        func waiting(on platform: Platform) -> Int { progress.accounts { $0.platform == platform && $0.isWaiting } }
+        func waiting(on platform: Platform) -> Int {
+            progress.accounts { $0.platform == platform && $0.waitsForQuestion }
+        }
         guard dataset.waiting > 0, let platform = Platform.allCases.max(by: { waiting(on: $0) < waiting(on: $1) }),
             isAttended(record, progress, on: platform)
         else { return }
@@ -190,6 +195,25 @@ extension Dataset {
         maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
         (everySeconds, details) = (record.terms?.settings.everySeconds ?? 0, record.hasDetails)
         nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
+    }
+
+    fileprivate mutating func describePrivateWork(
+        _ work: PrivateProgress, of record: DatasetRecord, _ progress: DatasetProgress
+    ) {
+        if let senders = work.terms.senders {
+            from = senders.all.map(\.label)
+            var counts = ByCanWrite()
+            counts.yes = progress.accounts { $0.canWrite == true }
+            counts.no = progress.accounts { $0.canWrite == false }
+            byCanWrite = counts
+        }
+        source = work.terms.group?.kind.map(BlueskyPlatform.address)
+        sourceReadAt = work.terms.group.map { max($0.readAt, record.createdAt).date }
+        waitingFor += work.waits(progress, of: record.name).compactMap(\.text)
+        let unfinished: Int =
+            work.isUpdatingMembers ? done : work.activity.hasOpenTies && waiting == 0 ? min(1, done) : 0
+        waiting += unfinished
+        done -= unfinished
     }
 
     fileprivate mutating func describeAnswers(

@@ -36,10 +36,13 @@ package struct DatasetUpload: Sendable {
         // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let hasJobs: Bool = try await access.hasJobs(patiently: false)
+        // A cluster that has old nodes refuses this, before the file is read.
+        if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
         let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
         let now: Timestamp = access.environment.now()
         let terms: DatasetTerms? =
-            hasJobs || !isUsual ? old?.terms?.replaced(by: settings, at: now) ?? DatasetTerms(settings, at: now) : nil
+            hasJobs || !isUsual
+            ? old?.terms?.replaced(by: settings, of: old?.id, at: now) ?? DatasetTerms(settings, at: now) : nil
         var owners: RowOwners?
         if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
@@ -58,7 +61,9 @@ package struct DatasetUpload: Sendable {
         do {
             layout = try await storeRows(of: file, in: id, for: owners, withLooks: hasJobs, with: access)
             var record = DatasetRecord(id: id, name: name)
-            (record.title, record.about, record.questions) = (title ?? name.text, about ?? "", settings.questions)
+            record.title = title ?? name.text
+            record.about = about ?? ""
+            record.questions = terms?.questions ?? settings.questions
             (record.headings, record.accountColumn, record.terms) = (layout.headings, layout.accountColumn, terms)
             try await access.runInAllShards { _ in
                 terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)

@@ -156,5 +156,9 @@ package struct FollowGraph: Sendable {
         dataset.map { ["false"] + repeatElement("", count: $0.headings.count + details.count) } ?? []
     }
 
-    private var details: [AnswerColumn] { dataset?.hasDetails == true ? AnswerColumn.details : [] }
+    /// The answer columns that only the dataset's own accounts have.
+    private var details: [AnswerColumn] {
+        (dataset?.hasSenders == true ? AnswerColumn.reach : [])
+            + (dataset?.hasDetails == true ? AnswerColumn.details : [])
+    }
 }

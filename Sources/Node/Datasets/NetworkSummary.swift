@@ -31,10 +31,13 @@ final class NetworkSummary {
                 """)
     }
 
-    /// What the collection must keep of a row: its verdict, its followers, its flags, and its cells.
+    /// What the collection must keep of a row: its verdict, its followers, its flags, `canWrite`, and its cells.
     static func values(of row: AnswerRow, _ answer: AccountAnswer) -> [String] {
         let followers: Int? = row.profile?.followersCount ?? answer.followers
-        return [answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text]
+        return [
+            answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text,
+            Reach.word(for: row.reach.canWrite),
+        ]
             + row.ownCells.prefix(columns).map { String($0.text.prefix(longestValue + 1)) }
     }
 
@@ -145,7 +148,8 @@ final class NetworkSummary {
         (account.name, account.accountID, account.followedBy) = try (row[0], id.isEmpty ? nil : id, row[2])
         (account.verdict, account.followers) = (values[0].isEmpty ? nil : values[0], Int(values[1]))
         if flags(in: values).contains(.listSkipped) { account.hasSkippedList = true }
-        account.cells = Array(values.dropFirst(3))
+        account.canWrite = values[3].isEmpty ? nil : values[3]
+        account.cells = Array(values.dropFirst(4))
         return account
     }
 }

@@ -62,22 +62,16 @@ extension Endpoints {
 
 extension AnswerCopy.Conditions {
     fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
-        self.init(verdicts: operation.only.flatMap(RowFilter.verdicts), changedSince: operation.changedSince)
+        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        self.init(only: filter.only, changedSince: operation.changedSince)
         text = operation.q.flatMap { $0.isEmpty ? nil : $0.lowercased() }
-        guard (operation.only == nil) == (verdicts == nil) else {
-            throw MalformedCall.notOneOf(RowFilter.verdicts.map(\.name), in: "only")
-        }
         for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
             guard let flag = AnswerFlag(rawValue: String(word)) else {
                 throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")
             }
             flags.insert(flag)
         }
-        // An empty table would look like an answer.
-        if verdicts != nil || changedSince != nil, !record.questions.contains(.dm) {
-            throw Refusal.conflict(
-                "this filter goes by verdicts, and the dataset does not ask dm; leave the filter out")
-        }
+        try filter.requireColumns(in: record)
     }
 }
 

@@ -54,6 +54,7 @@ extension Endpoints {
                 var change = DatasetChange(questions: questions)
                 (change.maxConnections, change.maxAgeSeconds) = (operation.maxConnections, operation.maxAgeSeconds)
                 (change.everySeconds, change.details) = (operation.everySeconds, operation.details)
+                try change.take(from: operation.from, source: operation.source) { .invalidFields($0, field: $1) }
                 try await access(call).apply(change, to: operation.name)
                 return try await summary(of: operation.name, call, patiently: true)
             },
@@ -62,6 +63,18 @@ extension Endpoints {
                 let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
+            Route(PutNote.self) { operation, call in
+                let record: DatasetRecord = try await access(call).record(named: operation.name)
+                guard let account = AccountID(operation.accountID) else {
+                    throw HTTPProblem.notFound("The path must end with the account's id, as in the column accountID.")
+                }
+                let note: RowNote = try await access(call).changeNote(
+                    about: account, in: record, contacted: operation.contacted, text: operation.note)
+                var answer = DatasetNote()
+                answer.contactedAt = note.contactedAt?.date
+                answer.note = note.text
+                return answer
+            },
             Route(DeleteDataset.self) { operation, call in
                 try await access(call).remove(operation.name)
                 return Done()
@@ -91,6 +104,9 @@ extension Endpoints {
         )
         upload.settings.everySeconds = operation.everySeconds
         upload.settings.details = operation.details ? true : nil
+        try upload.settings.take(from: operation.from, source: operation.source) {
+            HTTPProblem.invalidRequest($0, field: $1).closing()
+        }
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
             stored = try await upload.store(file.bytes, with: access(call))
@@ -157,7 +173,7 @@ extension Endpoints {
         let format: TableFormat = operation.format ?? .csv
         let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         let (record, count) = try await readable(operation.name, call)
-        try filter.requireVerdicts(in: record)
+        try filter.requireColumns(in: record)
         if format == .xlsx, !filter.needsVerdicts, count >= TableLimits.sheetRows {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
@@ -169,7 +185,7 @@ extension Endpoints {
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.text = operation.q?.lowercased()
         let record: DatasetRecord = try await access(call).record(named: operation.name)
-        try filter.requireVerdicts(in: record)
+        try filter.requireColumns(in: record)
         let table = AnswerTable(of: record)
         let keys: [String] = TableWriter.keys(for: table.headings)
         var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
@@ -217,20 +233,26 @@ extension MalformedCall {
 }
 
 extension RowFilter {
-    fileprivate init(only: String?, changedSince: Timestamp?) throws(MalformedCall) {
-        self.init(only: only.flatMap(Self.verdicts(in:)))
+    init(only: String?, changedSince: Timestamp?) throws(MalformedCall) {
+        self.init(only: only.flatMap(Answers.init))
         self.changedSince = changedSince
         guard (only == nil) == (self.only == nil) else {
-            let words: String = Self.verdicts.map(\.name).joined(separator: ", ")
-            throw MalformedCall(.invalidRequest("only takes some of \(words), with commas.", field: "only"))
+            throw MalformedCall(.invalidRequest("only takes some of \(Answers.words), with commas.", field: "only"))
         }
     }
+}
 
-    fileprivate var needsVerdicts: Bool { only != nil || changedSince != nil }
-
-    /// An empty table would look like an answer.
-    fileprivate func requireVerdicts(in record: DatasetRecord) throws(Refusal) {
-        guard needsVerdicts, !record.questions.contains(.dm) else { return }
-        throw .conflict("this filter goes by verdicts, and the dataset does not ask dm; leave the filter out")
+extension DatasetChange {
+    /// Takes the values of `from` and `source`. Senders need the question `dm`.
+    ///
+    /// - Parameter problem: makes the answer to a value that cannot be used, from a sentence and the field's name.
+    fileprivate mutating func take(from: String?, source: String?, problem: (String, String) -> HTTPProblem) throws {
+        do { if let from { senders = try Senders(list: from, isForDataset: true) } } catch {
+            throw MalformedCall(problem("from \(error).", "from"))
+        }
+        do { if let source { group = try DatasetGroup(link: source) } } catch {
+            throw MalformedCall(problem("source \(error).", "source"))
+        }
+        if senders?.all.isEmpty == false, !questions.contains(.dm) { questions.insert(.dm, at: 0) }
     }
 }

@@ -68,10 +68,18 @@ extension Endpoints {
 
     private func owner(_ operation: ShowOwner, _ call: Call) async throws -> NameOwner {
         let seen: Mention? = try await call.run(AccountCall(name: operation.screenName, search: .withoutID)).lastSeen
+        let account: AccountID? = try await account(seen?.account, named: operation.screenName, call)
         return .with {
-            ($0.isKnown, $0.accountID, $0.screenName) = (seen != nil, seen?.account?.text, seen?.name?.folded)
+            $0.isKnown = seen != nil || account != nil
+            $0.accountID = account?.text
+            $0.screenName = seen?.name?.folded
             $0.lastSeenAt = seen.flatMap { $0.at.milliseconds > 0 ? $0.at.date : nil }
         }
+    }
+
+    /// The id that the shards know for a name, or else that of a dataset's sender, which need not be a user.
+    private func account(_ known: AccountID?, named name: ScreenName, _ call: Call) async throws -> AccountID? {
+        if let known { known } else { try await access(call).sender(named: name) }
     }
 
     /// Deletes the account under all its names. The shards would find its other users by themselves, but later.
@@ -80,8 +88,9 @@ extension Endpoints {
         let found: AccountLocation = try await call.run(AccountCall(name: name, search: .withoutID))
         // The account may be deleted already. Every shard knows its names and its id then.
         if operation.block, knowsAccounts { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
+        let account: AccountID? = try await account(found.account, named: name, call)
         for key in found.keys {
-            try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: found.account))
+            try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: account))
         }
         return Done()
     }

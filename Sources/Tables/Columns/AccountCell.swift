@@ -14,6 +14,11 @@ package enum AccountCell {
         }
     }
 
+    /// The name or `id:ID` that a single text stands for.
+    package static func account(in text: String) -> ScreenName? {
+        certainID(in: text).map { ScreenName(id: $0) } ?? ScreenName(typed: text)?.withoutVariant
+    }
+
     /// Among marked names, a word of this length is an abbreviation.
     package static let longestAbbreviation: Int = 3
 

@@ -147,6 +147,11 @@ struct AddedColumns {
         if details.count == AnswerColumn.details.count {
             for (column, found) in zip(AnswerColumn.details, details) { positions[column] = found }
         }
+        // The same holds for the columns about senders.
+        let reach: [Int] = AnswerColumn.reach.compactMap(position)
+        if reach.count == AnswerColumn.reach.count {
+            for (column, found) in zip(AnswerColumn.reach, reach) { positions[column] = found }
+        }
         self.positions = positions
         all = Set(positions.values)
         let ids: Int = positions[.accountID] ?? 0
@@ -179,6 +184,7 @@ struct AddedColumns {
         answer.followings = positions[.followings].map { record[$0] }
         answer.followers = positions[.followers].map { record[$0] }
         answer.details = positions[.bio].map { _ in AnswerColumn.details.map { text($0, record) } }
+        answer.reach = positions[.canWrite].map { _ in AnswerColumn.reach.map { text($0, record) } }
         return answer
     }
 

@@ -9,6 +9,14 @@ package struct AccountGroup: Hashable, Sendable {
         case pack(owner: String, key: String)
         /// The code of a short link to a pack.
         case shortLink(String)
+
+        package var owner: String? {
+            switch self {
+            case .followers(let owner), .followings(let owner), .pack(let owner, _): owner
+            case .list(let owner, _): owner
+            case .shortLink: nil
+            }
+        }
     }
 
     package let platform: Platform

@@ -104,6 +104,17 @@ package enum BlueskyPlatform: PlatformDefinition {
         }
     }
 
+    /// The address that ``group(ofPage:at:)`` reads as this group.
+    package static func address(of group: AccountGroup.Kind) -> String {
+        switch group {
+        case .followers(let owner): "https://bsky.app/profile/\(owner)/followers"
+        case .followings(let owner): "https://bsky.app/profile/\(owner)/follows"
+        case .list(let owner, let key): "https://bsky.app/profile/\(owner ?? "")/lists/\(key)"
+        case .pack(let owner, let key): "https://bsky.app/starter-pack/\(owner)/\(key)"
+        case .shortLink(let code): "\(linkAddress)/\(code)"
+        }
+    }
+
     private static func isRecordKey(_ text: String) -> Bool {
         text.utf8.count <= 512 && text.utf8.first != UInt8(ascii: ".")
             && text.utf8.allSatisfy { $0.foldedAlphanumeric != nil || ".-_:~".utf8.contains($0) }

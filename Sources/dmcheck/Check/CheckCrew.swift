@@ -20,6 +20,8 @@ struct CheckCrew: Sendable {
         var remarks: [String] = []
         /// Why a platform could not be used, if none was.
         var unreachable: String?
+        /// Whether the reading of ties was given up.
+        var haveTiesFailed: Bool = false
         /// The unfinished tasks of accounts that only `--depth` has brought.
         var unreadLists: Int = 0
     }
@@ -30,6 +32,7 @@ struct CheckCrew: Sendable {
     /// Names the column of accounts, so that a wrong choice shows before it costs time or money.
     private let place: String
     private let socket: String
+    private let datasets: CheckDatasets
     private let progress: DatasetProgress
     private let platforms: [Platform]
 
@@ -37,13 +40,20 @@ struct CheckCrew: Sendable {
 
     /// - Parameter column: the heading of the accounts, if they come from a file.
     /// - Throws: if the token for X cannot be used.
-    init(_ command: CheckCommand, column: String?, socket: String, progress: DatasetProgress) throws {
+    init(_ command: CheckCommand, column: String?, socket: String, datasets: CheckDatasets, progress: DatasetProgress)
+        async throws
+    {
+        let hasOpenTies: Bool = try await datasets.ties()?.isOpen == true
+        self.datasets = datasets
         self.command = command
         place = column.map { " in column \(TableError.quoted($0).shown())" } ?? ""
         self.socket = socket
         self.progress = progress
         platforms = Platform.allCases.filter { platform in
-            progress.accounts { $0.platform == platform && ($0.isWaiting || command.depth > 0 && !$0.isOtherAccount) }
+            if platform == .bluesky, hasOpenTies { return true }
+            return progress.accounts {
+                $0.platform == platform && ($0.isWaiting || command.depth > 0 && !$0.isOtherAccount)
+            }
                 > 0
                 && (!platform.definition.terms.needsToken || command.source.checkerTokenFile != nil)
         }
@@ -188,6 +198,8 @@ struct CheckCrew: Sendable {
                     unfinishedLists: question == .dm ? 0 : counts.unfinished,
                     underWay: counts.leased + (counts.discovery?.underWay ?? 0)))
         }
+        // A verdict and the task for its ties are stored together, so none is missed in this order.
+        if platform == .bluesky { load.ties = try await datasets.ties() }
         return load
     }
 
@@ -197,6 +209,7 @@ struct CheckCrew: Sendable {
         for (volunteer, outcome) in runs {
             let failed: Set<String> = await volunteer.checker.failed
             ending.failed.formUnion(failed)
+            if volunteer.haveTiesFailed { ending.haveTiesFailed = true }
             if case .failed(let reason) = outcome {
                 let remark: String = "\(volunteer.title): \(reason); run the same command again later"
                 ending.remarks.append(remark)
@@ -237,11 +250,23 @@ extension ClusterClient {
 
 /// The tasks of some services.
 struct Workload: Sendable {
+    /// The accounts whose ties with the senders are needed.
+    struct Ties: Sendable {
+        let finished: Int
+        let unfinished: Int
+        let senders: Int
+        /// Whether any can be read now, or are being read.
+        let isOpen: Bool
+
+        func requests(for accounts: Int) -> Double { Double(accounts * senders) / Double(CommonLimits.tiesPerRequest) }
+    }
+
     var finished: Int = 0
     var unfinished: Int = 0
     var unfinishedLists: Int = 0
     /// Tasks that are leased, and names that discovery has not finished.
     var underWay: Int = 0
+    var ties: Ties?
 
     mutating func add(_ other: Workload) {
         finished += other.finished

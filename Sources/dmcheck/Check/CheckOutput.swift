@@ -20,7 +20,8 @@ struct CheckOutput: Sendable {
         self.command = command
         self.input = input
         table = AnswerTable(
-            ownHeadings: input.layout.headings, questions: command.source.questions, hasDetails: command.source.details)
+            ownHeadings: input.layout.headings, questions: command.source.questions, hasDetails: command.source.details,
+            hasSenders: command.source.hasSenders)
         let shape: FileShape = input.layout.shape
         format = !command.isLikeInput ? try command.tableFormat() : shape.isJSONLines ? .ndjson : nil
         guard command.isLikeInput else { return }
@@ -71,7 +72,9 @@ struct CheckOutput: Sendable {
             _ = try await TableReader.read(input.contents(), input.options) { _, rows in
                 for row in rows { answers.append(try await answer(row)) }
             }
-            let shown = ReadableAnswers(questions: command.source.questions, hasDetails: command.source.details)
+            let shown = ReadableAnswers(
+                questions: command.source.questions, hasDetails: command.source.details,
+                hasSenders: command.source.hasSenders)
             return try await write(Array(shown.text(of: answers.filter(command.verdicts.filter.keeps)).utf8))
         }
         guard let format else {

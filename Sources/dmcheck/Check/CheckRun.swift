@@ -18,12 +18,14 @@ struct CheckRun: Sendable {
 
     private let command: CheckCommand
     private let file: SourceFile
+    private let senders: Senders?
     private let table: OutputFile
     private let graph: OutputFile?
 
     private var source: DatasetSource { command.source }
 
-    init(_ command: CheckCommand, of file: SourceFile) throws {
+    init(_ command: CheckCommand, of file: SourceFile, senders: Senders?) throws {
+        self.senders = senders
         (self.command, self.file) = (command, file)
         table = try OutputFile(command.output)
         graph = try command.graph.map { try OutputFile($0) }
@@ -64,7 +66,7 @@ struct CheckRun: Sendable {
         ]
         return source.questions.map(\.rawValue) + [
             "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
-        ] + choices.compactMap(\.self)
+        ] + choices.compactMap(\.self) + (senders?.all.map(\.actor) ?? [])
     }
 
     private func startNode(in kept: KeptWork) async throws -> RunningNode {
@@ -84,11 +86,13 @@ struct CheckRun: Sendable {
 
     private func work(on job: Job, in node: RunningNode) async throws -> CheckSummary {
         try await CheckCrew.prepare(for: command, socket: node.socket)
-        let record: DatasetRecord = try await dataset(of: job, in: node.datasets)
+        let datasets: CheckDatasets = try await datasets(of: job, in: node.datasets)
+        let record: DatasetRecord = datasets.main
         let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
         var summary = CheckSummary(command, of: file, layout: job.input.layout, progress: progress)
-        let crew = try CheckCrew(
-            command, column: file.origin.isFile ? summary.column : nil, socket: node.socket, progress: progress)
+        let crew = try await CheckCrew(
+            command, column: file.origin.isFile ? summary.column : nil, socket: node.socket, datasets: datasets,
+            progress: progress)
         summary.isBrief = job.output.isForReading
         if !command.json, progress.accounts(where: \.isDone) > 0 {
             Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
@@ -107,32 +111,35 @@ struct CheckRun: Sendable {
             summary.remarks = ending.remarks
             summary.unreadLists = ending.unreadLists
             summary.advice = job.output.advice
-            try await write(job, record, from: node.datasets, after: ending, counting: &summary)
+            try await write(job, from: datasets, after: ending, counting: &summary)
+            // The work is kept for what is missing, and ties are not kept from one whole reading to the next.
+            if !summary.isAnswered, summary.unreadTies == 0 { try await datasets.forgetTies() }
             return summary
         }
         return summary
     }
 
-    /// The dataset of an earlier run, or a new one.
-    private func dataset(of job: Job, in access: DatasetAccess) async throws -> DatasetRecord {
-        if let record = try await access.onlyDataset() { return record }
+    private func datasets(of job: Job, in access: DatasetAccess) async throws -> CheckDatasets {
         guard let name = DatasetName("check") else { preconditionFailure("check is a valid name") }
         var upload = DatasetUpload(name: name, questions: source.questions)
         upload.choices = source.choices
         upload.title =
             file.group?.title ?? (file.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
-        upload.isAnswered = { job.answers.keeps($0, $1) }
         upload.settings.maxConnections = command.maxConnections
         upload.settings.details = source.details ? true : nil
         Terminal.progress("reading \(file.origin.isFile ? source.file : "the rows")")
         defer { Terminal.endProgress() }
-        try await upload.store(job.input.contents(), with: access)
-        return try await access.record(named: name)
+        return try await CheckDatasets(
+            of: job.input, keeping: job.answers, senders: senders, upload: upload, in: access)
     }
 
     private func hasAnswers(_ node: RunningNode) async -> Bool {
         // In doubt, work is kept.
-        (try? await node.datasets.acceptedResults()).map { $0 > 0 } ?? true
+        guard (try? await node.datasets.acceptedResults()) == 0,
+            let progress = try? await node.datasets.progress(of: node.datasets.allRecords())
+        else { return true }
+        // Ties are no results.
+        return progress.contains { $0?.accounts(where: \.isDone) ?? 0 > 0 }
     }
 
     /// The names from which a crawl starts.
@@ -144,55 +151,22 @@ struct CheckRun: Sendable {
     }
 
     private func write(
-        _ job: Job, _ record: DatasetRecord, from access: DatasetAccess, after ending: CheckCrew.Ending,
+        _ job: Job, from datasets: CheckDatasets, after ending: CheckCrew.Ending,
         counting summary: inout CheckSummary
     ) async throws {
         Terminal.endProgress()
         // The graph comes first, because the table may replace the input, and with it the way to this work.
         if let graph {
-            var follows = FollowGraph(of: record, withAllLists: command.depth > 0, with: access)
+            var follows = FollowGraph(of: datasets.main, withAllLists: command.depth > 0, with: datasets.access)
             follows.isWithin = command.within
             summary.follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
         }
-        var stored = DatasetRows(of: record, with: access)
-        var page: ArraySlice<(number: Int, row: AnswerRow)> = []
-        let column: Int = job.input.layout.accountColumn
-        var number: Int = 0
-        func answer(to row: TableRow) async throws -> AnswerRow {
-            defer { number += 1 }
-            while page.isEmpty, let next = try await stored.next() { page = next[...] }
-            // A row that has kept its answer is not in the dataset.
-            let found: AnswerRow? =
-                page.first?.number == number
-                ? page.popFirst()?.row
-                : job.answers.answer(of: row).map { _ in AnswerRow(ownCells: row.cells, answer: nil) }
-            guard var answered = found,
-                answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
-            else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
-            let name: ScreenName? = answered.answer?.user.screenName
-            let isFailed: Bool = name.map { ending.failed.contains($0.withoutVariant.folded.lowercased()) } ?? false
-            if isFailed, answered.answer?.flags.remove(.notChecked) != nil { answered.answer?.flags.insert(.failed) }
-            let isBeyondLimit: Bool =
-                answered.flags.contains(.notChecked) && name.map { ending.limited.contains($0.platform) } ?? false
-            var isEarlier: Bool = false
-            if answered.answer == nil || isBeyondLimit, let earlier = job.answers.answer(of: row) {
-                if graph != nil { summary.unreadLists += 1 }
-                summary.countKept(earlier, isNew: answered.answer == nil)
-                answered = AnswerRow(
-                    ownCells: answered.ownCells, answer: earlier, profile: KeptAnswers.profile(of: row))
-            } else if file.group == nil, let completed = job.answers.completing(answered, from: row) {
-                answered = completed
-                isEarlier = true
-            }
-            if file.group != nil {
-                answered = GroupDownload.completed(answered, by: row, asksDM: source.questions.contains(.dm))
-            }
-            let isByID: Bool = row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
-            summary.count(answered, isByID: isByID, isEarlier: isEarlier)
-            return answered
-        }
+        var answers = RowAnswers(
+            command, from: datasets, keeping: job.answers, after: ending, isGroup: file.group != nil)
         let place: OutputFile = try await self.place(for: job.input)
-        try await place.write { try await job.output.write(answer: answer, to: $0) }
+        try await place.write {
+            try await job.output.write(answer: { try await answers.answer(to: $0, counting: &summary) }, to: $0)
+        }
         if place.path != table.path {
             summary.output = place.path
             summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"

@@ -29,6 +29,11 @@ struct CheckSummary: Encodable, Sendable {
     private var withoutDetails: Int?
     private(set) var listSkipped: Int = 0
     private(set) var byVerdict: [String: Int] = [:]
+    /// `nil` without senders.
+    private var byCanWrite: Dataset.ByCanWrite?
+    private var byWhy: [String: Int]?
+    /// Rows whose ties with the senders could not be read.
+    var unreadTies: Int = 0
     private(set) var byFlag: [String: Int] = [:]
     /// Rows with the answer that the file had already.
     private(set) var kept: Int = 0
@@ -54,7 +59,7 @@ struct CheckSummary: Encodable, Sendable {
     private enum CodingKeys: CodingKey {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
-        case group, withoutDetails
+        case group, withoutDetails, byCanWrite, byWhy
     }
 
     init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, progress: DatasetProgress) {
@@ -62,6 +67,8 @@ struct CheckSummary: Encodable, Sendable {
         (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
         columnNumber = layout.accountColumn + 1
         questions = command.source.questions
+        byCanWrite = command.source.hasSenders ? Dataset.ByCanWrite() : nil
+        byWhy = command.source.hasSenders ? [:] : nil
         accounts = progress.accounts()
         (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
     }
@@ -108,6 +115,8 @@ struct CheckSummary: Encodable, Sendable {
             warning = doubtfulByID * 2 > byID ? Self.wrongIDs : nil
         }
         if let verdict = row.answer?.verdict { byVerdict[verdict.name, default: 0] += 1 }
+        byCanWrite?.count(row.reach.canWrite)
+        if let why = row.reach.why { byWhy?[why.rawValue, default: 0] += 1 }
         if row.answer?.showsProfile == true, row.profile?.followersCount == nil { withoutDetails? += 1 }
         if row.flags.contains(.invalid) { invalid += 1 }
         if row.flags.contains(.notChecked), row.answer?.user.accountID != nil, isEarlier || row.answer?.checkedAt == nil
@@ -150,7 +159,7 @@ extension CheckSummary {
 
     private var text: String {
         let facts: [Fact] = countFacts + sourceFacts + fileFacts + warningFacts
-        return [questions.map(answer(to:)).joined(separator: "; "), TextTable.facts(facts)]
+        return [questions.map(answer(to:)).joined(separator: "; "), adviceOnSenders, TextTable.facts(facts)]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
 
@@ -165,6 +174,10 @@ extension CheckSummary {
             let done: Int = byQuestion?[question]?.done ?? 0
             return "\(question.rawValue) of \(Wording.count(done, "account")): \(coverage.text)"
         }
+        if let byCanWrite {
+            return
+                "You can write to \(byCanWrite.yes) of \(Wording.count(byCanWrite.yes + byCanWrite.no, hasRepeats ? "row" : "account"))"
+        }
         let answered: Int = byVerdict.values.reduce(0, +)
         guard answered > 0 else { return "no account has a verdict" }
         let open: Int = byVerdict[Verdict.dm.name] ?? 0
@@ -172,9 +185,16 @@ extension CheckSummary {
             + "\(open == 1 ? "accepts" : "accept") direct messages"
     }
 
+    /// A verdict is the answer for a stranger, and most people who ask are none.
+    private var adviceOnSenders: String {
+        guard byCanWrite == nil, let count = byFlag[AnswerFlag.followingOnly.rawValue] else { return "" }
+        return "\(count) more \(count == 1 ? "accepts" : "accept") them from accounts that they follow; "
+            + "--from YOUR-HANDLE shows whom you can write to"
+    }
+
     /// The other verdicts and the flags, in one line.
     private var countFacts: [Fact] {
-        let others: [String] = RowFilter.verdicts.filter { $0 != .dm && questions.contains(.dm) }
+        let others: [String] = RowFilter.verdicts.filter { ($0 != .dm || byCanWrite != nil) && questions.contains(.dm) }
             .compactMap { verdict in byVerdict[verdict.name].map { "\($0) \(verdict.name)" } }
         let flags: [String] = AnswerFlag.allCases.compactMap { flag in
             guard let count = byFlag[flag.rawValue], flag != .notChecked, flag != .failed else { return nil }
@@ -184,7 +204,9 @@ extension CheckSummary {
         let keptRows: String =
             "\(kept == 1 ? "1 row has" : "\(kept) rows have") the answers and dates that the file had"
         return Self.line(of: [
-            ("others", others.joined(separator: ", ")), ("flags", flags.joined(separator: ", ")),
+            ("why", Wording.tally(byWhy ?? [:])),
+            (byCanWrite == nil ? "others" : "verdicts", others.joined(separator: ", ")),
+            ("flags", flags.joined(separator: ", ")),
             ("kept", kept > 0 ? keptRows : ""),
         ])
     }

@@ -11,6 +11,10 @@ import struct CheckClient.AccountProfile
 struct KeptAnswers: Sendable {
     private let questions: [Question]
     private let needsDetails: Bool
+    /// The platforms on which the check has a sender.
+    private let senderPlatforms: Set<Platform>
+    /// Whether a row keeps its verdict, and needs its ties all the same.
+    private(set) var needTies: Bool = false
     private let youngAfter: Timestamp?
     /// `nil` also with a graph, since a table does not have the lists.
     private let limit: Int?
@@ -36,6 +40,7 @@ struct KeptAnswers: Sendable {
 
     init(_ command: CheckCommand, isGroup: Bool, now: Timestamp) {
         (questions, needsDetails) = (command.source.questions, command.source.details)
+        senderPlatforms = Set(command.source.senders?.all.map(\.platform) ?? [])
         youngAfter = isGroup ? Timestamp(milliseconds: 0) : command.maxAge.map { now.adding(seconds: -$0.seconds) }
         limit = command.graph == nil ? command.source.limit : nil
     }
@@ -43,6 +48,7 @@ struct KeptAnswers: Sendable {
     /// Takes the next rows of the file.
     mutating func count(_ next: [TableRow]) {
         defer { rows += next.count }
+        needTies = needTies || zip(rows..., next).contains { keepsAndNeedsTies($0, $1) }
         for (number, row) in zip(rows..., next) where isLimited(row) {
             guard let answer = wholeAnswer(of: row) else {
                 unanswered += 1
@@ -65,6 +71,12 @@ struct KeptAnswers: Sendable {
         return isYoung(answer) || isLimited(row) && lastAsked.map { $0 < Age(of: answer, row: number) } ?? true
     }
 
+    /// On Bluesky, ties are read anew in every run.
+    func keepsAndNeedsTies(_ number: Int, _ row: TableRow) -> Bool {
+        senderPlatforms.contains(.bluesky) && row.user?.screenName.platform == .bluesky && keeps(number, row)
+            && answer(of: row)?.needsTies == true
+    }
+
     private func isYoung(_ answer: AccountAnswer) -> Bool { youngAfter.map { answer.checkedAt ?? $0 > $0 } ?? false }
 
     private func isLimited(_ row: TableRow) -> Bool {
@@ -74,8 +86,17 @@ struct KeptAnswers: Sendable {
     /// `nil` also if details are asked for and missing. The entries of a Bluesky group have no counts.
     private func wholeAnswer(of row: TableRow) -> AccountAnswer? {
         guard let answer = answer(of: row) else { return nil }
+        // Bluesky tells ties only by id, and X only in a look-up.
+        let platform: Platform = answer.user.screenName.platform
+        if senderPlatforms.contains(platform),
+            platform == .x ? Self.reach(of: row) == nil : answer.needsTies && answer.user.accountID == nil
+        {
+            return nil
+        }
         return needsDetails && answer.showsProfile && Self.profile(of: row)?.followersCount == nil ? nil : answer
     }
+
+    static func reach(of row: TableRow) -> Reach? { row.earlier?.reach.flatMap(Reach.init(cells:)) }
 
     static func profile(of row: TableRow) -> AccountProfile? {
         row.earlier?.details.flatMap(AccountProfile.init(cells:))

@@ -14,12 +14,15 @@ final class LoneVolunteer: Sendable {
         var idleSince: ContinuousClock.Instant?
         var remarks: [String] = []
         var outlook = Outlook()
+        var haveTiesFailed: Bool = false
     }
 
     /// How long one answer of a platform may take. A platform that hangs must be given up within two minutes.
-    private static let answerSeconds: Double = 15
+    static let answerSeconds: Double = 15
     /// An idle volunteer asks again every second, so after this time the node has nothing that it may give to it.
     private static let idleTime: Duration = .milliseconds(2500)
+    /// A platform that gives no ties for this long is given up. A rate limit is waited for beyond the platform's window.
+    private static let tiesPatience: (failure: Duration, rateLimit: Duration) = (.seconds(45), .seconds(600))
     /// Different remarks that are kept for the summary.
     private static let keptRemarks: Int = 3
 
@@ -28,8 +31,9 @@ final class LoneVolunteer: Sendable {
     /// `--limit`, if the platform charges.
     let limit: Int?
     private let terms: PlatformTerms
-    private let pace: Double
+    let pace: Double
     private let readsLists: Bool
+    private let readsTies: Bool
     private let isQuiet: Bool
     private let socket: String
     private let state: Mutex<State> = Mutex(State())
@@ -43,7 +47,8 @@ final class LoneVolunteer: Sendable {
                 base: addresses[platform], proxies: addresses.proxies,
                 seconds: Self.answerSeconds))
         let base: any Checker = platform.checker(
-            api: api, tokenFile: command.source.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform))
+            api: api, tokenFile: command.source.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform),
+            tellsTies: command.source.hasSender(on: .x))
         terms = platform.definition.terms
         pace = try addresses.pace(of: platform)
         limit = terms.centsPerUser > 0 ? command.source.limit : nil
@@ -51,12 +56,15 @@ final class LoneVolunteer: Sendable {
         self.platform = platform
         self.socket = socket
         readsLists = command.source.questions.contains { $0 != .dm }
+        readsTies = platform == .bluesky && command.source.hasSender(on: .bluesky)
         isQuiet = command.json
     }
 
     var title: String { platform.definition.title }
     var isRunning: Bool { state.withLock { $0.isRunning } }
     var outlook: Outlook { state.withLock { $0.outlook } }
+    /// Whether it has given up reading ties.
+    var haveTiesFailed: Bool { state.withLock { $0.haveTiesFailed } }
     /// Why it has left accounts without an answer.
     var remarks: [String] { state.withLock { $0.remarks } }
 
@@ -72,17 +80,53 @@ final class LoneVolunteer: Sendable {
         do {
             let client = try ClusterClient(
                 nodes: [NodeAddress(socket: socket)], credential: profile.credential, patienceSeconds: 0)
-            let run = VolunteerRun(
+            var run = VolunteerRun(
                 client: client, profile: profile, invite: nil, checker: checker, configuration: configuration
             ) { notice, totals in
                 self.state.withLock { $0.outlook = totals.outlook }
                 self.note(notice)
             }
-            return try await ClusterClient.with(client) { _ in await run.run(stops: stops.stream) }
+            run.privateWorker = try await tieReader()
+            return try await ClusterClient.with(client) { [run] _ in await run.run(stops: stops.stream) }
         } catch {
             await checker.close()
             return .failed("\(error)")
         }
+    }
+
+    /// Ties need a client that is vouched for. It is a second one, because such a client is given again what it gave back.
+    private func tieReader() async throws -> PrivateWorker? {
+        guard readsTies, let bluesky = checker.bluesky else { return nil }
+        var generator = SystemRandomNumberGenerator()
+        let profile = Profile(screenName: "ties", using: &generator)
+        try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { owner in
+            _ = try await owner.send(
+                .register(profile.id, Registration(screenName: profile.screenName, secret: profile.secret)))
+            _ = try await owner.send(.vouch(profile.id))
+        }
+        let client = try ClusterClient(
+            nodes: [NodeAddress(socket: socket)], credential: profile.credential, patienceSeconds: 0)
+        let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
+        return PrivateWorker(client: client, checker: bluesky, isEager: true, links: addresses.connectToLinks) {
+            failure, lasting in
+            self.noteTieFailure(failure, lasting: lasting)
+        }
+    }
+
+    private func noteTieFailure(_ failure: PlatformFailure, lasting: Duration) {
+        var patience: Duration = .zero
+        switch failure {
+        case .wait:
+            patience = Self.tiesPatience.rateLimit
+            if !isQuiet {
+                Terminal.endProgress()
+                Terminal.printError("\(title): \(failure)")
+            }
+        case .temporary: patience = Self.tiesPatience.failure
+        case .permanent, .listsRefused: break
+        }
+        guard lasting >= patience, state.withLock({ !exchange(&$0.haveTiesFailed, with: true) }) else { return }
+        keep("\(title) does not tell who follows the senders: \(failure); run the same command again later")
     }
 
     /// Has it report its results and end. A second request would make it end at once, so there is only one.
@@ -97,6 +141,7 @@ final class LoneVolunteer: Sendable {
             if load.underWay > 0, state.idleSince != nil { state.idleSince = .now }
             return state.idleSince.map { .now - $0 > Self.idleTime } ?? false
         }
+        guard load.ties?.isOpen != true || haveTiesFailed else { return }
         if isExhausted || load.unfinished + load.underWay == 0 { stop() }
     }
 

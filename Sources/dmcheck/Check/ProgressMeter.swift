@@ -30,7 +30,16 @@ struct ProgressMeter {
                 on: volunteer.platform.definition.terms)
             sum.add(load)
             (done, left) = (done + Double(outlook.requests), left + requests)
-            if load.unfinished > 0 { times.append(outlook.seconds(for: requests, after: elapsed)) }
+            guard let ties = load.ties else {
+                if load.unfinished > 0 { times.append(outlook.seconds(for: requests, after: elapsed)) }
+                continue
+            }
+            // Ties take their turns at the platform's pace, between the other requests.
+            let tiesLeft: Double = ties.requests(for: ties.unfinished)
+            sum.add(Workload(finished: ties.finished, unfinished: ties.unfinished))
+            done += ties.requests(for: ties.finished)
+            left += tiesLeft
+            times.append((requests + tiesLeft) / volunteer.pace)
         }
         let earlier: Double = earlierShare ?? Double(sum.finished) / Double(max(1, sum.finished + sum.unfinished))
         earlierShare = earlier

@@ -13,9 +13,15 @@ struct ReadableAnswers {
 
     let questions: [Question]
     let hasDetails: Bool
+    let hasSenders: Bool
 
     func text(of rows: [AnswerRow]) -> String {
         var columns: [Column] = [("ACCOUNT", { $0.ownCells.first?.text ?? "" })]
+        if hasSenders {
+            columns += [
+                ("CAN WRITE", { Reach.word(for: $0.reach.canWrite) }), ("WHY", { $0.reach.why?.rawValue ?? "" }),
+            ]
+        }
         for question in questions { columns += Self.columns(of: question) }
         if rows.contains(where: { !Self.notes(on: $0).isEmpty }) { columns.append(("FLAGS", Self.notes)) }
         if hasDetails {

@@ -55,8 +55,24 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
     }
 }
 
+extension PrivateWorker {
+    /// The private work of a volunteer in a cluster; `nil` unless its checker is Bluesky's.
+    ///
+    /// - Parameter warn: is told when the platform has been failing for a while.
+    static func beside(
+        _ checker: any Checker, client: ClusterClient, environment: [String: String],
+        warn: @escaping @Sendable (String) -> Void
+    ) -> PrivateWorker? {
+        guard let bluesky = (checker as? PersistentChecker)?.bluesky else { return nil }
+        let links = PlatformAddresses(environment: environment).connectToLinks
+        return PrivateWorker(client: client, checker: bluesky, links: links) { failure, lasting in
+            if lasting > .seconds(30) { warn("the work on senders and groups waits: \(failure)") }
+        }
+    }
+}
+
 /// The base addresses of the platforms, and the proxies that lead there.
-struct PlatformAddresses {
+struct PlatformAddresses: Sendable {
     let environment: [String: String]
 
     subscript(platform: Platform) -> String { replacement(for: platform) ?? platform.definition.terms.address }
@@ -64,6 +80,10 @@ struct PlatformAddresses {
     /// Where a browser logs in.
     var xSite: String { replacement(for: .x) ?? "https://x.com" }
     var proxies: ProxySettings { ProxySettings(environment: environment, exceptLoopback: true) }
+
+    @Sendable func connectToLinks() throws -> any PlatformAPI {
+        try PlatformConnection(base: blueskyLinks, proxies: proxies)
+    }
 
     /// The requests a second that a host of one's own allows; `nil` for the platform's published limit.
     func rate(of platform: Platform) throws(CommandFailure) -> Int? {

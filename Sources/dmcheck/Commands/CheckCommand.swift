@@ -1,12 +1,15 @@
 import ArgumentParser
 import Checks
 import Foundation
+import Node
 import Tables
 
 struct CheckCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "check", abstract: "Check the accounts of a spreadsheet or a link, and get a table of answers.",
         discussion: """
+            dmcheck check --from you.bsky.social -o followers.csv
+            dmcheck check press.xlsx --from you.bsky.social --only canWrite -o today.xlsx
             dmcheck check people.csv -o answers.csv
             dmcheck check people.xlsx --ask dm,followings -o all.xlsx --graph net.graphml
             dmcheck check https://bsky.app/starter-pack/NAME/KEY -o people.xlsx
@@ -96,6 +99,7 @@ struct CheckCommand: AsyncParsableCommand {
                 verdicts.only != nil && !source.questions.contains(.dm),
                 "--only goes by verdicts, so it needs dm in --ask."
             ),
+            (verdicts.filter.only?.canWrite == true && !source.hasSenders, "--only canWrite needs --from."),
             (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
             (verdicts.only != nil && likeInput, "--only leaves rows out, and --like-input keeps them all; give one."),
             (maxAge != nil && graph != nil, "--graph needs every list, and a table has none; leave --max-age out."),
@@ -112,12 +116,13 @@ struct CheckCommand: AsyncParsableCommand {
     func run() async throws {
         // Reading a group can take long and cost money, so a place that cannot be written must show first.
         for path in [output, graph] { _ = try OutputFile(path) }
-        let file = try await SourceFile(source, withAnswers: true, isFresh: fresh, isQuiet: json)
+        let senders: Senders? = try await CheckSenders(of: source, isQuiet: json).find()
+        let file = try await SourceFile(source, withAnswers: true, senders: senders, isFresh: fresh, isQuiet: json)
         var summary: CheckSummary?
         defer { file.close(isUsed: summary?.isAnswered == true) }
         var command: CheckCommand = self
         command.source = file.source
-        summary = try await CheckRun(command, of: file).run()
+        summary = try await CheckRun(command, of: file, senders: senders).run()
         try summary?.show(asJSON: json, onStandardOutput: output != nil && output != "-")
     }
 }

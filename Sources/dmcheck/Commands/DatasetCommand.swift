@@ -5,6 +5,7 @@ import Node
 import Tables
 import Values
 
+import struct Checks.DatasetGroup
 import struct Checks.DatasetName
 
 struct DatasetCommand: AsyncParsableCommand {
@@ -15,7 +16,7 @@ struct DatasetCommand: AsyncParsableCommand {
             may stand in many rows and datasets, and is looked up once.
             """,
         subcommands: [
-            Add.self, Change.self, List.self, Show.self, Export.self, Graph.self, Changes.self, Recheck.self,
+            Add.self, Change.self, List.self, Show.self, Export.self, Graph.self, Changes.self, Recheck.self, Note.self,
             Delete.self,
         ])
 
@@ -54,6 +55,7 @@ struct DatasetCommand: AsyncParsableCommand {
         }
 
         func validate() throws {
+            try DatasetSource.requireSenders(in: source.from, isForDataset: true)
             if source.limit != nil || source.checkerTokenFile != nil {
                 guard case .group = try source.rows else {
                     throw ValidationError(
@@ -85,6 +87,8 @@ struct DatasetCommand: AsyncParsableCommand {
             upload.priority = urgent ? .urgent : nil
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
             upload.everySeconds = terms.every?.seconds
+            upload.from = source.from
+            if let address = file.group?.address, try await keepsSources() { upload.source = address }
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: file.source.file)
             }
@@ -96,6 +100,16 @@ struct DatasetCommand: AsyncParsableCommand {
             if let fault = file.group?.fault {
                 throw CommandFailure("the dataset is added, but \(fault); give --replace then")
             }
+        }
+
+        /// A cluster of an earlier release takes the group's rows, but cannot read it again.
+        private func keepsSources() async throws -> Bool {
+            let version: Int = try await cluster.connected { try await $0.send(.cluster()).stateVersion }
+            guard version < StateVersion.reach else { return true }
+            Terminal.printError(
+                "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
+                    + "after the upgrade, run \"dmcheck dataset set NAME --source LINK\"")
+            return false
         }
 
         /// Returns the rows of the dataset that is to be replaced.
@@ -111,7 +125,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Change how fresh and how whole the answers must be, or add a question.")
+            commandName: "set",
+            abstract: "Change how fresh and how whole the answers must be, a question, the senders or the group.")
 
         @Argument(help: "The dataset.")
         var name: String
@@ -124,21 +139,41 @@ struct DatasetCommand: AsyncParsableCommand {
         @Flag(inversion: .prefixedNo, help: "Keep each account's name, bio and counts, or erase them.")
         var details: Bool?
 
+        @Option(
+            help: ArgumentHelp(
+                "Who will write: up to \(CommonLimits.senders) accounts on Bluesky, with commas.",
+                valueName: "accounts|none"))
+        var from: String?
+
+        @Option(help: ArgumentHelp("The group on Bluesky that each recheck reads again.", valueName: "link|none"))
+        var source: String?
+
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws {
             if let ask { try DatasetSource.requireQuestions(in: ask) }
-            guard ask == nil, terms.maxConnections == nil, terms.maxAge == nil, terms.every == nil, details == nil
+            try DatasetSource.requireSenders(in: from, isForDataset: true)
+            do { if let source { _ = try DatasetGroup(link: source) } } catch {
+                throw ValidationError("--source \(error).")
+            }
+            guard [ask, from, source].allSatisfy({ $0 == nil }), terms.maxConnections == nil, terms.maxAge == nil,
+                terms.every == nil, details == nil
             else { return }
-            throw ValidationError("Give at least one of --ask, --details, --max-connections, --max-age and --every.")
+            throw ValidationError(
+                "Give at least one of --ask, --from, --source, --details, --max-connections, --max-age and --every.")
         }
 
         func run() async throws {
-            let call: CheckClient.Call<Dataset> = .setDataset(
-                name, ask: ask.map { [$0] }, maxConnections: terms.maxConnections, maxAgeSeconds: terms.maxAge?.seconds,
-                everySeconds: terms.every?.seconds, details: details)
-            try await cluster.show(call, \.text)
+            var change: ChangeDataset = .empty
+            change.ask = ask
+            change.maxConnections = terms.maxConnections
+            change.maxAgeSeconds = terms.maxAge?.seconds
+            change.everySeconds = terms.every?.seconds
+            change.details = details
+            change.from = from
+            change.source = source
+            try await cluster.show(.changeDataset(name, change), \.text)
         }
     }
 

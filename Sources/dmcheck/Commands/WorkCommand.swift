@@ -170,6 +170,12 @@ struct WorkCommand: AsyncParsableCommand {
             client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,
             configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
+        // Its requests would not count against a limit.
+        if limit == nil, limitPerDay == nil, service == nil {
+            run.privateWorker = .beside(checker, client: client, environment: ProcessInfo.processInfo.environment) {
+                Terminal.printError("dmcheck: warning: \($0)")
+            }
+        }
         if choice != .demo, let own = ownCluster {
             run.afterRegistering = { [id = access.profile.id] in
                 do {

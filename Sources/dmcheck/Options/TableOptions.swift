@@ -8,9 +8,9 @@ struct DatasetSource: ParsableArguments {
     @Argument(
         help: """
             CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input. Or the address of \
-            followers, follows, a list or a starter pack. Or @name.
+            followers, follows, a list or a starter pack. Or @name. Without it, the followers of --from.
             """, completion: .file())
-    var file: String
+    var file: String = ""
 
     @Argument(help: ArgumentHelp("Further accounts.", valueName: "@name"))
     var others: [String] = []
@@ -34,6 +34,12 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
     var ask: String = Question.dm.rawValue
 
+    @Option(
+        help: ArgumentHelp(
+            "Who will write: up to \(CommonLimits.senders) accounts, with commas. Adds canWrite, why, via, followsYou and "
+                + "youFollow.", valueName: "accounts"))
+    var from: String?
+
     @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
     var details: Bool = false
 
@@ -46,13 +52,38 @@ struct DatasetSource: ParsableArguments {
     var rows: RowSource { get throws { try RowSource(file, others) } }
     var name: String { file == "-" ? "standard input" : file }
     var choices: ReadingChoices { ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding) }
-    var questions: [Question] { Question.list(ask) ?? [] }
+    /// Who can write depends on the verdict, so senders bring the question `dm`.
+    var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
+    var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
+    var hasSenders: Bool { from != nil && from != InvalidReachOption.none }
 
-    func validate() throws {
+    func hasSender(on platform: Platform) -> Bool { senders?.on(platform).isEmpty == false }
+
+    mutating func validate() throws {
         try Self.requireQuestions(in: ask)
+        try Self.requireSenders(in: from, isForDataset: false)
+        if file.isEmpty { file = try ownFollowers() }
         guard limit ?? 1 >= 1 else { throw ValidationError("--limit is at least 1.") }
         guard try rows.isFile || [column, idColumn, encoding, sheet].allSatisfy({ $0 == nil }) else {
             throw ValidationError("--column, --id-column, --encoding and --sheet are for files.")
+        }
+    }
+
+    private func ownFollowers() throws -> String {
+        guard let all = senders?.all, all.count == 1, let sender = all.first else {
+            throw ValidationError(
+                hasSenders
+                    ? "With several senders, give a file or the address of a group."
+                    : "Missing expected argument '<file>'. For your own followers, give --from and your account.")
+        }
+        guard sender.platform == .x else { return BlueskyPlatform.address(of: .followers(of: sender.actor)) }
+        guard sender.id == nil else { throw ValidationError("For your followers on X, give --from your name.") }
+        return "https://x.com/\(sender.actor)/followers"
+    }
+
+    static func requireSenders(in from: String?, isForDataset: Bool) throws {
+        do { if let from { _ = try Senders(list: from, isForDataset: isForDataset) } } catch {
+            throw ValidationError("--from \(error).")
         }
     }
 
@@ -64,15 +95,16 @@ struct DatasetSource: ParsableArguments {
 
 /// The option `--only`.
 struct VerdictChoice: ParsableArguments {
-    @Option(help: ArgumentHelp("Keep only the rows with these verdicts, such as dm,unknown.", valueName: "verdicts"))
+    @Option(
+        help: ArgumentHelp(
+            "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown.", valueName: "answers"))
     var only: String?
 
-    var filter: RowFilter { RowFilter(only: only.flatMap(RowFilter.verdicts(in:))) }
+    var filter: RowFilter { RowFilter(only: only.flatMap(RowFilter.Answers.init)) }
 
     func validate() throws {
         guard let only, filter.only == nil else { return }
-        let words: String = RowFilter.verdicts.map(\.name).joined(separator: ", ")
-        throw ValidationError("--only takes some of \(words), with commas; not '\(only)'.")
+        throw ValidationError("--only takes some of \(RowFilter.Answers.words), with commas; not '\(only)'.")
     }
 }
 

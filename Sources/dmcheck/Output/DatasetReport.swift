@@ -12,6 +12,8 @@ extension Dataset {
         facts += [
             ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
         ]
+        if let from { facts.append(("senders", from.joined(separator: ", "))) }
+        if let source { facts.append(("source", source + (sourceReadAt.map { ", read \(Wording.time($0))" } ?? ""))) }
         facts += reading?.sourceFacts ?? []
         facts += [("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)")]
         facts += reading?.invalidFacts ?? []
@@ -34,7 +36,13 @@ extension Dataset {
                     + "--replace --id-column none.")
         }
         if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
-        return ([TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
+        let lead: [String] =
+            byCanWrite.map {
+                [
+                    "You can write to \($0.yes) of \(Wording.count($0.yes + $0.no, "account"))\(waiting > 0 ? " so far" : "")"
+                ]
+            } ?? []
+        return (lead + [TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
     }
 
     private var termFacts: [(name: String, value: String)] {

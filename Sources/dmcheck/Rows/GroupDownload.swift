@@ -17,12 +17,15 @@ struct GroupDownload: Sendable {
     private let kept: KeptWork
     private let path: String
     private let withAnswers: Bool
+    /// Set if the pages tell whom they can write to, as those of X do.
+    private let senders: Senders?
     private let isQuiet: Bool
 
     init(
         of group: AccountGroup, _ source: DatasetSource, into kept: KeptWork, at path: String, withAnswers: Bool,
-        isQuiet: Bool
+        senders: Senders?, isQuiet: Bool
     ) {
+        self.senders = group.platform == .x && source.hasSender(on: .x) ? senders : nil
         (self.group, self.source, self.kept, self.path) = (group, source, kept, path)
         (self.withAnswers, self.isQuiet) = (withAnswers, isQuiet)
     }
@@ -68,8 +71,8 @@ struct GroupDownload: Sendable {
         let rate: Int? = try addresses.rate(of: platform)
         return try platform.groupSource(
             api: PlatformConnection(base: addresses[platform], proxies: addresses.proxies),
-            tokenFile: source.checkerTokenFile, requestsPerSecond: rate
-        ) { try PlatformConnection(base: addresses.blueskyLinks, proxies: addresses.proxies) }
+            tokenFile: source.checkerTokenFile, requestsPerSecond: rate, tellsTies: senders != nil,
+            links: addresses.connectToLinks)
     }
 
     private func read(from groups: any GroupSource) async throws -> (GroupProgress, allowance: Int?) {
@@ -148,13 +151,16 @@ struct GroupDownload: Sendable {
     private func lines(of members: [GroupMember]) -> [UInt8] {
         let table = AnswerTable(
             ownHeadings: [SourceFile.accountHeading] + ownColumns.map(\.rawValue), questions: [.dm],
-            hasDetails: withAnswers && source.details)
+            hasDetails: withAnswers && source.details, hasSenders: senders != nil)
         let now = Timestamp(Date())
         return members.flatMap { member in
             let texts: [String?] = ownColumns.isEmpty ? [] : [member.profile?.displayName, member.profile?.bio]
             let own: [String] = [member.name.map { AccountCell.text(naming: $0) } ?? member.id] + texts.map { $0 ?? "" }
-            let row = AnswerRow(
+            var row = AnswerRow(
                 ownCells: own.map { Cell($0) }, answer: answer(about: member, at: now), profile: member.profile)
+            if let senders, let answer = row.answer, case .integer(let bits) = member.result?.details["ties"] {
+                row.reach = Reach(of: answer, ties: Ties(reported: Int(bits)), from: senders)
+            }
             return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8
         }
     }

@@ -13,9 +13,12 @@ struct GroupReport: Encodable, Sendable {
     let isAtLimit: Bool
     /// Why the platform has given no further page.
     private var refusal: String?
+    /// On Bluesky, the group's address with the id of its owner.
+    let address: String?
 
     init(_ progress: GroupProgress) {
         (title, expected) = (String(progress.group.title.unicodeScalars.prefix(Self.titleLength)), progress.group.size)
+        address = progress.group.address
         (members, hidden) = (progress.members, progress.hidden)
         (isCutShort, isAtLimit) = (progress.isCutShort, progress.ending == nil)
         if case .refused(let reason) = progress.ending { refusal = reason }

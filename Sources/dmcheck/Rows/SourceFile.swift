@@ -1,4 +1,5 @@
 import CheckClient
+import Checks
 import Foundation
 import Node
 import Tables
@@ -17,11 +18,14 @@ struct SourceFile: Sendable {
     /// - Parameters:
     ///   - withAnswers: whether to keep what a group's pages tell about its members.
     ///   - isFresh: forgets what earlier runs have read.
-    init(_ source: DatasetSource, withAnswers: Bool, isFresh: Bool = false, isQuiet: Bool) async throws {
+    ///   - senders: a group's pages on X tell whom the sender there can write to.
+    init(_ source: DatasetSource, withAnswers: Bool, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool)
+        async throws
+    {
         (self.source, origin) = (source, try source.rows)
         if let failure = origin.missingAtSign { throw failure }
         guard !origin.isFile else { return }
-        let terms: [String] = ["rows", "\(withAnswers)", "\(source.details)"]
+        let terms: [String] = ["rows", "\(withAnswers)", "\(source.details)"] + (senders?.on(.x).map(\.actor) ?? [])
         let kept = try KeptWork(
             in: KeptWork.parent(), contents: Array("\(origin)".utf8), terms: terms, isFresh: isFresh)
         self.kept = kept
@@ -40,7 +44,7 @@ struct SourceFile: Sendable {
             try await OutputFile(path, isPrivate: true).write { try await $0(rows.flatMap(\.self)) }
         case .group(let group):
             let download = GroupDownload(
-                of: group, source, into: kept, at: path, withAnswers: withAnswers, isQuiet: isQuiet)
+                of: group, source, into: kept, at: path, withAnswers: withAnswers, senders: senders, isQuiet: isQuiet)
             (self.group, self.source.limit) = try await download.run()
             self.source.idColumn = AnswerColumn.accountID.rawValue
         }

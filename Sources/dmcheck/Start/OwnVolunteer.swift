@@ -53,14 +53,18 @@ struct OwnVolunteer: Sendable {
             let invite: String? = try await invite(for: profile, from: owner)
             let client: ClusterClient = try node.client(profile.credential, patienceSeconds: 0)
             return try await ClusterClient.with(client) { client in
+                let checker: any Checker = try CheckerChoice.platform(Self.platform).checker(
+                    environment: environment, tokenFile: nil)
                 var run = VolunteerRun(
                     client: client, profile: profile, invite: invite,
-                    checker: try CheckerChoice.platform(Self.platform).checker(
-                        environment: environment, tokenFile: nil),
+                    checker: checker,
                     configuration: configuration, save: { saved.save($0) }
                 ) { notice, _ in
                     if notice.isWarning { logger.warning("the node's volunteer: \(notice)") }
                     if case .waiting(.window, _) = notice { logger.info("the node's volunteer: \(notice)") }
+                }
+                run.privateWorker = .beside(checker, client: client, environment: environment) {
+                    logger.warning("the node's volunteer: \($0)")
                 }
                 run.afterRegistering = {
                     do { _ = try await owner.send(.vouch(profile.id)) } catch {

@@ -73,7 +73,7 @@ final class UpgradeTests {
             if node.version == .new, oldStateVersion < 3 { try await checkNewFeaturesAreRefused(at: node) }
             if node.version == .new, oldStateVersion < StateVersion.datasets {
                 try await checkDatasetsAreRefused(at: node)
-            } else if oldStateVersion == StateVersion.accounts {
+            } else if oldStateVersion >= StateVersion.accounts {
                 try await checkOldDatasets(at: node)
             }
         }
@@ -159,6 +159,13 @@ final class UpgradeTests {
         try await node.call(.POST, "/v1/datasets/mixed/rechecks", [:])
         for path in ["", "/export", "/graph"] { try await node.call(.GET, "/v1/datasets/mixed\(path)") }
         guard node.version == .new else { return }
+        for change in [["from": "me.example"], ["source": "https://bsky.app/profile/me.example/followers"]] as [JSON] {
+            try await node.call(.PATCH, "/v1/datasets/mixed", change, status: [409])
+        }
+        try await node.call(.PUT, "/v1/datasets/other?from=me.example", csv: file, status: [409])
+        try await node.call(
+            .PUT, "/v1/datasets/mixed/notes/did:plc:mixed\(lastClient)", ["contacted": true], status: [409])
+        guard oldStateVersion < StateVersion.jobs else { return }
         try await node.call(.PATCH, "/v1/datasets/mixed", ["everySeconds": 60], status: [409])
         try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])
     }
@@ -168,6 +175,12 @@ final class UpgradeTests {
         let file = "screenName\n" + oldResults.map { "\($0["screenName"].string ?? "")\n" }.joined()
         try await cluster.node(5).call(.PUT, "/v1/datasets/people?replace=true", csv: file, status: [200, 201]) {
             $0["done"].int == oldResults.count && $0["waiting"] == 0
+        }
+        if oldStateVersion >= StateVersion.accounts {
+            // A dataset of the old nodes takes senders.
+            try await cluster.node(5).call(.PATCH, "/v1/datasets/mixed", ["from": "me.example"]) {
+                $0["from"] == ["me.example"]
+            }
         }
         try await cluster.replace(2, with: .new)
         func answers(_ rows: [JSON]) -> [[JSON]] { rows.map { [$0["screenName"], $0["verdict"]] } }

@@ -19,9 +19,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-ROUND_TRIP, PACE, PAGE, BATCH = 0.3, 10, 100, 25
+ROUND_TRIP, PACE, PAGE, BATCH, TIES = 0.3, 10, 100, 25, 30
 # A job may take so many times its limit, and so many seconds more.
 GOAL, START = 1.3, 5
+# With a sender, the start is part of the goal.
+GOAL_WITH_SENDER = 1.2
 LATE, LOSS, PATIENCE = 10, 90, 600
 UNITS = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 
@@ -35,7 +37,7 @@ class Sky(ThreadingHTTPServer):
 
     daemon_threads, request_queue_size = True, 512
 
-    def __init__(self, count, has_lists):
+    def __init__(self, count, has_lists, has_sender):
         super().__init__(("127.0.0.1", 0), Handler)
         chance = random.Random(count)
         self.is_open = {f"writer{n}": chance.random() < 0.2 for n in range(count)}
@@ -44,6 +46,9 @@ class Sky(ThreadingHTTPServer):
         self.entries = [json.dumps(profile(f"reader{n}", labels=[] if n % 7 else hidden)) for n in range(5000)]
         pages = [max(1, math.ceil(size / PAGE)) for size in self.sizes.values()] if has_lists else [0]
         self.fewest, self.longest = math.ceil(count / BATCH) + sum(pages), max(pages)
+        # A sender is looked up once, and four in five accounts follow it.
+        self.followers = {name for name in self.is_open if chance.random() < 0.8} if has_sender else None
+        self.fewest += (1 + math.ceil(count / TIES)) * has_sender
         self.times = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -52,6 +57,12 @@ class Sky(ThreadingHTTPServer):
 
     def answer(self, method, query):
         names = [re.sub(r"^did:plc:|\.example$", "", actor) for actor in query.get("actors") or query["actor"]]
+        if method == "app.bsky.graph.getRelationships":
+            tie = {True: {"followedBy": "at://follow"}, False: {}}
+            entries = [{"did": did, **tie[did.removeprefix("did:plc:") in self.followers]} for did in query["others"]]
+            return json.dumps({"relationships": entries})
+        if names == ["me"]:
+            return json.dumps({"profiles": [profile("me")]})
         if method == "app.bsky.graph.getFollows":
             first = int(query.get("cursor", ["0"])[0])
             end = min(first + int(query["limit"][0]), self.sizes[names[0]])
@@ -70,7 +81,12 @@ class Sky(ThreadingHTTPServer):
 
     def compare(self, table):
         with open(table, encoding="utf-8") as file:
-            found = [(row["verdict"] == "dm", int(row.get("followings", 0))) for row in csv.DictReader(file)]
+            rows = list(csv.DictReader(file))
+        found = [(row["verdict"] == "dm", int(row.get("followings", 0))) for row in rows]
+        if self.followers is not None:
+            truth = ["yes" if is_open or name in self.followers else "no" for name, is_open in self.is_open.items()]
+            if [row["canWrite"] for row in rows] != truth:
+                sys.exit(f"canWrite in {table} differs from the truth")
         if found != [(self.is_open[name], size - math.ceil(size / 7)) for name, size in self.sizes.items()]:
             sys.exit(f"{table} differs from the truth")
 
@@ -96,13 +112,13 @@ class Handler(BaseHTTPRequestHandler):
 class Job(ExitStack):
     """A folder, a stand-in and the processes of one measurement."""
 
-    def __init__(self, name, count, has_lists):
+    def __init__(self, name, count, has_lists, has_sender=False):
         super().__init__()
-        self.name, self.folder, self.sky = name, FOLDER / name, Sky(count, has_lists)
+        self.name, self.folder, self.sky = name, FOLDER / name, Sky(count, has_lists, has_sender)
         self.callback(self.sky.shutdown)
         self.folder.mkdir()
         (self.folder / "people.csv").write_text("handle\n" + "".join(f"{name}.example\n" for name in self.sky.sizes))
-        self.source = ["people.csv", "--ask", "dm,followings" if has_lists else "dm"]
+        self.source = ["people.csv", "--ask", "dm,followings" if has_lists else "dm", *["--from", "me.example"] * has_sender]
         # When a time left was stated, and which.
         self.estimates = []
 
@@ -125,7 +141,7 @@ class Job(ExitStack):
         self.sky.compare(self.folder / "answers.csv")
         limit = max((self.sky.fewest / PACE + late * LATE) / (crew - lost), self.sky.longest * ROUND_TRIP)
         yield f"{self.name}: time", took, "s", GOAL * limit + START + lost * LOSS
-        yield f"{self.name}: time to the limit", took / limit, "times", None
+        yield f"{self.name}: time to the limit", took / limit, "times", None if self.sky.followers is None else GOAL_WITH_SENDER
         yield f"{self.name}: requests to the fewest", self.sky.requests() / self.sky.fewest, "times", requests_goal
         stated = next(((at, seconds) for at, seconds in self.estimates if at >= took / 5), None)
         if not late + lost:
@@ -134,8 +150,8 @@ class Job(ExitStack):
             yield f"{self.name}: error of the time left", 100 * abs(stated[1] / (took - stated[0]) - 1), "%", 30
 
 
-def check(name, count, has_lists):
-    with Job(name, count, has_lists) as job:
+def check(name, count, has_lists, has_sender=False):
+    with Job(name, count, has_lists, has_sender) as job:
         began = time.monotonic()
         process = job.start("check", *job.source, "-o", "answers.csv", stderr=subprocess.PIPE)
         for line in process.stderr:
@@ -172,6 +188,7 @@ def crew(name, size, late=0, lost=0):
 
 JOBS = {
     "verdicts": lambda name: check(name, 5000, False),
+    "sender": lambda name: check(name, 5000, False, has_sender=True),
     "lists": lambda name: check(name, 60, True),
     "crew-1": lambda name: crew(name, 1),
     "crew-4": lambda name: crew(name, 4),

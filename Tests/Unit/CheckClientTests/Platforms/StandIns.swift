@@ -219,7 +219,7 @@ actor BlueskyStandIn: PlatformAPI {
     }
 }
 
-private func queryFields(_ address: String) -> [String: [String]] {
+func queryFields(_ address: String) -> [String: [String]] {
     Dictionary(grouping: URLComponents(string: address)?.queryItems ?? [], by: \.name)
         .mapValues { $0.compactMap(\.value) }
 }

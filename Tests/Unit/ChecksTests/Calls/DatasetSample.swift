@@ -47,13 +47,39 @@ enum DatasetSample {
             + [.recheck(id, olderThan: Timestamp(milliseconds: .max), from: 5)]
             + records.map { .change($0.name, change) }
             + [.storeKnown(id, rows, uids: [3, 4]), .adoptUnder(terms, id, .normal), .pass(id, terms)]
+            + reachCommands(with: rows)
+    }
+
+    private static func reachCommands(with rows: [DatasetRow]) -> [DatasetCommand] {
+        guard let lease = PrivateLeaseID("77-1-ff"), let account = AccountID("did:plc:a") else { return [] }
+        var change = DatasetChange(senders: Senders([Sender(name("me.example"))], checkedAt: Sample.moment))
+        change.group = DatasetGroup(.pack(owner: "did:plc:a", key: "key"))
+        var report = PrivateReport()
+        report.senders = [
+            FoundSender(state: .active, id: account, name: name("me.example")), FoundSender(state: .missing),
+        ]
+        report.ties = [nil, Ties(followsSenders: 5, followedBySenders: 0, blocks: 512, acceptsFollowed: false)].map {
+            PrivateReport.AccountTies(account: account, ties: $0)
+        }
+        report.group = .list(owner: "did:plc:a", key: "key")
+        report.ending = .cutShort
+        let client = ClientID(rawValue: 7)
+        let commands: [ReachCommand] = [
+            .lease(client), .report(lease, client, report), .seeMembers(id, reading: 2, uids: [1]),
+            .addMembers(id, reading: 2, rows, uids: [0, 4]), .continueReading(lease, client, newRows: 3),
+            .note(records[0].name, account, contacted: false, text: nil),
+        ]
+        return commands.map { .reach($0) } + [
+            .change(records[0].name, change), .pass(id, DatasetTerms(change, at: Sample.moment)),
+        ]
     }
 
     static var queries: [DatasetQuery] {
         records.map { .named($0.name) } + [
             .all(after: "", limit: 3), .progress([id, id]), .rows(id, from: 4, count: 100, asOf: Sample.moment),
             .follows(FollowFilter(dataset: id, service: .followers), Sample.pages[1]),
-            .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]),
+            .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]), .reach(.activity([id])),
+            .reach(.offer(ClientID(rawValue: 7))), .reach(.members(id, uids: [3])), .reach(.notes(records[0].name, [])),
         ]
     }
 

@@ -1,0 +1,193 @@
+import Foundation
+import Synchronization
+
+import struct Values.AccountGroup
+import enum Values.BlueskyPlatform
+
+/// Does the work on Bluesky that only a vouched volunteer gets: it looks senders up, and reads ties and groups.
+///
+/// It runs beside a ``Volunteer`` and uses the same checker, so both keep to one pace. If the operator does not vouch for
+/// the client, the cluster never has such work for it.
+package final class PrivateWorker: Sendable {
+    /// While one lease is being reported, the requests of the other keep the platform busy.
+    private static let leasesAtOnce: Int = 2
+    private static let firstPause: Duration = .milliseconds(100)
+    private static let longestPause: Duration = .seconds(15)
+    /// A node of an earlier release has no such work, and is asked again after this time.
+    private static let oldNodePause: Duration = .seconds(60)
+    /// A third of a lease's time.
+    private static let renewal: Duration = .seconds(20)
+    private static let reportAttempts: Int = 5
+
+    private let client: ClusterClient
+    private let checker: BlueskyChecker
+    private let ties: BlueskyTies
+    private let isEager: Bool
+    private let links: @Sendable () throws -> any PlatformAPI
+    private let onFailure: @Sendable (PlatformFailure, _ lasting: Duration) -> Void
+    /// When the platform first failed after the last progress.
+    private let failingSince = Mutex<ContinuousClock.Instant?>(nil)
+
+    /// - Parameters:
+    ///   - isEager: asks for work ten times a second, because the node is its own.
+    ///   - links: connects to the host of short links.
+    ///   - onFailure: is told of each failure of the platform, and for how long nothing has been read.
+    package init(
+        client: ClusterClient, checker: BlueskyChecker, isEager: Bool = false,
+        links: @escaping @Sendable () throws -> any PlatformAPI,
+        onFailure: @escaping @Sendable (PlatformFailure, _ lasting: Duration) -> Void
+    ) {
+        self.client = client
+        self.checker = checker
+        self.isEager = isEager
+        self.links = links
+        self.onFailure = onFailure
+        ties = BlueskyTies(checker)
+    }
+
+    /// Returns when it is cancelled.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            for number in 0..<Self.leasesAtOnce { group.addTask { await self.loop(isFirst: number == 0) } }
+        }
+    }
+
+    /// - Parameter isFirst: only one loop asks as often as the node allows while there is no work.
+    private func loop(isFirst: Bool) async {
+        var pause: Duration = .zero
+        repeat {
+            let longer: Duration = max(Self.firstPause, min(pause * 2, Self.longestPause))
+            do throws(ClientError) {
+                let grant: PrivateGrant = try await client.send(.privateLease)
+                guard let lease = grant.lease else {
+                    pause =
+                        isEager
+                        ? Self.firstPause : min(longer, .seconds(grant.retryAfterSeconds ?? 1) * (isFirst ? 1 : 3))
+                    continue
+                }
+                let failure: PlatformFailure? = await work(on: lease)
+                if case .wait(let seconds) = failure {
+                    pause = .seconds(seconds)
+                } else {
+                    pause = failure == nil ? .zero : longer
+                }
+            } catch {
+                // Before its registration, the client is not known. The volunteer beside it reports what is wrong.
+                pause =
+                    error.isTransient || error.kind == .unauthenticated ? min(longer, .seconds(5)) : Self.oldNodePause
+            }
+        } while (try? await Task.sleep(for: pause)) != nil
+    }
+
+    /// Ends the lease with whatever could be read.
+    private func work(on lease: PrivateLease) async -> PlatformFailure? {
+        let began: ContinuousClock.Instant = .now
+        var results = PrivateResults()
+        var failure: PlatformFailure?
+        do {
+            switch PrivateLease.Kind(rawValue: lease.kind) {
+            case .senders: results.senders = try await checker.senders(lease.senders)
+            case .ties: (results, failure) = await ties.read(lease)
+            case .source: results = try await readGroup(of: lease, withMembers: false)
+            case .members: results = try await readGroup(of: lease, withMembers: true)
+            case nil: failure = .permanent("the cluster has a kind of work that this program does not know; upgrade it")
+            }
+        } catch {
+            failure = PlatformFailure(error)
+        }
+        if Task.isCancelled {
+            // Requests that were cancelled say nothing about their accounts. The report frees the work for others.
+            results.failed = nil
+            await Task { [client, results] in _ = try? await client.send(.report(private: lease.id, results)) }.value
+            return nil
+        }
+        do { try await report(results, on: lease) } catch {
+            failure = failure ?? .temporary("the cluster has not taken a report: \(error)")
+            results = PrivateResults()
+        }
+        let hasProgressed: Bool = failure == nil || results.ties?.isEmpty == false
+        let since: ContinuousClock.Instant = failingSince.withLock { since in
+            since = hasProgressed ? nil : since ?? began
+            return since ?? .now
+        }
+        if let failure { onFailure(failure, .now - since) }
+        return hasProgressed && failure?.isWait != true ? nil : failure
+    }
+
+    private func report(_ results: PrivateResults, on lease: PrivateLease) async throws {
+        for attempt in 1... {
+            do {
+                _ = try await client.send(.report(private: lease.id, results))
+                return
+            } catch {
+                guard error.isTransient, attempt < Self.reportAttempts else { throw error }
+                try await Task.sleep(for: .seconds(attempt))
+            }
+        }
+    }
+
+    // MARK: Groups
+
+    /// Reports each page as it comes, and returns the report that ends the lease.
+    private func readGroup(of lease: PrivateLease, withMembers: Bool) async throws -> PrivateResults {
+        let shortLinks: any PlatformAPI = try links()
+        // A wait for the platform can be longer than the lease.
+        let renewing = Task {
+            while withMembers {
+                try await Task.sleep(for: Self.renewal)
+                try await report(.with { $0.members = [] }, on: lease)
+            }
+        }
+        var outcome: Result<PrivateResults, any Error>
+        do {
+            let source = BlueskyGroups(checker, links: shortLinks)
+            outcome = .success(try await read(from: source, under: lease, withMembers: withMembers))
+        } catch let refusal as GroupRefusal {
+            outcome = .success(Self.ending(.refused, because: refusal.description))
+        } catch {
+            outcome = .failure(error)
+        }
+        renewing.cancel()
+        await shortLinks.close()
+        return try outcome.get()
+    }
+
+    private func read(from source: BlueskyGroups, under lease: PrivateLease, withMembers: Bool) async throws
+        -> PrivateResults
+    {
+        guard let group = lease.source.flatMap(AccountGroup.init(address:)), group.platform == .bluesky else {
+            throw GroupRefusal("the volunteer's program does not know this kind of group")
+        }
+        var reading = GroupReading(from: source, terms: BlueskyPlatform.terms, limit: nil) { _ in }
+        var progress: GroupProgress = try await reading.begin(group.kind)
+        while withMembers, let (members, _) = try await reading.next(&progress, withVerdicts: false) {
+            var page = PrivateResults()
+            page.members = members.map { member in
+                var entry = PrivateResults.Member()
+                entry.accountID = member.id
+                entry.currentName = member.name
+                return entry
+            }
+            try await report(page, on: lease)
+        }
+        var results = PrivateResults()
+        if withMembers { results = Self.ending(progress.isCutShort ? .cutShort : .whole, because: progress.shortfall) }
+        results.source = progress.group.address
+        return results
+    }
+
+    private static func ending(_ ending: PrivateResults.Ending, because fault: String?) -> PrivateResults {
+        var results = PrivateResults()
+        results.ending = ending.rawValue
+        results.fault = fault.map { String($0.unicodeScalars.prefix(PrivateResults.faultLength)) }
+        return results
+    }
+}
+
+extension GroupProgress {
+    /// Why it is cut short; `nil` if it is not.
+    fileprivate var shortfall: String? {
+        if case .refused(let reason) = ending { return reason }
+        return isCutShort ? "Bluesky gave \(members + hidden) of about \(group.size ?? 0) members" : nil
+    }
+}

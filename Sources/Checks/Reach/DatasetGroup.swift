@@ -1,0 +1,91 @@
+import Coding
+
+/// The group on Bluesky that a dataset follows, which the API calls its *source*, and how its last reading has ended.
+package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
+    /// How a reading has ended. The raw values are stored: never renumber them.
+    package enum Ending: UInt8, Sendable, CodedByProxy {
+        case whole = 1
+        /// The platform has not given all members, so nobody counts as having left.
+        case cutShort = 2
+        /// The group cannot be read.
+        case refused = 3
+    }
+
+    /// In a ``DatasetChange``, `nil` removes the group.
+    package internal(set) var kind: AccountGroup.Kind?
+    /// The version of the terms that has set it. A reading of an earlier group is refused.
+    private(set) var edition: Int = 0
+    /// The number of the last reading that has given members. A later reading has a higher number.
+    private(set) var reading: Int = 0
+    /// When the last reading began, or the group was set.
+    package private(set) var readAt = Timestamp(milliseconds: 0)
+    package private(set) var ending: Ending?
+    /// Why the last reading is not whole, in a volunteer's words.
+    package private(set) var fault: String = ""
+    private var readBy: WorkSource?
+
+    package init(_ kind: AccountGroup.Kind?) { self.kind = kind }
+
+    init(_ kind: AccountGroup.Kind, edition: Int, at now: Timestamp) {
+        self.kind = kind
+        self.edition = edition
+        reading = edition
+        readAt = now
+    }
+
+    /// Whether it names its owner by id, so that a new owner of the name cannot take its place.
+    var isBound: Bool { kind?.owner.flatMap { AccountID($0) } != nil }
+
+    package func needsReading(since recheck: Timestamp?) -> Bool { readAt < recheck ?? readAt }
+
+    mutating func noteReading(begunAt time: Timestamp, ending: Ending, fault: String, from source: WorkSource) {
+        readAt = max(readAt, time)
+        readBy = source
+        self.ending = ending
+        self.fault = fault
+        if ending != .refused { reading += 1 }
+    }
+
+    /// A reverted reading is repeated, and shows nobody as having left meanwhile.
+    mutating func revert(_ work: ClientWork) {
+        guard readBy?.isPart(of: work) == true else { return }
+        readAt = Timestamp(milliseconds: 0)
+        readBy = nil
+        ending = nil
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var group = try Self(coder.field(1, \.kind))
+        group.edition = try coder.field(2, \.edition)
+        group.reading = try coder.field(3, \.reading)
+        group.readAt = try coder.field(4, \.readAt)
+        group.ending = try coder.field(5, \.ending)
+        group.fault = try coder.field(6, \.fault)
+        group.readBy = try coder.field(7, \.readBy)
+        return group
+    }
+}
+
+extension AccountGroup.Kind: Coded {
+    private enum Tag: UInt8, CaseTag { case followers = 1, followings = 2, list = 3, pack = 4, shortLink = 5 }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .followers(let owner): writer.put(Tag.followers, owner)
+        case .followings(let owner): writer.put(Tag.followings, owner)
+        case .list(let owner, let key): writer.put(Tag.list, owner, key)
+        case .pack(let owner, let key): writer.put(Tag.pack, owner, key)
+        case .shortLink(let code): writer.put(Tag.shortLink, code)
+        }
+    }
+
+    package init(from reader: inout ByteReader) throws(CodingError) {
+        switch try reader.take(Tag.self) {
+        case .followers: self = try .followers(of: reader.take())
+        case .followings: self = try .followings(of: reader.take())
+        case .list: self = try .list(owner: reader.take(), key: reader.take())
+        case .pack: self = try .pack(owner: reader.take(), key: reader.take())
+        case .shortLink: self = try .shortLink(reader.take())
+        }
+    }
+}

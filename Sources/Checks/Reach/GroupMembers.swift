@@ -1,0 +1,96 @@
+/// Keeps a dataset's rows in line with its group: it adds the members that are new, and finds those that have left.
+///
+/// A reading marks each account that it shows. An account without the mark of the last whole reading is checked again,
+/// because the platform also leaves out accounts that are gone. If it is still there, it has left.
+struct GroupMembers: ShardPart {
+    let stores: Stores
+
+    private var tables: ReachTables { datasets.reach }
+
+    /// Returns the users that the dataset has.
+    func see(_ uids: [Int64], in id: DatasetID, reading: Int) throws -> [Int64] {
+        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+        let members: [Int64] = try uids.filter { try datasets.tables.contains($0, in: id) }
+        for uid in members {
+            var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
+            if membership.hasLeft { try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id) }
+            membership.seen = max(membership.seen, reading)
+            membership.hasLeft = false
+            try tables.save(membership, of: uid, in: id)
+        }
+        return members
+    }
+
+    /// Adds a row for each member that has none, and was never deleted.
+    func add(_ rows: [DatasetRow], to id: DatasetID, reading: Int) throws {
+        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+        for var row in rows {
+            guard let named = row.user, try !isDeleted(named) else { continue }
+            let known: UserRow? =
+                if case .known(let uid) = row.binding {
+                    try users.find(uid: uid)
+                } else {
+                    try users.find(UserKeys(stores: stores).user(forRow: named).screenName)
+                }
+            if let known, known.account ?? named.accountID == named.accountID,
+                try !see([known.uid], in: id, reading: reading).isEmpty
+            {
+                continue
+            }
+            // After a restore, the catalog may give a number again.
+            while try datasets.tables.rowUser(row.number, of: id) != nil { row.number += 1 }
+            guard let uid = try DatasetMarking(stores: stores).append(row, to: id) else { continue }
+            try tables.save(ReachTables.Membership(seen: reading, joined: reading), of: uid, in: id)
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id)
+        }
+    }
+
+    /// An account that was deleted without a known id has left only the tombstone of its name.
+    private func isDeleted(_ member: UserReference) throws -> Bool {
+        let name: ScreenName = member.screenName
+        return try graph.hides(name, member.accountID)
+            || users.tombstones.generation(of: name) > 0 && users.find(name) == nil
+                && !graph.deleted.sparesIDs(graph.key(name))
+    }
+
+    /// Whether the last whole reading has not shown the account, and the reason is still open.
+    private func isMissing(_ uid: Int64, from part: DatasetPart) throws -> Bool {
+        guard let group = part.terms?.group, group.ending == .whole else { return false }
+        let membership = try tables.membership(of: uid, in: part.id) ?? ReachTables.Membership()
+        return !membership.hasLeft && membership.seen < group.reading
+    }
+
+    /// Whether only a new check can tell if the account has left the group or is gone.
+    func needsCheck(_ uid: Int64, after last: Observation, in part: DatasetPart) throws -> Bool {
+        guard let readAt = part.groupReadAt, last.at < readAt, last.row.showsProfile else { return false }
+        return try isMissing(uid, from: part)
+    }
+
+    /// Decides about an account that is missing from the group, as soon as its check allows that.
+    func update(_ user: UserRow, in part: DatasetPart) throws {
+        guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
+        guard user.name?.platform == .bluesky, try isMissing(user.uid, from: part), let question = part.questions.first,
+            case let findings = try observations.findings(of: user, on: question), findings.state == .done,
+            let last = findings.decision, try !needsCheck(user.uid, after: last, in: part)
+        else { return }
+        var membership = try tables.membership(of: user.uid, in: part.id) ?? ReachTables.Membership()
+        membership.seen = group.reading
+        membership.hasLeft = last.row.showsProfile && last.row.verdict != .unknown
+        try tables.save(membership, of: user.uid, in: part.id)
+        if membership.hasLeft { try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id) }
+    }
+
+    /// A user that takes over rows after a reading was not there to be seen by it.
+    func noteAdoption(of uid: Int64, into part: DatasetPart) throws {
+        guard let group = part.terms?.group, group.ending != nil, try tables.membership(of: uid, in: part.id) == nil
+        else { return }
+        try tables.save(ReachTables.Membership(seen: group.reading), of: uid, in: part.id)
+    }
+
+    func flag(of uid: Int64, in part: DatasetPart) throws -> AnswerFlag? {
+        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else {
+            return nil
+        }
+        return membership.hasLeft ? .left : membership.joined ?? -1 >= group.reading ? .new : nil
+    }
+}

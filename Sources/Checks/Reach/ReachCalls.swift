@@ -1,0 +1,91 @@
+/// Carries out the commands and queries about senders, ties, groups and notes, and what deletions and reverts mean for them.
+struct ReachCalls: ShardPart {
+    let stores: Stores
+
+    private var leasing: PrivateLeasing { PrivateLeasing(stores: stores) }
+    private var members: GroupMembers { GroupMembers(stores: stores) }
+    private var catalog: DatasetCatalog { datasets.catalog }
+    private var isCatalog: Bool { context.hasReach && context.shard == DatasetID.catalog }
+
+    /// - Throws: a ``CheckRefusal``, before anything is written.
+    func apply(_ command: ReachCommand) throws -> ReachAnswer {
+        switch command {
+        case .lease(let client): return ReachAnswer(lease: try leasing.grant(to: client))
+        case .report(let lease, let client, let report):
+            try leasing.take(report, under: lease, from: client)
+            return ReachAnswer()
+        case .continueReading(let lease, let client, let newRows):
+            return try leasing.continueReading(under: lease, of: client, newRows: newRows)
+        case .seeMembers(let id, let reading, let uids):
+            return ReachAnswer(members: try members.see(uids, in: id, reading: reading))
+        case .addMembers(let id, let reading, let rows, let uids):
+            try members.add(zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, reading: reading)
+            return ReachAnswer()
+        case .note(let name, let account, let contacted, let text):
+            return ReachAnswer(notes: [try note(account, in: name, contacted: contacted, text: text)])
+        }
+    }
+
+    func answer(_ query: ReachQuery) throws -> ReachAnswer {
+        switch query {
+        case .offer(let client): ReachAnswer(offer: try leasing.offer(to: client))
+        case .activity(let ids): ReachAnswer(activities: try ids.map(leasing.activity))
+        case .members(let id, let uids):
+            ReachAnswer(members: try uids.filter { try datasets.tables.contains($0, in: id) })
+        case .notes(let name, let accounts): ReachAnswer(notes: try catalog.notes.notes(about: accounts, in: name))
+        }
+    }
+
+    private func note(_ account: AccountID, in name: DatasetName, contacted: Bool?, text: String?) throws -> RowNote {
+        guard try catalog.record(named: name) != nil else { throw CheckRefusal.unknownDataset }
+        guard try !graph.deleted.entry(graph.key(account)).state.isDeleted else { throw CheckRefusal.unknownUser }
+        var note: RowNote = try catalog.notes.note(about: account, in: name)
+        if let contacted { note.contactedAt = contacted ? note.contactedAt ?? context.now : nil }
+        note.text = text ?? note.text
+        try catalog.notes.save(note, about: account, key: graph.key(account), in: name)
+        try catalog.noteChangeOfNotes(in: name)
+        return note
+    }
+
+    /// Adds to a row what only its dataset knows about its account.
+    func complete(_ row: inout AnsweredRow, of user: UserRow, in part: DatasetPart) throws {
+        guard part.hasPrivateData, let answer = row.answer else { return }
+        let (ties, missing) = try TieKeeping(stores: stores).ties(of: user, with: answer, in: part)
+        let flags: [AnswerFlag?] = [missing, try members.flag(of: user.uid, in: part)]
+        row.answer?.flags.formUnion(flags.compactMap(\.self))
+        row.facts.ties = ties
+        row.facts.fingerprint = part.terms?.senders?.fingerprint
+        row.facts.events = try datasets.reach.events(of: user.uid, in: part.id, fingerprint: row.facts.fingerprint)
+    }
+
+    // MARK: Deletions and reverts
+
+    /// Erases a deleted account as a sender and as the owner of a group, and the notes about it. The datasets whose sender
+    /// it was then erase their ties.
+    func accountDeleted(_ key: NameKey) throws {
+        guard isCatalog else { return }
+        for name in try catalog.notes.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
+        try reviseAllTerms { terms in
+            terms.senders?.erase { graph.key($0) == key }
+            if terms.group?.kind?.owner.flatMap({ AccountID($0) }).map(graph.key) == key { terms.group = nil }
+        }
+    }
+
+    /// Takes back some of a client's private work. Returns `false` if nothing was left to take back.
+    func revertSome(of work: ClientWork) throws -> Bool {
+        guard context.hasReach, work.lease == nil, datasets.hasPrivateData else { return false }
+        if isCatalog {
+            try reviseAllTerms { terms in
+                terms.senders?.revert(work)
+                terms.group?.revert(work)
+            }
+        }
+        let uids: [Int64] = try datasets.reach.eraseSome(of: work)
+        for uid in uids { datasets.noteChange(ofUser: uid) }
+        return !uids.isEmpty
+    }
+
+    private func reviseAllTerms(_ revise: (inout DatasetTerms) -> Void) throws {
+        for id in datasets.wholeParts.filter(\.hasPrivateData).map(\.id) { try datasets.reviseTerms(of: id, revise) }
+    }
+}

@@ -1,0 +1,233 @@
+import Coding
+import ShardStore
+
+/// What a dataset keeps about each of its accounts for itself: ties, membership of its group, and their changes.
+///
+/// Every row belongs to one user and one dataset, and lives in the user's shard. So it follows a renamed account, and is
+/// erased with the user or the dataset.
+struct ReachTables {
+    /// A task of `tie_tasks` may be leased from `due` on, which is the deadline while it is leased. A failed one has none.
+    static let tables: String = """
+        CREATE TABLE ties(
+            uid INTEGER NOT NULL, dataset INTEGER NOT NULL, account ANY NOT NULL, senders INTEGER NOT NULL,
+            client INTEGER NOT NULL, at INTEGER NOT NULL, leased INTEGER NOT NULL, ties BLOB NOT NULL,
+            PRIMARY KEY(uid, dataset)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX ties_client ON ties(client, at);
+        CREATE TABLE tie_tasks(
+            uid INTEGER NOT NULL, dataset INTEGER NOT NULL, due INTEGER, attempts INTEGER NOT NULL, lease INTEGER,
+            client INTEGER, senders INTEGER, PRIMARY KEY(uid, dataset)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX tie_tasks_due ON tie_tasks(dataset, due);
+        CREATE INDEX tie_tasks_lease ON tie_tasks(client, lease) WHERE client NOT NULL;
+        CREATE TABLE group_members(
+            uid INTEGER NOT NULL, dataset INTEGER NOT NULL, seen INTEGER NOT NULL, joined INTEGER,
+            has_left INTEGER NOT NULL, PRIMARY KEY(uid, dataset)
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE row_events(
+            uid INTEGER NOT NULL, dataset INTEGER NOT NULL, number INTEGER NOT NULL, at INTEGER NOT NULL,
+            kind INTEGER NOT NULL, senders INTEGER, client INTEGER, reported INTEGER, PRIMARY KEY(uid, dataset, number)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX row_events_client ON row_events(client, reported) WHERE client NOT NULL;
+        """
+
+    struct StoredTies {
+        let account: AccountID
+        let fingerprint: Int64
+        let source: WorkSource
+        /// The ties are not older than this.
+        let leasedAt: Timestamp
+        var ties: Ties
+    }
+
+    struct LeasedTask {
+        let uid: Int64
+        let deadline: Timestamp
+        let attempts: Int
+        let fingerprint: Int64
+    }
+
+    /// An account without a row has been in the dataset since before the group's first reading.
+    struct Membership {
+        /// The last reading that has shown the account, or has found out why it is missing.
+        var seen: Int = 0
+        /// The reading that has added its row.
+        var joined: Int?
+        var hasLeft: Bool = false
+    }
+
+    let sql: StatementCache
+
+    func erase(_ uid: Int64, in id: DatasetID) throws {
+        try eraseTies(of: uid, in: id)
+        try removeTask(of: uid, in: id)
+        try eraseMembership(of: uid, in: id)
+        try sql.run("DELETE FROM row_events WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    /// Gives the next version of a dataset the ties of the version that it replaces, with their changes.
+    func copyTies(of uid: Int64, from old: DatasetID, to new: DatasetID) throws {
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO ties SELECT uid, ?3, account, senders, client, at, leased, ties FROM ties
+            WHERE uid = ?1 AND dataset = ?2
+            """, uid, old, new)
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO row_events SELECT uid, ?3, number, at, kind, senders, client, reported FROM row_events
+            WHERE uid = ?1 AND dataset = ?2 AND senders NOT NULL
+            """, uid, old, new)
+    }
+
+    /// Erases some of the ties that a client has read, and the changes that rest on them. Returns their users.
+    func eraseSome(of work: ClientWork) throws -> [Int64] {
+        let from: Int64 = work.from?.milliseconds ?? .min
+        let to: Int64 = work.to?.milliseconds ?? .max
+        let rows: [(uid: Int64, dataset: DatasetID)] = try sql.all(
+            """
+            SELECT * FROM (SELECT uid, dataset FROM ties WHERE client = ?1 AND at >= ?2 AND at < ?3
+                ORDER BY at, uid, dataset LIMIT ?4)
+            UNION SELECT * FROM (SELECT uid, dataset FROM row_events WHERE client = ?1 AND reported >= ?2 AND reported < ?3
+                ORDER BY reported, uid, dataset LIMIT ?4)
+            ORDER BY 1, 2
+            """, work.client, from, to, Limits.rowsPerEntry / 2
+        ) { try ($0[0], $0[1]) }
+        for (uid, id) in rows {
+            try sql.run(
+                "DELETE FROM ties WHERE uid = ? AND dataset = ? AND client = ? AND at >= ? AND at < ?", uid, id,
+                work.client, from, to)
+            try sql.run(
+                "DELETE FROM row_events WHERE uid = ? AND dataset = ? AND client = ? AND reported >= ? AND reported < ?",
+                uid, id, work.client, from, to)
+        }
+        return rows.map(\.uid)
+    }
+
+    // MARK: Ties
+
+    func ties(of uid: Int64, in id: DatasetID) throws -> StoredTies? {
+        try sql.first(
+            "SELECT account, senders, client, at, leased, ties FROM ties WHERE uid = ? AND dataset = ?", uid, id
+        ) {
+            try StoredTies(
+                account: $0[0], fingerprint: $0[1], source: WorkSource(client: $0[2], at: $0[3]), leasedAt: $0[4],
+                ties: $0.record(5))
+        }
+    }
+
+    func save(_ stored: StoredTies, of uid: Int64, in id: DatasetID) throws {
+        try sql.run(
+            "REPLACE INTO ties VALUES(?, ?, ?, ?, ?, ?, ?, ?)", uid, id, stored.account, stored.fingerprint,
+            stored.source.client, stored.source.at, stored.leasedAt, stored.ties.encoded())
+    }
+
+    func eraseTies(of uid: Int64, in id: DatasetID) throws {
+        try sql.run("DELETE FROM ties WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    // MARK: Tasks
+
+    func addTask(for uid: Int64, in id: DatasetID, at now: Timestamp) throws {
+        try sql.run("INSERT OR IGNORE INTO tie_tasks VALUES(?, ?, ?, 0, NULL, NULL, NULL)", uid, id, now)
+    }
+
+    func removeTask(of uid: Int64, in id: DatasetID) throws {
+        try sql.run("DELETE FROM tie_tasks WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    func hasFailed(_ uid: Int64, in id: DatasetID) throws -> Bool {
+        try sql.exists("SELECT 1 FROM tie_tasks WHERE uid = ? AND dataset = ? AND due IS NULL", uid, id)
+    }
+
+    /// The tasks that may be leased, oldest first.
+    func dueTasks(in id: DatasetID, at now: Timestamp, limit: Int) throws -> [(uid: Int64, due: Timestamp)] {
+        try sql.all(
+            "SELECT uid, due FROM tie_tasks WHERE dataset = ? AND due <= ? ORDER BY due, uid LIMIT ?", id, now, limit
+        ) { try ($0[0], $0[1]) }
+    }
+
+    func lease(_ uid: Int64, under lease: PrivateLeaseRecord, to client: ClientID, fingerprint: Int64) throws {
+        try sql.run(
+            "UPDATE tie_tasks SET due = ?, lease = ?, client = ?, senders = ? WHERE uid = ? AND dataset = ?",
+            lease.deadline, lease.id.number, client, fingerprint, uid, lease.id.dataset)
+    }
+
+    func tasks(under lease: PrivateLeaseID, of client: ClientID) throws -> [LeasedTask] {
+        try sql.all(
+            """
+            SELECT uid, due, attempts, senders FROM tie_tasks INDEXED BY tie_tasks_lease
+            WHERE client = ? AND lease = ? AND dataset = ? ORDER BY uid
+            """, client, lease.number, lease.dataset
+        ) { try LeasedTask(uid: $0[0], deadline: $0[1], attempts: $0[2], fingerprint: $0[3]) }
+    }
+
+    /// - Parameter due: `nil` if the task has failed.
+    func putBack(_ uid: Int64, in id: DatasetID, due: Timestamp?, attempts: Int) throws {
+        try sql.run(
+            """
+            UPDATE tie_tasks SET due = ?, attempts = ?, lease = NULL, client = NULL, senders = NULL
+            WHERE uid = ? AND dataset = ?
+            """, due, attempts, uid, id)
+    }
+
+    func endLeases(of client: ClientID, at now: Timestamp) throws {
+        try sql.run(
+            "UPDATE tie_tasks SET due = min(due, ?), lease = NULL, client = NULL, senders = NULL WHERE client = ?", now,
+            client)
+    }
+
+    // MARK: Members
+
+    func membership(of uid: Int64, in id: DatasetID) throws -> Membership? {
+        try sql.first("SELECT seen, joined, has_left FROM group_members WHERE uid = ? AND dataset = ?", uid, id) {
+            try Membership(seen: $0[0], joined: $0[1], hasLeft: $0[2])
+        }
+    }
+
+    func save(_ membership: Membership, of uid: Int64, in id: DatasetID) throws {
+        try sql.run(
+            "REPLACE INTO group_members VALUES(?, ?, ?, ?, ?)", uid, id, membership.seen, membership.joined,
+            membership.hasLeft)
+    }
+
+    func eraseMembership(of uid: Int64, in id: DatasetID) throws {
+        try sql.run("DELETE FROM group_members WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    // MARK: Events
+
+    /// The changes of membership, and the answers `canWrite` for the senders with this fingerprint.
+    func events(of uid: Int64, in id: DatasetID, fingerprint: Int64?) throws -> [RowEvent] {
+        try sql.all(
+            """
+            SELECT at, kind FROM row_events WHERE uid = ? AND dataset = ? AND (senders IS NULL OR senders = ?)
+            ORDER BY number
+            """, uid, id, fingerprint
+        ) { try RowEvent(at: $0[0], kind: $0[1]) }
+    }
+
+    /// - Parameter source: the reading of the ties that an answer `canWrite` rests on.
+    func add(_ event: RowEvent, of uid: Int64, in id: DatasetID, fingerprint: Int64? = nil, source: WorkSource? = nil)
+        throws
+    {
+        try sql.run(
+            """
+            INSERT INTO row_events SELECT ?1, ?2, ifnull(max(number), 0) + 1, ?3, ?4, ?5, ?6, ?7 FROM row_events
+            WHERE uid = ?1 AND dataset = ?2
+            """, uid, id, event.at, event.kind, fingerprint, source?.client, source?.at)
+    }
+
+    /// Erases the answers `canWrite`, except those for the senders with this fingerprint.
+    func eraseAnswers(of uid: Int64, in id: DatasetID, keeping fingerprint: Int64?) throws {
+        try sql.run(
+            "DELETE FROM row_events WHERE uid = ? AND dataset = ? AND senders NOT NULL AND senders IS NOT ?", uid, id,
+            fingerprint)
+    }
+
+    /// Erases the answers `canWrite` that may rest on a verdict which was reverted.
+    func eraseAnswers(of uid: Int64, since time: Timestamp) throws {
+        try sql.run("DELETE FROM row_events WHERE uid = ? AND senders NOT NULL AND at >= ?", uid, time)
+    }
+}
+
+extension RowEvent.Kind: ColumnProxy {}

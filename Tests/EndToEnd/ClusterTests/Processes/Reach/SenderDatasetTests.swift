@@ -1,0 +1,169 @@
+import Foundation
+import LocalCluster
+import NIOHTTP1
+import TestSupport
+import Testing
+
+extension RealNodes {
+    @Suite("A dataset on three nodes tells whom the senders can write to, month after month")
+    struct SenderDatasetTests {
+        /// An organiser's cluster beside a random world.
+        private struct Desk {
+            var world: RandomWorld
+            let cluster: TestCluster
+
+            static func with(seed: Int, _ body: (Desk) async throws -> Void) async throws {
+                try await RandomWorld.with(seed: seed, accounts: 150) { world in
+                    try await TestCluster.run(nodes: 3, shards: 4) { cluster in
+                        var desk = Desk(world: world, cluster: cluster)
+                        let token = try cluster.api("n1").operatorToken
+                        #expect(
+                            FileManager.default.createFile(
+                                atPath: world.path("token"), contents: Data(token.utf8),
+                                attributes: [.posixPermissions: 0o600]))
+                        desk.world.cluster = [
+                            "DMCHECK_URL": cluster.processes.map(\.base).joined(separator: ","),
+                            "DMCHECK_CA": try cluster.process("n1").authority,
+                            "DMCHECK_TOKEN_FILE": world.path("token"),
+                        ]
+                        try await body(desk)
+                    }
+                }
+            }
+
+            /// With the operator's token, a volunteer vouches for itself.
+            func startVolunteer(_ name: String, isVouched: Bool) throws -> CommandRun.Started {
+                var world = world
+                if !isVouched { world.cluster["DMCHECK_TOKEN_FILE"] = nil }
+                return try world.start("work --checker bluesky --profile ~/\(name).json")
+            }
+
+            func dataset() async throws -> JSON {
+                try await cluster.api("n2").operate(.GET, "/v1/datasets/people").json
+            }
+
+            func finishedTable() async throws -> [JSON] {
+                try await eventually(within: .seconds(120), "the dataset is done") {
+                    let dataset = try await dataset()
+                    return dataset["waiting"] == 0 && dataset["waitingFor"] == []
+                }
+                return try await world.run("dataset export people --json").rows
+            }
+
+            /// The changes of this kind.
+            func changes(_ kind: JSON) async throws -> [JSON] {
+                try await world.run("dataset changes people --json").rows.filter { $0["change"] == kind }
+            }
+        }
+
+        @Test("only a vouched volunteer learns the senders, and the table, the graph and the changes equal the truth")
+        func senders() async throws {
+            try await Desk.with(seed: 11) { desk in
+                let world = desk.world
+                // As rows, the senders would be in ordinary leases.
+                let people = (1...150).map { "p\($0).example,did:plc:p\($0)\n" }.joined()
+                try ("handle,did\n" + people).write(toFile: world.path("people.csv"), atomically: true, encoding: .utf8)
+                try await world.run("dataset add ~/people.csv --from me.example,friend.example")
+                let stranger = try desk.startVolunteer("stranger", isVouched: false)
+                defer { stranger.signal(SIGKILL) }
+                try await eventually(within: .seconds(60), "all verdicts are there") {
+                    try await desk.dataset()["byQuestion"]["dm"]["waiting"] == 0
+                }
+                #expect(try await desk.dataset()["waitingFor"].description.contains("client vouch"))
+                var seen = try await world.requests()
+                seen +=
+                    [try await desk.cluster.api("n1").operate(.GET, "/metrics").text]
+                    + desk.cluster.processes.map(\.logTail)
+                #expect(!seen.contains { $0.contains("me.example") || $0.contains("plc:me") })
+
+                let trusted = try desk.startVolunteer("trusted", isVouched: true)
+                defer { trusted.signal(SIGKILL) }
+                let senders = "did:plc:me,did:plc:friend"
+                let before = try await world.truth(from: senders)
+                #expect(try await world.wrongRows(desk.finishedTable(), from: senders) == [])
+
+                try await world.steer("/month")
+                try await world.steer("/set?actor=me.example&handle=renamed.example")
+                try await world.steer("/set?actor=p1.example&handle=me.example")
+                try await world.run("dataset recheck people")
+                let rows = try await desk.finishedTable()
+                #expect(rows.count == 150)
+                #expect(try await world.wrongRows(rows, from: senders) == [])
+                let open = rows.count { $0["canWrite"] == "yes" }
+                #expect(try await desk.dataset()["byCanWrite"]["yes"].int == open)
+                #expect(try await desk.dataset()["from"] == ["renamed.example", "friend.example"])
+                #expect(try await world.run("dataset export people --only canWrite --json").rows.count == open)
+                let flips = rows.count {
+                    Set([$0["canWrite"], before[$0["accountID"]]?["canWrite"]]) == ["yes", "no"]
+                }
+                #expect(flips > 0)
+                #expect(try await desk.changes("canWrite").count == flips)
+                let graph = try await desk.cluster.api("n3").operate(.GET, "/v1/datasets/people/graph").text
+                #expect(RandomWorld.columns.allSatisfy { graph.contains("attr.name=\"\($0)\"") })
+                try await desk.cluster.checkReplicas()
+
+                try await world.run("users delete renamed.example")
+                #expect(try await desk.dataset()["from"] == ["a deleted account", "friend.example"])
+                #expect(try await world.run("dataset export people --only canWrite --json").rows == [])
+            }
+        }
+
+        @Test("each recheck reads the group again, and notes stay with their accounts, also in a backup")
+        func months() async throws {
+            try await Desk.with(seed: 12) { desk in
+                let world = desk.world
+                let volunteer = try desk.startVolunteer("trusted", isVouched: true)
+                defer { volunteer.signal(SIGKILL) }
+                try await world.run("dataset add --from me.example --name people")
+                #expect(try await desk.dataset()["source"] == "https://bsky.app/profile/did:plc:me/followers")
+                var rows = try await desk.finishedTable()
+                try await world.run("dataset note people friend.example --contacted --text =hello")
+                try await world.run("dataset note people did:plc:moderator --contacted", status: 1)
+                let deleted = try #require(rows.last?["accountID"].string)
+                try await world.run("users delete id:\(deleted)")
+                rows.removeLast()
+                var left: Set<JSON> = []
+                for _ in 1...2 {
+                    try await world.steer("/month")
+                    try await world.run("dataset recheck people")
+                    let earlier = rows.map { $0["accountID"] }
+                    rows = try await desk.finishedTable()
+                    let truth = try await world.truth(from: "did:plc:me")
+                    let members = Set(truth.filter { $1["isFollower"] == true }.keys).subtracting([.string(deleted)])
+                    let leftBefore = left
+                    left = left.union(earlier.filter { truth[$0]?["isShown"] == true }).subtracting(members)
+                    func flagged(_ flag: String) -> Set<JSON> {
+                        Set(rows.filter { $0.flags.contains(flag) }.map { $0["accountID"] })
+                    }
+                    #expect(rows.prefix(earlier.count).map { $0["accountID"] } == earlier)
+                    #expect(rows.count == members.union(earlier).count)
+                    #expect(flagged("new") == members.subtracting(earlier))
+                    #expect(flagged("left") == left)
+                    #expect(try await desk.changes("left").count == left.subtracting(leftBefore).count)
+                    #expect(
+                        try await desk.changes("joined").count == flagged("new").count
+                            + leftBefore.subtracting(left).count)
+                    #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
+                }
+                #expect(
+                    rows.filter { $0["contactedAt"].string ?? "" != "" }.map { [$0["accountID"], $0["note"]] } == [
+                        ["did:plc:friend", "=hello"]
+                    ])
+                try await desk.cluster.checkReplicas()
+
+                try await world.run("backup --out ~/backup")
+                var restored = world
+                restored.cluster = [:]
+                try await restored.run("restore ~/backup --data ~/restored")
+                let port = try Ports.freeBase(for: 1) + 10
+                let node = try restored.start(
+                    "start --data ~/restored --http 127.0.0.1:\(port) --peer 127.0.0.1:\(port + 1)")
+                defer { node.signal(SIGKILL) }
+                try await eventually(within: .seconds(60), "the restored node serves") {
+                    try await restored.start("dataset show people --data ~/restored").ended().status == 0
+                }
+                #expect(try await restored.run("dataset export people --json --data ~/restored").rows == rows)
+            }
+        }
+    }
+}

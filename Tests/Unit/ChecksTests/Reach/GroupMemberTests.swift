@@ -1,0 +1,83 @@
+import Checks
+import Testing
+
+@Suite("A dataset follows its group, and keeps its notes")
+struct GroupMemberTests {
+    private func world() throws -> ReachWorld {
+        let world = try ReachWorld(["amy": .init(), "ben": .init(), "cleo": .init()])
+        try world.add(from: nil, group: .followers(of: "did:plc:me"))
+        try world.checkVerdicts()
+        world.accounts["dan"] = .init()
+        return world
+    }
+
+    private func month(_ world: ReachWorld, _ members: [String], ending: DatasetGroup.Ending = .whole) throws
+        -> [String]
+    {
+        try world.recheck()
+        try world.readGroup(members, ending: ending)
+        try world.checkVerdicts()
+        return try world.table()
+    }
+
+    @Test("a member is new until the next reading, and one that returns is neither new nor left")
+    func comingAndGoing() throws {
+        let world = try world()
+        #expect(try month(world, ["dan", "amy", "cleo"]) == ["amy", "ben left", "cleo", "dan new"])
+        #expect(try month(world, ["dan", "amy"]) == ["amy", "ben left", "cleo left", "dan"])
+        #expect(try month(world, ["dan", "amy", "ben"]) == ["amy", "ben", "cleo left", "dan"])
+        #expect(try world.events() == [[], [.left, .joined], [.left], [.joined]])
+    }
+
+    @Test("an account that is gone or has opted out has not left, even if that happened after its recheck")
+    func absent() throws {
+        let world = try world()
+        try world.recheck()
+        try world.checkVerdicts()
+        world.accounts["ben"]?.isGone = true
+        world.accounts["cleo"]?.isOptedOut = true
+        try world.readGroup(["amy"])
+        try world.checkVerdicts()
+        #expect(try world.table() == ["amy", "ben", "cleo"])
+    }
+
+    @Test("nobody has left a group that was cut short or refused", arguments: [DatasetGroup.Ending.cutShort, .refused])
+    func notWhole(ending: DatasetGroup.Ending) throws {
+        #expect(try month(world(), ["amy"], ending: ending) == ["amy", "ben", "cleo"])
+    }
+
+    @Test("I5: a reading never adds an account that was deleted")
+    func deleted() throws {
+        let world = try world()
+        try world.delete("ben")
+        #expect(try month(world, ["amy", "ben", "cleo"]) == ["amy", "cleo"])
+    }
+
+    @Test("a reading of an earlier group is refused")
+    func otherGroup() throws {
+        let world = try world()
+        try world.recheck()
+        let lease = try #require(try world.lease(world.trusted))
+        var change = DatasetChange()
+        change.group = DatasetGroup(.followings(of: "did:plc:me"))
+        try world.change(change)
+        #expect(throws: CheckRefusal.leaseGone) {
+            try world.perform(.continueReading(lease.id, world.trusted.id, newRows: 1))
+        }
+    }
+
+    @Test("a note outlasts a replacement, and is erased with its account or its dataset")
+    func notes() throws {
+        let world = try world()
+        let name = try world.record.name
+        let first = try world.perform(.note(name, ReachWorld.id("amy"), contacted: true, text: "hello")).notes
+        try world.perform(.note(name, ReachWorld.id("ben"), contacted: nil, text: "later"))
+        try world.add(from: nil)
+        #expect(try world.record.hasNotes)
+        #expect(try world.perform(.note(name, ReachWorld.id("amy"), contacted: true, text: nil)).notes == first)
+        try world.delete("amy")
+        #expect(try world.rows(in: "dataset_notes") == 1)
+        try world.shards.step(.remove(name))
+        #expect(try world.rows(in: "dataset_notes") == 0)
+    }
+}
