@@ -9,14 +9,14 @@ struct ManualCommandTests {
         try await ManualReader.follow("README.md") { reader in
             try await reader.next("Scripts/check")
             try reader.expect("answers.csv", has: reader.world.rows())
-            try reader.expect("follows.csv", has: [["account": "archive.org", "verdict": "dm"]])
 
-            let picture = reader.page.prose.drop { !$0.hasPrefix("| Name") }.prefix { !$0.isEmpty }.map {
+            let picture = reader.page.prose.drop { !$0.hasPrefix("| account") }.prefix { !$0.isEmpty }.map {
                 $0.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
             }
-            let answers = try CSVTable(reader.file("answers.csv")).rows.map { row in picture[0].map { row[$0] ?? "?" } }
+            let answers = try CSVTable(reader.file("followers.csv")).rows.map { row in picture[0].map { row[$0] ?? "?" }
+            }
             #expect(picture.count > 2)
-            for row in picture.dropFirst(2) { #expect(answers.contains(row)) }
+            #expect(Array(picture.dropFirst(2)) == answers)
 
             try await reader.nextUntilDone("start --open") {
                 _ = try await reader.succeeds("dmcheck dataset add cluster/sample-list.csv --name people")
@@ -29,6 +29,24 @@ struct ManualCommandTests {
             try await reader.nextUntilDone("cluster-up 3") { try await reader.isAnswered() }
             try await reader.next("kill-node")
             try reader.expect("people.csv", has: reader.world.rows())
+        }
+    }
+
+    @Test("whom you can write to")
+    func writing() async throws {
+        try await ManualReader.follow("Writing.md") { reader in
+            try await reader.next("--only canWrite")
+            try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
+            try reader.expect("today.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            try await reader.keepRunning("dmcheck start --work") { try await reader.succeeds("dmcheck counts") }
+            try await reader.next("dataset add")
+            try await eventually("the followers are checked") {
+                try await reader.json("dataset show followers")["waiting"] == 0
+            }
+            try await reader.next("dataset note")
+            try reader.expect(
+                "open.csv",
+                has: [["account": "ann.example", "note": "asked about May"], ["account": "bo.example", "note": ""]])
         }
     }
 

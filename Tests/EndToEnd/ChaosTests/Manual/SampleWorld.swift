@@ -27,6 +27,10 @@ struct SampleWorld {
         Account("bsky.app", "all", follows: ["near.example"]),
         Account("near.example", "all", follows: ["far.example"]),
         Account("far.example", "all", follows: ["bsky.app"]),
+        Account("you.bsky.social", "unset"),
+        Account("ann.example", "unset", follows: ["you.bsky.social"]),
+        Account("bo.example", "all", follows: ["you.bsky.social"]),
+        Account("cy.example", "none", follows: ["you.bsky.social"]),
     ]
 
     /// The account of each row of the sample list.
