@@ -37,6 +37,8 @@ package struct ReadingChoices: Sendable {
     package var idColumn: String?
     package var sheet: String?
     package var encoding: String?
+    /// The user has said that an earlier answer table is about this column, although another one has accounts too.
+    package var areAnswersOwn: Bool = false
 
     package init(column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil) {
         self.column = column

@@ -63,6 +63,7 @@ package struct FileShape: Sendable {
     /// Why the answers cannot be added to the file.
     var obstacle: String?
 
+    package var answerColumns: Set<AnswerColumn> { Set(added.keys) }
     package var isText: Bool { if case .text = kind { true } else { false } }
     package var isWorkbook: Bool { if case .workbook = kind { true } else { false } }
     /// Whether a new NDJSON file has all that this file has.

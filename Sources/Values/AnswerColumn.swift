@@ -39,6 +39,8 @@ package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy 
     case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
     /// How the row stands to the group that its table follows. `added` is a row that the owner has typed in.
     case new, left, added
+
+    package static let membership: Set<AnswerFlag> = [.new, .left, .added]
 }
 
 extension Set<AnswerFlag> {

@@ -87,7 +87,7 @@ struct ColumnPlan {
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
         platform = choice.platform(of: names)
         fillers = Fillers(rows, column: names, purpose: options.purpose)
-        areAnswersOwn = added != nil && !choice.hasRival(of: names)
+        areAnswersOwn = added != nil && (choices.areAnswersOwn || !choice.hasRival(of: names))
         hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)

@@ -258,10 +258,11 @@ struct RowJudge {
         let (id, answer): (AccountID?, EarlierAnswer) = (added.accountID(in: record), added.answer(in: record))
         let text: String = record.account(at: plan.names)
         let isOtherPlatform: Bool = id.map { $0.platform != user.screenName.platform } ?? false
-        // The word is all that is left of a link, or a part of a cell that a separator too many has moved here.
+        // The word is all that is left of a link, a part of a cell that a separator too many has moved here, or a
+        // total below which rows were added.
         let isLeftOver: Bool =
             plan.areAnswersOwn && isOtherPlatform && plan.platform == nil
-            || answer.flags == AnswerFlag.invalid.rawValue && text.utf8.first == .space
+            || answer.flags == AnswerFlag.invalid.rawValue && (text.utf8.first == .space || mayBeTotal(row))
         if isLeftOver, CellShape(text) == .word {
             row.user = nil
             row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)

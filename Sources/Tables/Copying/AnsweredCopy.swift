@@ -12,42 +12,56 @@ package final class AnsweredCopy {
     private var position: Int = 0
     private let packing: Packing
     private let folder: String
+    /// The columns of the file that are its owner's.
+    private let ownColumns: [Int]
+    private var newLines: Range<Int>
+    /// Whether the file can hold every letter.
+    package private(set) var isUnicode: Bool = true
 
     private enum Packing {
         /// - Parameter converter: `nil` if the decoded text is in the file's own encoding.
         case text(mark: [UInt8], converter: Converter?)
-        case workbook(original: ScratchFile, path: String, sheet: ScratchFile)
+        /// - Parameter others: the parts that change besides the sheet.
+        case workbook(original: ScratchFile, path: String, sheet: ScratchFile, others: [Archive.Part])
     }
 
     /// - Parameters:
     ///   - layout: what ``TableReader`` has returned for the file.
     ///   - headings: those of the answers, each with its column.
     ///   - prefersTabs: for a list of one column, which has no separator yet.
+    ///   - newLines: those of the rows that will be appended, directly below the last one.
     /// - Throws: ``TableError`` if something of the file would be lost.
     package init(
         of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
-        headings: [(column: AnswerColumn, heading: String)], prefersTabs: Bool = false
+        headings: [(column: AnswerColumn, heading: String)], prefersTabs: Bool = false, newLines: Range<Int> = 0..<0
     ) async throws {
         let shape: FileShape = layout.shape
         if let obstacle = shape.obstacle { throw TableError(obstacle) }
         folder = options.scratchFolder
+        self.newLines = newLines
+        ownColumns = (0..<layout.headings.count + shape.added.count).filter { !shape.added.values.contains($0) }
         switch shape.kind {
         case .json: throw TableError("it is JSON, and only CSV and workbooks can be given back")
         case .text(let separator):
             let (text, encoding): (ScratchFile, TextEncoding) = try await Self.decode(file, options)
-            guard encoding.name.uppercased().hasPrefix("UTF") || !headings.contains(where: { $0.column == .bio }) else {
+            isUnicode = encoding.name.uppercased().hasPrefix("UTF")
+            guard isUnicode || !headings.contains(where: { $0.column == .bio }) else {
                 throw TableError("\(encoding.name) does not have all letters of names and bios; save it as UTF-8")
             }
             source = text
             packing = .text(
                 mark: encoding.mark, converter: encoding.isUnchanged ? nil : try Converter(to: encoding.name))
-            editor = CSVEditor(
+            editor = try CSVEditor(
                 separator: shape.width == 1 && prefersTabs ? .tab : separator,
-                placement: try Placement(headings, after: shape.width, replacing: shape.added), layout: layout)
+                placement: try Placement(headings, after: shape.width, replacing: shape.added), layout: layout,
+                source: text)
         case .workbook(let outline):
-            source = try await Archive(file).unpack(outline.path, in: folder)
-            packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder))
-            editor = try SheetEditor(headings, outline: outline, shape: shape)
+            let archive = try Archive(file)
+            source = try await archive.unpack(outline.path, in: folder)
+            let sheet = try SheetEditor(headings, outline: outline, shape: shape, newLines: newLines)
+            let others: [Archive.Part] = try await sheet.ranges?.parts(of: archive, in: folder) ?? []
+            packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder), others: others)
+            editor = sheet
         }
         edits = try editor.edits(in: source).sorted { $0.span.lowerBound < $1.span.lowerBound }[...]
     }
@@ -63,13 +77,25 @@ package final class AnsweredCopy {
         position = row.span.upperBound
     }
 
+    /// Adds a row below the last one.
+    ///
+    /// - Parameter own: the cells under the owner's headings.
+    package func append(_ own: [Cell], with answers: [Cell], _ write: ([UInt8]) async throws -> Void) async throws {
+        guard let line = newLines.popFirst() else { preconditionFailure("more rows are appended than announced") }
+        let cells: [PlacedCell] = zip(ownColumns, own).map { ($0, $1) }
+        let edit: Edit = try editor.newRow(line: line, own: cells, answers: answers, at: position, in: source)
+        try await copy(upTo: edit.span.lowerBound, write)
+        try await put(edit.bytes, write)
+        position = edit.span.upperBound
+    }
+
     package func finish(_ write: ([UInt8]) async throws -> Void) async throws {
         try await copy(upTo: source.size, write)
         try await flush(write)
         switch packing {
         case .text(_, let converter): try await write(converter?.finish() ?? [])
-        case .workbook(let original, let path, let sheet):
-            try await Archive.pack([(path, sheet)], over: original, scratchFolder: folder, to: write)
+        case .workbook(let original, let path, let sheet, let others):
+            try await Archive.pack([(path, sheet)] + others, over: original, scratchFolder: folder, to: write)
         }
     }
 
@@ -101,7 +127,7 @@ package final class AnsweredCopy {
         switch packing {
         case .text(let mark, let converter):
             try await write((hasBegun ? [] : mark) + (converter?.convert(waiting[...]) ?? waiting))
-        case .workbook(_, _, let sheet): try sheet.write(waiting)
+        case .workbook(_, _, let sheet, _): try sheet.write(waiting)
         }
         (waiting, hasBegun) = ([], true)
     }
@@ -137,12 +163,17 @@ struct Edit {
     let bytes: [UInt8]
 }
 
+typealias PlacedCell = (column: Int, cell: Cell)
+
 /// Puts answers into the rows of one format.
 protocol RowEditor {
     /// What changes besides the rows of the table, such as its header.
     func edits(in source: ScratchFile) throws(TableError) -> [Edit]
     /// - Parameter answers: `nil` keeps what is there.
     func row(_ own: [UInt8], line: Int, with answers: [Cell?]) throws(TableError) -> [UInt8]
+    /// - Parameter position: the end of the row above.
+    func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile)
+        throws(TableError) -> Edit
 }
 
 /// The columns of a file in which the answers stand. No column of the owner's moves.
@@ -178,6 +209,11 @@ struct Placement {
 
     /// The number of columns up to the last answer.
     var end: Int { (columns.map(\.index).max() ?? 0) + 1 }
+    /// Each cell that is not `nil`, with the column of its answer.
+    func placed(_ cells: [Cell?]) -> [PlacedCell] {
+        zip(columns, cells).compactMap { column, cell in cell.map { (column.index, $0) } }
+    }
+
     /// For each answer, the heading that must be written.
     var newHeadings: [Cell?] { columns.map { $0.heading.map { Cell($0) } } }
 }

@@ -16,10 +16,20 @@ struct SheetEditor: RowEditor {
     /// The last column with a heading, and the widths of the columns that are new.
     private let lastOwn: Int
     private let newWidths: [(column: Int, width: Int)]
+    /// The rows that have only formats, and that appended rows fill.
+    private let emptyRows: [Int: Range<Int>]
+    /// The filter over the list's own headings.
+    private let filter: KeptTag?
+    /// `nil` if no row is appended.
+    let ranges: ListRanges?
 
-    init(_ headings: [(column: AnswerColumn, heading: String)], outline: SheetOutline, shape: FileShape)
-        throws(TableError)
-    {
+    init(
+        _ headings: [(column: AnswerColumn, heading: String)], outline: SheetOutline, shape: FileShape,
+        newLines: Range<Int>
+    ) throws(TableError) {
+        guard newLines.last ?? 0 <= TableLimits.sheetRows else {
+            throw TableError("its sheet has no room for \(newLines.count) more rows; save it as CSV")
+        }
         guard let header = shape.header else {
             throw TableError("its sheet has no row of headings for those of the answers; add one")
         }
@@ -38,6 +48,16 @@ struct SheetEditor: RowEditor {
         }
         self.outline = outline
         self.header = header
+        let filter: KeptTag? = outline.filter.flatMap {
+            $0["ref"].flatMap(SheetOutline.firstRow) == header.line ? $0 : nil
+        }
+        self.filter = filter
+        ranges = newLines.last.map {
+            ListRanges(outline: outline, headerLine: header.line, lastLine: $0, hasFilter: filter != nil)
+        }
+        emptyRows = Dictionary(outline.emptyRows.filter { newLines.contains($0.line) }.map { ($0.line, $0.span) }) {
+            $1
+        }
         lastOwn = outline.width - 1
         newWidths = zip(placement.columns, headings).filter { $0.0.heading != nil }.map {
             ($0.index, Self.widths[$1.column] ?? Self.usualWidth)
@@ -49,23 +69,21 @@ struct SheetEditor: RowEditor {
             throw TableError("its sheet is written in an unusual way; open the workbook and save it again")
         }
         let own: [UInt8] = try source.read(header.span.count, at: header.span.lowerBound)
-        var edits: [Edit] = [
-            Edit(span: header.span, bytes: try row(own, line: header.line, with: placement.newHeadings, isHeader: true))
-        ]
-        guard !newWidths.isEmpty else { return edits }
-        let before: Range<Int> = rows.span.lowerBound..<rows.span.lowerBound
-        edits.append(Edit(span: outline.columnsSpan ?? before, bytes: columns(prefix: rows.prefix)))
-        // Sorting by a filter that left the answers out would put them beside strangers.
-        let filter: KeptTag? = outline.filter.flatMap { tag in
-            tag["ref"].flatMap { SheetOutline.corner(of: String($0.prefix { $0 != ":" })) }?.row == header.line
-                ? tag : nil
+        let headings: [PlacedCell] = placement.placed(placement.newHeadings)
+        var edits: [Edit] = [Edit(span: header.span, bytes: try row(own, line: header.line, with: headings))]
+        if !newWidths.isEmpty {
+            let before: Range<Int> = rows.span.lowerBound..<rows.span.lowerBound
+            edits.append(Edit(span: outline.columnsSpan ?? before, bytes: columns(prefix: rows.prefix)))
+        } else if ranges == nil {
+            return edits
         }
+        // Sorting by a filter that left the answers out would put them beside strangers.
         for var tag in [outline.dimension, filter].compactMap(\.self) {
             guard let range = tag["ref"], let corner = SheetOutline.corner(of: range), corner.row < .max else {
                 continue
             }
-            let last: String = max(corner.column, placement.end - 1).columnLetters
-            tag["ref"] = "\(range.prefix { $0 != ":" }):\(last)\(corner.row)"
+            let last: String = max(corner.column, newWidths.isEmpty ? 0 : placement.end - 1).columnLetters
+            tag["ref"] = "\(range.prefix { $0 != ":" }):\(last)\(max(corner.row, ranges?.lastLine ?? 0))"
             let isEmpty: Bool = try source.read(1, at: tag.span.upperBound - 2) == [UInt8(ascii: "/")]
             edits.append(Edit(span: tag.span, bytes: tag.bytes(isEmpty: isEmpty)))
         }
@@ -98,16 +116,30 @@ struct SheetEditor: RowEditor {
     }
 
     func row(_ own: [UInt8], line: Int, with answers: [Cell?]) throws(TableError) -> [UInt8] {
-        try row(own, line: line, with: answers, isHeader: false)
+        try row(own, line: line, with: placement.placed(answers))
     }
 
-    /// - Parameter cells: `nil` keeps what is there.
-    private func row(_ own: [UInt8], line: Int, with cells: [Cell?], isHeader: Bool) throws(TableError) -> [UInt8] {
+    func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile)
+        throws(TableError) -> Edit
+    {
+        let name: String = (outline.rows?.prefix ?? "") + "row"
+        let span: Range<Int> = emptyRows[line] ?? position..<position
+        var empty: [UInt8] =
+            span.isEmpty ? Array("<\(name) r=\"\(line)\"/>".utf8) : try source.read(span.count, at: span.lowerBound)
+        if empty.suffix(2).elementsEqual("/>".utf8) { empty = empty.dropLast(2) + "></\(name)>".utf8 }
+        let cells: [PlacedCell] = own + placement.placed(answers)
+        return Edit(span: span, bytes: try row(empty, line: line, with: cells, isNew: true))
+    }
+
+    private func row(_ own: [UInt8], line: Int, with cells: [PlacedCell], isNew: Bool = false) throws(TableError)
+        -> [UInt8]
+    {
+        let isHeader: Bool = line == header.line
         let written = WrittenRow()
         try XMLStream(written).push(own, isLast: true)
         guard var tag = written.tag else { throw Archive.damaged }
-        var new: [(column: Int, cell: Cell)] = placement.emptied.map { ($0, Cell("")) }
-        for case (let column, let cell?) in zip(placement.columns, cells) { new.append((column.index, cell)) }
+        let new: [PlacedCell] = placement.emptied.map { ($0, Cell("")) } + cells
+        if isNew { tag["hidden"] = nil }
         // It only says which columns the row has, and may be left out.
         tag["spans"] = nil
         var bytes: [UInt8] = tag.bytes(isEmpty: false)

@@ -78,6 +78,8 @@ final class Archive {
 }
 
 extension Archive {
+    typealias Part = (path: String, file: ScratchFile)
+
     /// zlib's usual one. The library's own takes twice as long, for one part in a hundred.
     private static let compression: UInt32 = 6
 

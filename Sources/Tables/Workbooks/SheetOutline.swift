@@ -1,4 +1,4 @@
-/// What a sheet has around its rows, as far as added columns concern it.
+/// What a sheet has around its rows, as far as added columns and rows concern it.
 struct SheetOutline: Sendable {
     /// Excel has so many columns.
     static let allColumns: Int = 16_384
@@ -6,6 +6,12 @@ struct SheetOutline: Sendable {
     /// Its part of the archive.
     let path: String
     let allSheets: Int
+    /// The part that lists the sheets, and this sheet's place in it from 0.
+    let listing: (path: String, index: Int)
+    /// The parts of what Excel calls tables.
+    let tablePaths: [String]
+    /// The rows below the last value, which have only formats.
+    private(set) var emptyRows: [(line: Int, span: Range<Int>)] = []
     private(set) var dimension: KeptTag?
     /// The tags that give columns their widths or hide them, and the bytes of the list that holds them.
     private(set) var columns: [KeptTag] = []
@@ -19,9 +25,11 @@ struct SheetOutline: Sendable {
     /// The number of columns up to the last with a value, a formula, or a merged cell beside the table.
     var width: Int = 0
 
-    init(path: String, allSheets: Int) {
+    init(path: String, allSheets: Int, listing: (path: String, index: Int), tablePaths: [String]) {
         self.path = path
         self.allSheets = allSheets
+        self.listing = listing
+        self.tablePaths = tablePaths
     }
 
     /// The columns of a tag `col`, from 0.
@@ -36,6 +44,13 @@ struct SheetOutline: Sendable {
             return nil
         }
         return (column, Int(place.drop(while: \.isLetter)) ?? .max)
+    }
+
+    /// The row with which a range begins.
+    static func firstRow(of range: String) -> Int? { corner(of: String(range.prefix { $0 != ":" }))?.row }
+
+    mutating func pass(_ row: Record) {
+        if row.isBlank { emptyRows.append((row.line, row.span)) } else { emptyRows.removeAll(keepingCapacity: true) }
     }
 
     /// - Parameter headerLine: merged cells above it are titles.

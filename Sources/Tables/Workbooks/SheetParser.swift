@@ -161,6 +161,7 @@ final class SheetParser: XMLHandler {
             }
             for column in hidden.indices where hidden[column] { look[column].isHidden = true }
         }
+        outline.pass(record)
         try collector.add(record)
     }
 

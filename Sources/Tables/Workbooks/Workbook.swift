@@ -46,10 +46,14 @@ struct Workbook {
         where await hasValues(Self.path(relations[other.relation]?.target ?? "", from: main)) {
             collector.notes.otherSheets.append(other.name)
         }
+        let outline = SheetOutline(
+            path: path, allSheets: all.count, listing: (main, all.firstIndex { $0.relation == sheet.relation } ?? 0),
+            tablePaths: try await self.relations(of: path).values.filter { $0.kind == "table" }.map {
+                Self.path($0.target, from: path)
+            })
         let parser = SheetParser(
             collector, strings: strings.strings, styles: try await styles(in: part("styles")),
-            countsFrom1904: countsFrom1904, links: try await links(in: path),
-            outline: SheetOutline(path: path, allSheets: all.count))
+            countsFrom1904: countsFrom1904, links: try await links(in: path), outline: outline)
         collector.shape.kind = .workbook(parser.outline)
         var hasRows = false
         func handOut() async throws {

@@ -11,28 +11,36 @@ struct CheckInput: Sendable {
     /// SHA-256 of its bytes.
     let digest: [UInt8]
     let file: ScratchFile
+    /// The number of rows with an account.
+    let accounts: Int
 
-    /// - Parameter scratchFolder: where the copy is kept, in a file without a name.
-    init(_ source: DatasetSource, scratchFolder: String, each: ([TableRow]) -> Void) async throws {
+    /// - Parameters:
+    ///   - merged: what is read in place of the source's file.
+    ///   - scratchFolder: where the copy is kept, in a file without a name.
+    init(
+        _ source: DatasetSource, merged: TableUpdate.Merged? = nil, scratchFolder: String,
+        each: ([TableRow]) throws -> Void
+    ) async throws {
         options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
         var hash = SHA256()
-        var hasAccount: Bool = false
+        var accounts: Int = 0
         do {
             let copy: ScratchFile = try .nameless(in: scratchFolder)
-            let chunks = Chunks(file: try Self.open(source.file), name: source.name) { chunk in
+            let chunks = Chunks(file: try Self.open(merged?.path ?? source.file), name: source.name) { chunk in
                 hash.update(chunk)
                 try copy.write(chunk)
             }
             layout = try await TableReader.read(chunks, options) { _, rows in
-                hasAccount = hasAccount || rows.contains { $0.user != nil }
-                each(rows)
+                accounts += rows.count { $0.user != nil }
+                try each(rows)
             }
-            guard hasAccount else { throw TableError.noAccount(in: layout) }
+            guard accounts > 0 else { throw TableError.noAccount(in: layout) }
             file = copy
         } catch let error as TableError {
             throw CommandFailure("\(source.name): \(error)")
         }
-        digest = hash.finalize()
+        (digest, self.accounts) = (merged?.digest ?? hash.finalize(), accounts)
+        try merged?.verify(self, name: source.name)
     }
 
     /// The file's bytes from its beginning.

@@ -6,6 +6,21 @@ import Tables
 
 /// Writes the answers of a check beside the rows of its file: as a new table, or into a copy of the file.
 struct CheckOutput: Sendable {
+    /// The rows that are appended to the file.
+    struct NewRows {
+        let lines: Range<Int>
+        /// The next ones after a place, from 0 on.
+        let next: (_ place: Int) throws -> [(place: Int, row: AnswerRow)]
+
+        func forEach(_ body: (AnswerRow) async throws -> Void) async throws {
+            var place: Int = 0
+            while case let page = try next(place), let last = page.last {
+                for (_, row) in page { try await body(row) }
+                place = last.place
+            }
+        }
+    }
+
     private let command: CheckCommand
     private let input: CheckInput
     private let table: AnswerTable
@@ -26,7 +41,8 @@ struct CheckOutput: Sendable {
         format = !command.isLikeInput ? try command.tableFormat() : shape.isJSONLines ? .ndjson : nil
         guard command.isLikeInput else { return }
         do { if format == nil { _ = try await copy() } } catch let error as TableError where !error.isLocal {
-            let remedy: String = command.writesOverInput ? "give -o another file" : "leave --like-input out"
+            let usual: String = command.writesOverInput ? "give -o another file" : "leave --like-input out"
+            let remedy: String = command.update == nil ? usual : "check it with -o and a new file, and update that"
             throw ValidationError("\(command.source.name) cannot be given back as it is: \(error). Or \(remedy).")
         }
         guard let path = command.output, path != "-" else {
@@ -59,14 +75,17 @@ struct CheckOutput: Sendable {
         return "this is a new table; --like-input gives your own file back, with its \(kept)"
     }
 
-    private func copy() async throws -> AnsweredCopy {
+    private func copy(newLines: Range<Int> = 0..<0) async throws -> AnsweredCopy {
         try await AnsweredCopy(
             of: input.file, layout: input.layout, input.options, headings: table.addedHeadings,
-            prefersTabs: command.output.flatMap(TableFormat.init(path:)) == .tsv)
+            prefersTabs: command.output.flatMap(TableFormat.init(path:)) == .tsv, newLines: newLines)
     }
 
     /// - Parameter answer: the answer to each row of the file, in their order.
-    func write(answer: (TableRow) async throws -> AnswerRow, to write: ([UInt8]) async throws -> Void) async throws {
+    func write(
+        answer: (TableRow) async throws -> AnswerRow, appending new: NewRows? = nil,
+        to write: ([UInt8]) async throws -> Void
+    ) async throws {
         guard !isForReading else {
             var answers: [AnswerRow] = []
             _ = try await TableReader.read(input.contents(), input.options) { _, rows in
@@ -78,9 +97,14 @@ struct CheckOutput: Sendable {
             return try await write(Array(shown.text(of: answers.filter(command.verdicts.filter.keeps)).utf8))
         }
         guard let format else {
-            let copy: AnsweredCopy = try await copy()
+            let copy: AnsweredCopy = try await copy(newLines: new?.lines ?? 0..<0)
             _ = try await TableReader.read(input.contents(), input.options) { _, rows in
                 for row in rows { try await copy.add(table.addedCells(of: answer(row)), to: row, write) }
+            }
+            try await new?.forEach { row in
+                // A code page lacks most letters of names and bios.
+                let own: [Cell] = row.ownCells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
+                try await copy.append(own, with: table.addedCells(of: row), write)
             }
             return try await copy.finish(write)
         }
@@ -97,6 +121,7 @@ struct CheckOutput: Sendable {
             }
             try await write(writer.add(cells, looks: looks))
         }
+        try await new?.forEach { try await write(writer.add([table.cells(of: $0)])) }
         try await writer.finish(write)
     }
 }

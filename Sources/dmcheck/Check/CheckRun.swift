@@ -18,14 +18,18 @@ struct CheckRun: Sendable {
 
     private let command: CheckCommand
     private let file: SourceFile
+    private let merged: TableUpdate.Merged?
     private let senders: Senders?
     private let table: OutputFile
     private let graph: OutputFile?
 
     private var source: DatasetSource { command.source }
 
-    init(_ command: CheckCommand, of file: SourceFile, senders: Senders?) throws {
-        self.senders = senders
+    /// Whether the rows are a group's pages, and not the owner's.
+    private var isOfPages: Bool { file.group != nil && merged == nil }
+
+    init(_ command: CheckCommand, of file: SourceFile, merged: TableUpdate.Merged?, senders: Senders?) throws {
+        (self.merged, self.senders) = (merged, senders)
         (self.command, self.file) = (command, file)
         table = try OutputFile(command.output)
         graph = try command.graph.map { try OutputFile($0) }
@@ -33,8 +37,9 @@ struct CheckRun: Sendable {
 
     func run() async throws -> CheckSummary {
         let parent: String = try KeptWork.parent()
-        var answers = KeptAnswers(command, isGroup: file.group != nil, now: Timestamp(Date()))
-        let input = try await CheckInput(source, scratchFolder: parent) { answers.count($0) }
+        let readAfter: Timestamp? = isOfPages ? Timestamp(milliseconds: 0) : merged?.readAfter
+        var answers = KeptAnswers(command, readAfter: readAfter, now: Timestamp(Date()))
+        let input = try await CheckInput(source, merged: merged, scratchFolder: parent) { answers.count($0) }
         answers.finish()
         let job = Job(input: input, output: try await CheckOutput(command, input, of: file.origin), answers: answers)
         let kept = try KeptWork(in: parent, contents: input.digest, terms: terms(of: input), isFresh: command.fresh)
@@ -62,7 +67,7 @@ struct CheckRun: Sendable {
         let path: String? = source.column.flatMap { $0.contains(".") ? $0 : nil }
         let choices: [String?] = [
             path, source.idColumn, source.encoding, command.maxAge.map { "\($0.seconds)s" },
-            source.details ? "details" : nil,
+            source.details ? "details" : nil, merged?.reading,
         ]
         return source.questions.map(\.rawValue) + [
             "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
@@ -162,7 +167,7 @@ struct CheckRun: Sendable {
             summary.follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
         }
         var answers = RowAnswers(
-            command, from: datasets, keeping: job.answers, after: ending, isGroup: file.group != nil)
+            command, from: datasets, keeping: job.answers, after: ending, isGroup: isOfPages)
         let place: OutputFile = try await self.place(for: job.input)
         try await place.write {
             try await job.output.write(answer: { try await answers.answer(to: $0, counting: &summary) }, to: $0)

@@ -63,7 +63,9 @@ struct CheckSummary: Encodable, Sendable {
     }
 
     init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, progress: DatasetProgress) {
-        (group, isOfFile, withoutDetails) = (file.group, file.origin.isFile, command.source.details ? 0 : nil)
+        (group, isOfFile, withoutDetails) = (
+            file.group, file.origin.isFile || command.update != nil, command.source.details ? 0 : nil
+        )
         (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
         columnNumber = layout.accountColumn + 1
         questions = command.source.questions
@@ -214,7 +216,7 @@ extension CheckSummary {
     private var sourceFacts: [Fact] {
         var parts: [String?] = group.map { [$0.title] + $0.omissions } ?? []
         if isOfFile {
-            parts = [
+            parts += [
                 "column \(columnNumber) \(TableError.quoted(column))",
                 reading.idColumn.map { "ids from \(TableError.quoted($0))" },
                 reading.sheet.map { "sheet \(TableError.quoted($0))" }, reading.encoding,

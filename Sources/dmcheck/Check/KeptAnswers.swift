@@ -38,10 +38,11 @@ struct KeptAnswers: Sendable {
         static func < (lhs: Age, rhs: Age) -> Bool { (lhs.time, lhs.row) < (rhs.time, rhs.row) }
     }
 
-    init(_ command: CheckCommand, isGroup: Bool, now: Timestamp) {
+    /// - Parameter readAfter: the answers that are younger come from a group's pages.
+    init(_ command: CheckCommand, readAfter: Timestamp?, now: Timestamp) {
         (questions, needsDetails) = (command.source.questions, command.source.details)
         senderPlatforms = Set(command.source.senders?.all.map(\.platform) ?? [])
-        youngAfter = isGroup ? Timestamp(milliseconds: 0) : command.maxAge.map { now.adding(seconds: -$0.seconds) }
+        youngAfter = [readAfter, command.maxAge.map { now.adding(seconds: -$0.seconds) }].compactMap(\.self).min()
         limit = command.graph == nil ? command.source.limit : nil
     }
 
@@ -140,12 +141,11 @@ struct KeptAnswers: Sendable {
     }
 
     /// What the row says about its account, if it has a date.
-    private static func statement(of row: TableRow) -> AccountAnswer? {
+    static func statement(of row: TableRow) -> AccountAnswer? {
         guard let user = row.user, let earlier = row.earlier, earlier.onlyForID.isEmpty,
             let checkedAt = Timestamp(earlier.checkedAt)
         else { return nil }
-        let flags: [AnswerFlag] = earlier.flags.split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) }
-        var answer = AccountAnswer(user: user, flags: Set(flags))
+        var answer = AccountAnswer(user: user, flags: row.earlierFlags)
         (answer.currentName, answer.checkedAt) = (ScreenName(earlier.currentName), checkedAt)
         (answer.verdict, answer.previousVerdict) = (
             Verdict(name: earlier.verdict), Verdict(name: earlier.previousVerdict)
@@ -155,5 +155,11 @@ struct KeptAnswers: Sendable {
             earlier.followings.flatMap { Int($0) }, earlier.followers.flatMap { Int($0) }
         )
         return answer
+    }
+}
+
+extension TableRow {
+    var earlierFlags: Set<AnswerFlag> {
+        Set((earlier?.flags ?? "").split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) })
     }
 }

@@ -54,10 +54,20 @@ struct RowAnswers {
         if isGroup {
             answered = GroupDownload.completed(answered, by: row, asksDM: command.source.questions.contains(.dm))
         }
+        keepMembership(of: row, in: &answered, isEarlier: isEarlier)
         if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept, counting: &summary) }
         let isByID: Bool = row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)
         return answered
+    }
+
+    /// Only a reading of the group changes these flags. But an account that is gone or has opted out has not left, and
+    /// one that an update could not look up may be such an account.
+    private func keepMembership(of row: TableRow, in answered: inout AnswerRow, isEarlier: Bool) {
+        guard var answer = answered.answer else { return }
+        answer.flags.formUnion(row.earlierFlags.intersection(AnswerFlag.membership))
+        if !answer.showsProfile || isEarlier && command.update != nil { answer.flags.remove(.left) }
+        answered.answer = answer
     }
 
     /// - Parameter stored: the row in the node, which has its ties.

@@ -9,6 +9,7 @@ struct CheckCommand: AsyncParsableCommand {
         commandName: "check", abstract: "Check the accounts of a spreadsheet or a link, and get a table of answers.",
         discussion: """
             dmcheck check --from you.bsky.social -o followers.csv
+            dmcheck check --from you.bsky.social --update followers.csv
             dmcheck check press.xlsx --from you.bsky.social --only canWrite -o today.xlsx
             dmcheck check people.csv -o answers.csv
             dmcheck check people.xlsx --ask dm,followings -o all.xlsx --graph net.graphml
@@ -37,6 +38,15 @@ struct CheckCommand: AsyncParsableCommand {
 
     @Flag(help: "Give the same CSV file or workbook back, with the answers added. -o onto the input implies it.")
     var likeInput: Bool = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Read the group again into its earlier answer table, and flag who is new and who has left.",
+            valueName: "file"), completion: .file())
+    var update: String?
+
+    @Flag(help: "Update a table that looks like that of another group.")
+    var force: Bool = false
 
     @Option(help: ArgumentHelp("Keep an answer table's answers that are younger: 12h, 30d.", valueName: "age"))
     var maxAge: LengthOfTime?
@@ -83,8 +93,21 @@ struct CheckCommand: AsyncParsableCommand {
         // Such a file keeps its ending, whichever that is.
         if !likeInput { _ = try tableFormat() }
         _ = try graphFormat()
+        if update == nil { try source.requireFileForChoices() }
+        let (rows, isUpdate): (RowSource, Bool) = (try source.rows, update != nil)
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
         let faults: [(applies: Bool, message: String)] = [
+            (
+                isUpdate && (rows.isFile || rows.isNames),
+                "--update needs the address of a group, or --from and no file."
+            ),
+            (isUpdate && verdicts.only != nil, "--only would lose rows of the table; filter it after --update."),
+            (
+                isUpdate && output != nil || update == "-",
+                "--update writes into the file that it names, and takes no -o."
+            ),
+            (isUpdate && source.idColumn != nil, "--update goes by the column accountID; leave --id-column out."),
+            (force && !isUpdate, "--force is for --update."),
             (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
             (within && graph == nil, "--within needs --graph."),
             (graph == "-", "--graph needs the name of a file."),
@@ -94,7 +117,7 @@ struct CheckCommand: AsyncParsableCommand {
                 !(1...CommonLimits.longestList).contains(maxConnections),
                 "--max-connections is 1 to \(CommonLimits.longestList)."
             ),
-            (try !source.rows.isFile && (likeInput || maxAge != nil), "--like-input and --max-age are for files."),
+            (!rows.isFile && !isUpdate && (likeInput || maxAge != nil), "--like-input and --max-age are for files."),
             (
                 verdicts.only != nil && !source.questions.contains(.dm),
                 "--only goes by verdicts, so it needs dm in --ask."
@@ -105,7 +128,8 @@ struct CheckCommand: AsyncParsableCommand {
             (maxAge != nil && graph != nil, "--graph needs every list, and a table has none; leave --max-age out."),
             (maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
             (
-                graph.map { graph in [source.file, output].contains { OutputFile.isSameFile(graph, $0 ?? "-") } }
+                graph.map { graph in [source.file, output, update].contains { OutputFile.isSameFile(graph, $0 ?? "-") }
+                }
                     == true,
                 "--graph needs a file of its own."
             ),
@@ -115,14 +139,21 @@ struct CheckCommand: AsyncParsableCommand {
 
     func run() async throws {
         // Reading a group can take long and cost money, so a place that cannot be written must show first.
-        for path in [output, graph] { _ = try OutputFile(path) }
+        for path in [update ?? output, graph] { _ = try OutputFile(path) }
+        let table: TableUpdate? = if let update { try await TableUpdate(of: update, by: self) } else { nil }
+        var source: DatasetSource = self.source
+        source.details = table?.command.source.details ?? source.details
         let senders: Senders? = try await CheckSenders(of: source, isQuiet: json).find()
         let file = try await SourceFile(source, withAnswers: true, senders: senders, isFresh: fresh, isQuiet: json)
         var summary: CheckSummary?
-        defer { file.close(isUsed: summary?.isAnswered == true) }
-        var command: CheckCommand = self
-        command.source = file.source
-        summary = try await CheckRun(command, of: file, senders: senders).run()
-        try summary?.show(asJSON: json, onStandardOutput: output != nil && output != "-")
+        // The next update wants the group as it is then, unless reading it costs money.
+        let isRereadAnyway: Bool = table != nil && file.group?.address != nil
+        defer { file.close(isUsed: isRereadAnyway ? summary != nil : summary?.isAnswered == true) }
+        var command: CheckCommand = table?.command ?? self
+        if table == nil { command.source = file.source } else { command.source.limit = file.source.limit }
+        let merged: TableUpdate.Merged? = try await table?.merge(file)
+        defer { if let merged { unlink(merged.path) } }
+        summary = try await CheckRun(command, of: file, merged: merged, senders: senders).run()
+        try summary?.show(asJSON: json, onStandardOutput: command.output != nil && command.output != "-")
     }
 }

@@ -55,6 +55,7 @@ struct DatasetCommand: AsyncParsableCommand {
         }
 
         func validate() throws {
+            try source.requireFileForChoices()
             try DatasetSource.requireSenders(in: source.from, isForDataset: true)
             if source.limit != nil || source.checkerTokenFile != nil {
                 guard case .group = try source.rows else {

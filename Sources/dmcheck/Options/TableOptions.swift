@@ -49,9 +49,16 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
     var limit: Int?
 
+    /// See ``ReadingChoices/areAnswersOwn``. It is no option.
+    var areAnswersOwn: Bool = false
+
     var rows: RowSource { get throws { try RowSource(file, others) } }
     var name: String { file == "-" ? "standard input" : file }
-    var choices: ReadingChoices { ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding) }
+    var choices: ReadingChoices {
+        var choices = ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding)
+        choices.areAnswersOwn = areAnswersOwn
+        return choices
+    }
     /// Who can write depends on the verdict, so senders bring the question `dm`.
     var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
@@ -64,6 +71,10 @@ struct DatasetSource: ParsableArguments {
         try Self.requireSenders(in: from, isForDataset: false)
         if file.isEmpty { file = try ownFollowers() }
         guard limit ?? 1 >= 1 else { throw ValidationError("--limit is at least 1.") }
+        _ = try rows
+    }
+
+    func requireFileForChoices() throws {
         guard try rows.isFile || [column, idColumn, encoding, sheet].allSatisfy({ $0 == nil }) else {
             throw ValidationError("--column, --id-column, --encoding and --sheet are for files.")
         }

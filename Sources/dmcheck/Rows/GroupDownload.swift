@@ -144,7 +144,7 @@ struct GroupDownload: Sendable {
         }
         guard asksDM, answer.verdict == nil, let verdict = Verdict(name: earlier.verdict) else { return row }
         (answer.verdict, answer.checkedAt) = (verdict, Timestamp(earlier.checkedAt))
-        answer.flags.formUnion(earlier.flags.split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) })
+        answer.flags.formUnion(page.earlierFlags)
         return AnswerRow(ownCells: row.ownCells, answer: answer, profile: row.profile ?? KeptAnswers.profile(of: page))
     }
 

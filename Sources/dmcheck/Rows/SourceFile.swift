@@ -47,6 +47,7 @@ struct SourceFile: Sendable {
                 of: group, source, into: kept, at: path, withAnswers: withAnswers, senders: senders, isQuiet: isQuiet)
             (self.group, self.source.limit) = try await download.run()
             self.source.idColumn = AnswerColumn.accountID.rawValue
+            (self.source.sheet, self.source.encoding) = (nil, nil)
         }
         (self.source.file, self.source.others, self.source.column) = (path, [], Self.accountHeading)
     }

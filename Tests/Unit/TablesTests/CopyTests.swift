@@ -116,6 +116,44 @@ struct CopyTests {
                 "\nno,~accountID3,,~verdict3,~checkedAt3,~flags3\n,~accountID4,mine,~verdict4,~checkedAt4,~flags4"))
     }
 
+    /// Gives the file back with `new.example` in a further row.
+    private static func appending(to bytes: [UInt8]) async throws -> [UInt8] {
+        let (table, file) = (try await Table(bytes), try ScratchFile.nameless(in: Table.scratch))
+        try file.write(bytes)
+        let line = (table.rows.last?.line ?? 0) + 1
+        let copy = try await AnsweredCopy(
+            of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
+            headings: usual.map { (try #require(AnswerColumn(rawValue: $0)), $0) }, newLines: line..<line + 1)
+        var result: [UInt8] = []
+        func answers(_ flags: String) -> [Cell] { ["", "", "", "", flags].map { Cell($0) } }
+        for row in table.rows {
+            try await copy.add(answers(row.user == nil ? "invalid" : ""), to: row) { result += $0 }
+        }
+        let own = table.layout.headings.indices.map { Cell($0 == table.layout.accountColumn ? "new.example" : "") }
+        try await copy.append(own, with: answers("new")) { result += $0 }
+        try await copy.finish { result += $0 }
+        return result
+    }
+
+    @Test("an appended line has the file's separator and line end, and a total above it stays a total")
+    func appendedLine() async throws {
+        let header = "n;\(Self.usual.joined(separator: ";"));handle;note\r\n"
+        let result = try await Self.appending(to: Array("\(header)1;;;;;;a.example;x\r\n;;;;;;Total;1\r\n".utf8))
+        #expect(
+            String(decoding: result, as: UTF8.self)
+                == "\(header)1;;;;;;a.example;x\r\n;;;;;invalid;Total;1\r\n;;;;;new;new.example;\r\n")
+        #expect(try await Table(result).rows.map { $0.user != nil } == [true, false, true])
+    }
+
+    @Test("an appended row fills one that has only formats", arguments: ["", #"<row r="3" hidden="1"/><row r="4"/>"#])
+    func appendedRow(below: String) async throws {
+        let rows = WorkbookTests.rows(["Name", "handle"], ["Ann", "a.example"])
+        let file = WorkbookTests.workbook("<sheetData>\(rows)\(below)</sheetData>")
+        let table = try await Table(Self.appending(to: Self.copy(file)))
+        #expect(table.texts == [["Ann", "a.example"], ["", "new.example"]] && table.rows.map(\.line) == [2, 3])
+        #expect(table.rows.last?.earlier?.flags == "new" && table.rows.last?.look?.isHidden != true)
+    }
+
     @Test("what cannot be kept is refused")
     func refused() async {
         let files: [(words: String, bytes: [UInt8])] = [

@@ -38,6 +38,8 @@ struct ManualCommandTests {
             try await reader.next("--only canWrite")
             try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
             try reader.expect("today.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            try await reader.next("--update")
+            try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
             try await reader.keepRunning("dmcheck start --work") { try await reader.succeeds("dmcheck counts") }
             try await reader.next("dataset add")
             try await eventually("the followers are checked") {

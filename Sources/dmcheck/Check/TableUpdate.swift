@@ -1,0 +1,119 @@
+import ArgumentParser
+import CheckClient
+import Checks
+import Foundation
+import Node
+import Tables
+
+/// `check --update`: merges a group that was just read into a copy of an earlier answer table. An ordinary check of that
+/// copy then looks up what the group's pages have not told, and takes the place of the table.
+struct TableUpdate {
+    /// The copy, and what its check needs to know.
+    struct Merged: Sendable {
+        let path: String
+        /// SHA-256 of the table as it was read.
+        let digest: [UInt8]
+        /// The answers that are younger come from the group's pages; `nil` if those cannot answer the questions.
+        let readAfter: Timestamp?
+        /// Tells this reading of the group from others.
+        let reading: String
+        fileprivate let accounts: Int
+        fileprivate let accountColumn: Int
+
+        /// - Throws: if the copy does not read as it was written.
+        func verify(_ input: CheckInput, name: String) throws {
+            guard input.accounts != accounts || input.layout.accountColumn != accountColumn else { return }
+            throw CommandFailure(
+                "\(name) is unchanged, because with the new rows it would be read differently; give --column the "
+                    + "heading of a column of names, and move what stands below the list")
+        }
+    }
+
+    /// The check of the table alone.
+    private(set) var command: CheckCommand
+    private let input: CheckInput
+    private let folder: String
+    private let columns: Set<AnswerColumn>
+
+    private var name: String { command.source.file }
+
+    /// Reads the table. Its faults must show before the group is read, which can take long and cost money.
+    init(of path: String, by update: CheckCommand) async throws {
+        command = update
+        (command.source.file, command.source.areAnswersOwn, command.output) = (path, true, path)
+        folder = try KeptWork.parent()
+        input = try await CheckInput(command.source, scratchFolder: folder) { _ in }
+        columns = input.layout.shape.answerColumns
+        guard !columns.isEmpty else {
+            throw ValidationError(
+                "--update needs a table that check has written, and \(path) has no such columns. To add them: "
+                    + "dmcheck check \(path.shellWord) -o \(path.shellWord)")
+        }
+        if columns.contains(.canWrite), !command.source.hasSenders {
+            throw ValidationError("\(path) has the column canWrite, so --update needs --from.")
+        }
+        if columns.contains(.bio) { command.source.details = true }
+        guard Set(command.source.questions).isSuperset(of: questionsOfTable) else {
+            throw ValidationError("\(path) has answers to more questions, so --update needs --ask \(askOfTable).")
+        }
+        _ = try await CheckOutput(command, input, of: .file(path))
+    }
+
+    private var questionsOfTable: [Question] {
+        Question.allCases.filter { question in columns.contains { $0.condition == .asked(question) } }
+    }
+
+    private var askOfTable: String { questionsOfTable.map(\.rawValue).joined(separator: ",") }
+
+    /// - Throws: if the table is probably that of another group.
+    func merge(_ group: SourceFile) async throws -> Merged {
+        let roster = try GroupRoster(in: folder)
+        var readAt: Timestamp?
+        let pages = try await CheckInput(group.source, scratchFolder: folder) { rows in
+            readAt = readAt ?? rows.lazy.compactMap { $0.earlier.flatMap { Timestamp($0.checkedAt) } }.first
+            for row in rows { try roster.add(row) }
+        }
+        var (rows, members, lastLine): (Int, Int, Int) = (0, 0, 0)
+        _ = try await TableReader.read(input.contents(), input.options) { _, next in
+            rows += next.count
+            lastLine = next.last?.line ?? lastLine
+            members += try next.compactMap(\.user).count(where: roster.markRow)
+        }
+        guard command.force || members * 10 >= input.accounts && roster.withoutRow <= rows else {
+            throw CommandFailure(
+                "\(name) is probably the table of another group: \(members) of its \(input.accounts) accounts are in "
+                    + "this one, and \(roster.withoutRow) would be added. It is unchanged; --force updates it")
+        }
+        let merging = MergedRows(
+            roster: roster, isWhole: group.group?.fault == nil, usesPages: canUsePages(of: group),
+            pageHeadings: pages.layout.headings, layout: input.layout)
+        let path: String = group.source.file + ".merged"
+        let output: CheckOutput = try await outputOfCopy()
+        try await OutputFile(path, isPrivate: true).write { write in
+            let newRows = CheckOutput.NewRows(lines: lastLine + 1..<lastLine + 1 + roster.withoutRow) {
+                try merging.newRows(after: $0)
+            }
+            try await output.write(answer: merging.answer, appending: newRows, to: write)
+        }
+        return Merged(
+            path: path, digest: input.digest,
+            readAfter: merging.usesPages ? readAt.map { Timestamp(milliseconds: $0.milliseconds - 1) } : nil,
+            reading: pages.digest.map(String.init).joined(separator: " "),
+            accounts: input.accounts + roster.withoutRow, accountColumn: input.layout.accountColumn)
+    }
+
+    /// A page has a verdict and no lists. On Bluesky it also lacks the counts among the details.
+    private func canUsePages(of group: SourceFile) -> Bool {
+        guard case .group(let read) = group.origin else { return false }
+        return command.source.questions == [.dm] && questionsOfTable == [.dm]
+            && (!command.source.details || read.platform == .x)
+    }
+
+    /// The copy has the table's own columns. An empty one for a new question would be taken for an answer.
+    private func outputOfCopy() async throws -> CheckOutput {
+        var same: CheckCommand = command
+        (same.source.ask, same.source.details) = (askOfTable, columns.contains(.bio))
+        if !columns.contains(.canWrite) { same.source.from = nil }
+        return try await CheckOutput(same, input, of: .file(name))
+    }
+}

@@ -1,0 +1,118 @@
+import Foundation
+import LocalCluster
+import TestSupport
+import Testing
+
+extension RealNodes {
+    @Suite("check --update keeps a table of a group current")
+    struct UpdateTests {
+        private static func rows(of name: String, in world: RandomWorld) -> [JSON] {
+            Files.lines(world.path(name)).compactMap { try? JSON(text: $0) }
+        }
+
+        private static func ids(_ rows: [JSON], flagged flag: String) -> Set<JSON> {
+            Set(rows.filter { $0.flags.contains(flag) }.map { $0["accountID"] })
+        }
+
+        private static func followers(in world: RandomWorld) async throws -> Set<JSON> {
+            Set(try await world.truth(from: "did:plc:me").filter { $0.value["isFollower"] == true }.keys)
+        }
+
+        @Test("over three months, the rows stay, and new, left and every answer are true", arguments: 1...2)
+        func months(seed: Int) async throws {
+            try await RandomWorld.with(seed: seed, accounts: 300) { world in
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                var before = Self.rows(of: "mine.ndjson", in: world)
+                for _ in 1...3 {
+                    try await world.steer("/month")
+                    _ = try await world.requests()
+                    try await world.run("check --from me.example --update ~/mine.ndjson")
+                    let asked = try await world.requests().filter { $0.contains("getProfiles") }
+                    let rows = Self.rows(of: "mine.ndjson", in: world)
+                    let (truth, group) = (
+                        try await world.truth(from: "did:plc:me"), try await Self.followers(in: world)
+                    )
+                    let had = Set(before.map { $0["accountID"] })
+                    #expect(rows.prefix(before.count).map { $0["account"] } == before.map { $0["account"] })
+                    #expect(rows.count == had.union(group).count)
+                    #expect(Self.ids(rows, flagged: "new") == group.subtracting(had))
+                    let left = had.subtracting(group).filter { truth[$0]?["isShown"] == true }
+                    #expect(Self.ids(rows, flagged: "left") == left && !left.isEmpty)
+                    #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
+                    // The sender is looked up too.
+                    #expect(asked.joined().ranges(of: "actors=").count == had.subtracting(group).count + 1)
+                    for (old, new) in zip(before, rows) where old["verdict"] != new["verdict"] {
+                        #expect(new["previousVerdict"] == old["verdict"])
+                    }
+                    before = rows
+                }
+            }
+        }
+
+        @Test("a workbook and a CSV come to the same rows", arguments: ["xlsx", "csv"])
+        func formats(ending: String) async throws {
+            try await RandomWorld.with(seed: 3, accounts: 80) { world in
+                try await world.run("check --from me.example -o ~/mine.\(ending)")
+                let had = try await Self.followers(in: world)
+                try await world.steer("/month")
+                try await world.run("check --from me.example --update ~/mine.\(ending)")
+                let rows = try await world.run("check ~/mine.\(ending) --from me.example --max-age 1d --json").rows
+                let group = try await Self.followers(in: world)
+                #expect(rows.count == had.union(group).count)
+                #expect(Self.ids(rows, flagged: "new") == group.subtracting(had))
+                #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
+            }
+        }
+
+        @Test("a row that the owner has typed is checked, and is added and never left unless it is a member")
+        func typed() async throws {
+            try await RandomWorld.with(seed: 4, accounts: 60) { world in
+                let shown = try await world.truth(from: "did:plc:me").values.filter {
+                    $0["isShown"] == true && $0["accountID"].string?.hasPrefix("did:plc:p") == true
+                }
+                let others = shown.filter { $0["isFollower"] == false && $0["why"] != "blocked" }
+                let (stranger, joiner) = (try #require(others.first), try #require(others.dropFirst().first))
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                let typed = [stranger, joiner].map { #"{"account":"\#($0["handle"].string ?? "")"}"# }
+                let lines = Files.lines(world.path("mine.ndjson")) + typed
+                try lines.joined(separator: "\n").write(
+                    toFile: world.path("mine.ndjson"), atomically: true, encoding: .utf8)
+                try await world.steer("/set?actor=\(joiner["handle"].string ?? "")&follows=me.example")
+                let isMember = try await Self.followers(in: world).contains(joiner["accountID"])
+                for _ in 1...2 {
+                    try await world.run("check --from me.example --update ~/mine.ndjson")
+                    let rows = Self.rows(of: "mine.ndjson", in: world)
+                    #expect(rows.count == lines.count)
+                    #expect(rows.suffix(2).map { $0.flags.contains("added") } == [true, !isMember])
+                    #expect(Self.ids(rows, flagged: "left").isEmpty && Self.ids(rows, flagged: "new").isEmpty)
+                    #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
+                }
+            }
+        }
+
+        @Test("what would lose or mix answers is refused, and the table stays")
+        func refused() async throws {
+            try await RandomWorld.with(seed: 5, accounts: 100) { world in
+                try await world.writePeople()
+                try await world.run("check @friend.example --from me.example --ask followings -o ~/one.csv")
+                let saved = Files.lines(world.path("one.csv"))
+                let usual = "--from me.example --ask followings --update ~/one.csv"
+                _ = try await world.requests()
+                for (line, words) in [
+                    ("--from me.example --update ~/one.csv", "--ask dm,followings"),
+                    ("https://bsky.app/profile/me.example/followers --update ~/one.csv", "--from"),
+                    ("--from me.example --update ~/people.csv", "no such columns"),
+                    ("\(usual) --only dm", "--only"), ("\(usual) -o ~/other.csv", "-o"),
+                    ("~/people.csv \(usual)", "address of a group"),
+                ] {
+                    #expect(try await world.run("check \(line)", status: 2).said.contains(words), "\(line)")
+                }
+                #expect(try await world.requests().isEmpty)
+                #expect(try await world.run("check \(usual)", status: 1).said.contains("--force"))
+                #expect(Files.lines(world.path("one.csv")) == saved)
+                try await world.run("check \(usual) --force")
+                #expect(try await Files.lines(world.path("one.csv")).count == Self.followers(in: world).count + 1)
+            }
+        }
+    }
+}
