@@ -133,6 +133,7 @@ struct ProgressSections {
                 id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.",
                 platform == .bluesky ? inThisTab : "")
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
+        case .noVouchedVolunteer, .sender, .source: return Self.advice(id, wait.text ?? "")
         case nil: return ""
         }
     }
