@@ -33,7 +33,7 @@ package actor BlueskyTies {
     private let clock: PersistentChecker.Stopwatch
     /// Whether each list that was met blocks its members. A look-up that is under way is shared.
     private var lists: [String: Task<Bool, any Error>] = [:]
-    private var listsFreshSince: Date?
+    private var listsFreshSince: Date = .distantPast
 
     package init(_ checker: BlueskyChecker, clock: PersistentChecker.Stopwatch = PersistentChecker.Stopwatch()) {
         self.checker = checker
@@ -42,8 +42,7 @@ package actor BlueskyTies {
 
     /// Reads the ties of a lease. After a failure of the platform as a whole, the results are those that were read before.
     package func read(_ lease: PrivateLease) async -> (results: PrivateResults, failure: PlatformFailure?) {
-        if lease.freshSince != listsFreshSince { lists = [:] }
-        listsFreshSince = lease.freshSince
+        if let since = lease.freshSince, since > listsFreshSince { (lists, listsFreshSince) = ([:], since) }
         let end: Duration = clock.now() + Self.splittingTime
         var found: [String: [Tie]] = [:]
         var failure: PlatformFailure?

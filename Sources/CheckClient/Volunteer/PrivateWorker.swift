@@ -2,6 +2,7 @@ import Foundation
 import Synchronization
 
 import struct Values.AccountGroup
+import struct Values.AccountID
 import enum Values.BlueskyPlatform
 
 /// Does the work on Bluesky that only a vouched volunteer gets: it looks senders up, and reads ties and groups.
@@ -18,6 +19,8 @@ package final class PrivateWorker: Sendable {
     /// A third of a lease's time.
     private static let renewal: Duration = .seconds(20)
     private static let reportAttempts: Int = 5
+    /// A group whose reading fails so often is left to the next recheck.
+    private static let groupAttempts: Int = 3
 
     private let client: ClusterClient
     private let checker: BlueskyChecker
@@ -27,6 +30,8 @@ package final class PrivateWorker: Sendable {
     private let onFailure: @Sendable (PlatformFailure, _ lasting: Duration) -> Void
     /// When the platform first failed after the last progress.
     private let failingSince = Mutex<ContinuousClock.Instant?>(nil)
+    /// How often the reading of each group has failed in a row.
+    private let groupFailures = Mutex<[String: Int]>([:])
 
     /// - Parameters:
     ///   - isEager: asks for work ten times a second, because the node is its own.
@@ -144,12 +149,24 @@ package final class PrivateWorker: Sendable {
             outcome = .success(try await read(from: source, under: lease, withMembers: withMembers))
         } catch let refusal as GroupRefusal {
             outcome = .success(Self.ending(.refused, because: refusal.description))
+        } catch PlatformFailure.temporary(let reason, _) {
+            let isLast: Bool = countFailure(of: lease) >= Self.groupAttempts
+            outcome =
+                isLast ? .success(Self.ending(.refused, because: reason)) : .failure(PlatformFailure.temporary(reason))
         } catch {
             outcome = .failure(error)
         }
+        if case .success = outcome { groupFailures.withLock { $0[lease.source ?? ""] = nil } }
         renewing.cancel()
         await shortLinks.close()
         return try outcome.get()
+    }
+
+    private func countFailure(of lease: PrivateLease) -> Int {
+        groupFailures.withLock { counts in
+            counts[lease.source ?? "", default: 0] += 1
+            return counts[lease.source ?? "", default: 0]
+        }
     }
 
     private func read(from source: BlueskyGroups, under lease: PrivateLease, withMembers: Bool) async throws
@@ -162,7 +179,7 @@ package final class PrivateWorker: Sendable {
         var progress: GroupProgress = try await reading.begin(group.kind)
         while withMembers, let (members, _) = try await reading.next(&progress, withVerdicts: false) {
             var page = PrivateResults()
-            page.members = members.map { member in
+            page.members = members.filter { AccountID($0.id) != nil }.map { member in
                 var entry = PrivateResults.Member()
                 entry.accountID = member.id
                 entry.currentName = member.name

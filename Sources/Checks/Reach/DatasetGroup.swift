@@ -22,7 +22,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     package private(set) var ending: Ending?
     /// Why the last reading is not whole, in a volunteer's words.
     package private(set) var fault: String = ""
-    private var readBy: WorkSource?
+    private(set) var readBy: WorkSource?
 
     package init(_ kind: AccountGroup.Kind?) { self.kind = kind }
 
@@ -36,7 +36,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// Whether it names its owner by id, so that a new owner of the name cannot take its place.
     var isBound: Bool { kind?.owner.flatMap { AccountID($0) } != nil }
 
-    package func needsReading(since recheck: Timestamp?) -> Bool { readAt < recheck ?? readAt }
+    package func needsReading(since recheck: Timestamp?) -> Bool { recheck.map { readAt < $0 } ?? false }
 
     mutating func noteReading(begunAt time: Timestamp, ending: Ending, fault: String, from source: WorkSource) {
         readAt = max(readAt, time)
@@ -46,7 +46,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         if ending != .refused { reading += 1 }
     }
 
-    /// A reverted reading is repeated, and shows nobody as having left meanwhile.
+    /// A reverted reading is repeated, and nobody counts as missing from it meanwhile.
     mutating func revert(_ work: ClientWork) {
         guard readBy?.isPart(of: work) == true else { return }
         readAt = Timestamp(milliseconds: 0)

@@ -32,7 +32,7 @@ struct GroupMembers: ShardPart {
                 } else {
                     try users.find(UserKeys(stores: stores).user(forRow: named).screenName)
                 }
-            if let known, known.account ?? named.accountID == named.accountID,
+            if let known, known.account == nil || known.account == named.accountID,
                 try !see([known.uid], in: id, reading: reading).isEmpty
             {
                 continue
@@ -73,11 +73,19 @@ struct GroupMembers: ShardPart {
             case let findings = try observations.findings(of: user, on: question), findings.state == .done,
             let last = findings.decision, try !needsCheck(user.uid, after: last, in: part)
         else { return }
-        var membership = try tables.membership(of: user.uid, in: part.id) ?? ReachTables.Membership()
+        var membership =
+            try tables.membership(of: user.uid, in: part.id)
+            ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
         membership.seen = group.reading
-        membership.hasLeft = last.row.showsProfile && last.row.verdict != .unknown
+        membership.hasLeft = !membership.isAdded && last.row.showsProfile && last.row.verdict != .unknown
         try tables.save(membership, of: user.uid, in: part.id)
-        if membership.hasLeft { try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id) }
+        guard membership.hasLeft else { return }
+        try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id, source: group.readBy)
+    }
+
+    private func isTypedIn(_ uid: Int64, in id: DatasetID) throws -> Bool {
+        guard let row = try datasets.tables.firstRow(of: uid, in: id) else { return false }
+        return try datasets.tables.rowUser(row, of: id)?.user?.accountID == nil
     }
 
     /// A user that takes over rows after a reading was not there to be seen by it.
@@ -87,10 +95,12 @@ struct GroupMembers: ShardPart {
         try tables.save(ReachTables.Membership(seen: group.reading), of: uid, in: part.id)
     }
 
-    func flag(of uid: Int64, in part: DatasetPart) throws -> AnswerFlag? {
+    func flag(of uid: Int64, with answer: AccountAnswer, in part: DatasetPart) throws -> AnswerFlag? {
         guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else {
             return nil
         }
-        return membership.hasLeft ? .left : membership.joined ?? -1 >= group.reading ? .new : nil
+        if membership.isAdded { return .added }
+        if membership.hasLeft { return answer.showsProfile ? .left : nil }
+        return membership.joined.flatMap { $0 >= group.reading ? .new : nil }
     }
 }

@@ -51,7 +51,7 @@ struct ReachCalls: ShardPart {
     func complete(_ row: inout AnsweredRow, of user: UserRow, in part: DatasetPart) throws {
         guard part.hasPrivateData, let answer = row.answer else { return }
         let (ties, missing) = try TieKeeping(stores: stores).ties(of: user, with: answer, in: part)
-        let flags: [AnswerFlag?] = [missing, try members.flag(of: user.uid, in: part)]
+        let flags: [AnswerFlag?] = [missing, try members.flag(of: user.uid, with: answer, in: part)]
         row.answer?.flags.formUnion(flags.compactMap(\.self))
         row.facts.ties = ties
         row.facts.fingerprint = part.terms?.senders?.fingerprint

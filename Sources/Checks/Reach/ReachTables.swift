@@ -22,7 +22,7 @@ struct ReachTables {
         CREATE INDEX tie_tasks_lease ON tie_tasks(client, lease) WHERE client NOT NULL;
         CREATE TABLE group_members(
             uid INTEGER NOT NULL, dataset INTEGER NOT NULL, seen INTEGER NOT NULL, joined INTEGER,
-            has_left INTEGER NOT NULL, PRIMARY KEY(uid, dataset)
+            has_left INTEGER NOT NULL, is_added INTEGER NOT NULL, PRIMARY KEY(uid, dataset)
         ) STRICT, WITHOUT ROWID;
         CREATE TABLE row_events(
             uid INTEGER NOT NULL, dataset INTEGER NOT NULL, number INTEGER NOT NULL, at INTEGER NOT NULL,
@@ -54,6 +54,8 @@ struct ReachTables {
         /// The reading that has added its row.
         var joined: Int?
         var hasLeft: Bool = false
+        /// Its row came without an id, and the first reading has not shown it. It never counts as having left.
+        var isAdded: Bool = false
     }
 
     let sql: StatementCache
@@ -79,7 +81,7 @@ struct ReachTables {
             """, uid, old, new)
     }
 
-    /// Erases some of the ties that a client has read, and the changes that rest on them. Returns their users.
+    /// Erases some of the ties that a client has read, and the changes that rest on them or on its readings of a group. Returns their users.
     func eraseSome(of work: ClientWork) throws -> [Int64] {
         let from: Int64 = work.from?.milliseconds ?? .min
         let to: Int64 = work.to?.milliseconds ?? .max
@@ -99,6 +101,9 @@ struct ReachTables {
             try sql.run(
                 "DELETE FROM row_events WHERE uid = ? AND dataset = ? AND client = ? AND reported >= ? AND reported < ?",
                 uid, id, work.client, from, to)
+            guard var membership = try membership(of: uid, in: id), membership.hasLeft else { continue }
+            membership.hasLeft = try events(of: uid, in: id, fingerprint: nil).last?.kind == .left
+            try save(membership, of: uid, in: id)
         }
         return rows.map(\.uid)
     }
@@ -179,15 +184,17 @@ struct ReachTables {
     // MARK: Members
 
     func membership(of uid: Int64, in id: DatasetID) throws -> Membership? {
-        try sql.first("SELECT seen, joined, has_left FROM group_members WHERE uid = ? AND dataset = ?", uid, id) {
-            try Membership(seen: $0[0], joined: $0[1], hasLeft: $0[2])
+        try sql.first(
+            "SELECT seen, joined, has_left, is_added FROM group_members WHERE uid = ? AND dataset = ?", uid, id
+        ) {
+            try Membership(seen: $0[0], joined: $0[1], hasLeft: $0[2], isAdded: $0[3])
         }
     }
 
     func save(_ membership: Membership, of uid: Int64, in id: DatasetID) throws {
         try sql.run(
-            "REPLACE INTO group_members VALUES(?, ?, ?, ?, ?)", uid, id, membership.seen, membership.joined,
-            membership.hasLeft)
+            "REPLACE INTO group_members VALUES(?, ?, ?, ?, ?, ?)", uid, id, membership.seen, membership.joined,
+            membership.hasLeft, membership.isAdded)
     }
 
     func eraseMembership(of uid: Int64, in id: DatasetID) throws {
@@ -206,7 +213,7 @@ struct ReachTables {
         ) { try RowEvent(at: $0[0], kind: $0[1]) }
     }
 
-    /// - Parameter source: the reading of the ties that an answer `canWrite` rests on.
+    /// - Parameter source: the reading of the ties or of the group that it rests on.
     func add(_ event: RowEvent, of uid: Int64, in id: DatasetID, fingerprint: Int64? = nil, source: WorkSource? = nil)
         throws
     {

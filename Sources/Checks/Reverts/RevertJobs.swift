@@ -96,10 +96,10 @@ final class RevertJobs: ShardPart {
         if var progress = job.review, let order = job.order {
             job.isDone = try review.step(&progress, of: order.id)
             job.review = progress
-        } else if try job.order.map({ $0.undoneAt == nil }) != true
-            || !ReachCalls(stores: stores).revertSome(of: job.work)
-        {
-            try visitLeases(for: &job)
+        } else {
+            let isInForce: Bool = job.order != nil && job.order?.undoneAt == nil
+            let hadPrivateWork: Bool = try isInForce && ReachCalls(stores: stores).revertSome(of: job.work)
+            if !hadPrivateWork { try visitLeases(for: &job) }
         }
         try sql.run(
             "UPDATE revert_jobs SET job = ?, turn = iif(?, NULL, turn) WHERE client = ? AND revert = ?", job.encoded(),

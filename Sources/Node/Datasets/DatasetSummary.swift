@@ -210,6 +210,8 @@ extension Dataset {
         source = work.terms.group?.kind.map(BlueskyPlatform.address)
         sourceReadAt = work.terms.group.map { max($0.readAt, record.createdAt).date }
         waitingFor += work.waits(progress, of: record.name).compactMap(\.text)
+        // Programs wait for `waiting` to be 0. While a group is read, any row may change. Ties that are being reported
+        // belong to an account that its shard has not counted as waiting.
         let unfinished: Int =
             work.isUpdatingMembers ? done : work.activity.hasOpenTies && waiting == 0 ? min(1, done) : 0
         waiting += unfinished

@@ -28,11 +28,19 @@ struct PrivateWork: Sendable {
 
     func end(_ lease: PrivateLeaseID, with report: PrivateReport) async throws {
         guard try await access.shards().contains(lease.shard) else { throw Refusal.leaseGone }
+        try await requireVouching(at: lease.shard)
         try await access.perform(.report(lease, client, report), at: lease.shard, patiently: false)
+    }
+
+    /// The shard would refuse the report too, but only after it has been written to the log.
+    private func requireVouching(at shard: ShardID) async throws {
+        let offer: PrivateOffer = try await access.ask(.offer(client), of: shard, patiently: false).offer
+        if offer == .notVouched { throw Refusal.leaseGone }
     }
 
     /// Takes a page of a group, and renews the lease. Members that the dataset lacks get a row at its end.
     func take(_ members: [NamedAccount], under lease: PrivateLeaseID) async throws {
+        try await requireVouching(at: DatasetID.catalog)
         let reading: Int = try await access.perform(.continueReading(lease, client, newRows: 0)).reading
         guard !members.isEmpty else { return }
         let users: [[UserAddress]] = try await access.users(withIDs: members.compactMap(\.accountID))

@@ -36,7 +36,8 @@ struct CheckDatasets: Sendable {
         lookedUp.isAnswered = { answers.keeps($0, $1) }
         self.access = access
         main = try await dataset(lookedUp)
-        guard answers.needTies, let name = DatasetName("kept") else {
+        // The answers that an interrupted run has kept may be too old by now.
+        guard let name = DatasetName("kept"), answers.needTies || earlier.contains(where: { $0.name == name }) else {
             kept = nil
             return
         }

@@ -117,8 +117,8 @@ struct CheckRun: Sendable {
             summary.unreadLists = ending.unreadLists
             summary.advice = job.output.advice
             try await write(job, from: datasets, after: ending, counting: &summary)
-            // The work is kept for what is missing, and ties are not kept from one whole reading to the next.
-            if !summary.isAnswered, summary.unreadTies == 0 { try await datasets.forgetTies() }
+            // The work is kept for what is missing, but ties only through an interruption.
+            if !summary.isAnswered { try await datasets.forgetTies() }
             return summary
         }
         return summary

@@ -32,8 +32,8 @@ struct CheckSummary: Encodable, Sendable {
     /// `nil` without senders.
     private var byCanWrite: Dataset.ByCanWrite?
     private var byWhy: [String: Int]?
-    /// Rows whose ties with the senders could not be read.
-    var unreadTies: Int = 0
+    /// The table of `--update`.
+    private let updated: String?
     private(set) var byFlag: [String: Int] = [:]
     /// Rows with the answer that the file had already.
     private(set) var kept: Int = 0
@@ -67,6 +67,7 @@ struct CheckSummary: Encodable, Sendable {
             file.group, file.origin.isFile || command.update != nil, command.source.details ? 0 : nil
         )
         (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
+        updated = command.update
         columnNumber = layout.accountColumn + 1
         questions = command.source.questions
         byCanWrite = command.source.hasSenders ? Dataset.ByCanWrite() : nil
@@ -147,6 +148,9 @@ struct CheckSummary: Encodable, Sendable {
         var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
         if notRenewed > 0 { reasons.insert("the earlier answer and its date stay in \(notRenewed) of them", at: 0) }
         if let fault = group?.fault { reasons.append(fault) }
+        if let file = updated?.shellWord, byFlag[AnswerFlag.new.rawValue] != nil {
+            reasons.append("another update ends the flag new, which \"\(file) -o \(file)\" in place of --update keeps")
+        }
         if uncheckedWithID > 0, isOfFile {
             reasons.append("if a name has passed to another account, empty the id in its row")
         }

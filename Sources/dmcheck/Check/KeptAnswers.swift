@@ -11,6 +11,7 @@ import struct CheckClient.AccountProfile
 struct KeptAnswers: Sendable {
     private let questions: [Question]
     private let needsDetails: Bool
+    private let isUpdate: Bool
     /// The platforms on which the check has a sender.
     private let senderPlatforms: Set<Platform>
     /// Whether a row keeps its verdict, and needs its ties all the same.
@@ -41,6 +42,7 @@ struct KeptAnswers: Sendable {
     /// - Parameter readAfter: the answers that are younger come from a group's pages.
     init(_ command: CheckCommand, readAfter: Timestamp?, now: Timestamp) {
         (questions, needsDetails) = (command.source.questions, command.source.details)
+        isUpdate = command.update != nil
         senderPlatforms = Set(command.source.senders?.all.map(\.platform) ?? [])
         youngAfter = [readAfter, command.maxAge.map { now.adding(seconds: -$0.seconds) }].compactMap(\.self).min()
         limit = command.graph == nil ? command.source.limit : nil
@@ -78,7 +80,11 @@ struct KeptAnswers: Sendable {
             && answer(of: row)?.needsTies == true
     }
 
-    private func isYoung(_ answer: AccountAnswer) -> Bool { youngAfter.map { answer.checkedAt ?? $0 > $0 } ?? false }
+    /// Only a new look-up can tell whether an account that a group lacks has left it or is gone.
+    private func isYoung(_ answer: AccountAnswer) -> Bool {
+        guard let youngAfter, let checkedAt = answer.checkedAt else { return false }
+        return checkedAt > youngAfter && !(isUpdate && answer.flags.contains(.left))
+    }
 
     private func isLimited(_ row: TableRow) -> Bool {
         limit != nil && row.user?.screenName.platform.definition.terms.centsPerUser ?? 0 > 0

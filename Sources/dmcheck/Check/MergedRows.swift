@@ -5,6 +5,7 @@ import Tables
 /// What the rows of an earlier answer table say once a new reading of their group is merged in.
 struct MergedRows {
     let roster: GroupRoster
+    let platform: Platform
     /// Nobody has left a group that was cut short.
     let isWhole: Bool
     /// Whether a member takes the answer of its page. Otherwise the check looks it up.
@@ -21,8 +22,9 @@ struct MergedRows {
         var answered: AnswerRow = member.flatMap { pageAnswer($0, for: row) } ?? Self.unchanged(row, about: user)
         answered.answer?.flags.subtract(AnswerFlag.membership)
         // A row that the owner has typed in has neither an id among its answers nor a flag.
-        let wasBound: Bool = user.accountID != nil && (row.earlier?.checkedAt.isEmpty == false || !before.isEmpty)
-        if before.contains(.added) || member == nil && !wasBound {
+        let wasAnswered: Bool = row.earlier?.checkedAt.isEmpty == false || !before.isEmpty
+        let mayHaveBeenMember: Bool = wasAnswered && user.accountID?.platform == platform
+        if before.contains(.added) || member == nil && !mayHaveBeenMember {
             answered.answer?.flags.insert(.added)
         } else if member == nil, isWhole || before.contains(.left) {
             answered.answer?.flags.insert(.left)

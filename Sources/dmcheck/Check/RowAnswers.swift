@@ -54,8 +54,8 @@ struct RowAnswers {
         if isGroup {
             answered = GroupDownload.completed(answered, by: row, asksDM: command.source.questions.contains(.dm))
         }
-        keepMembership(of: row, in: &answered, isEarlier: isEarlier)
-        if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept, counting: &summary) }
+        keepMembership(of: row, in: &answered, isLookedUp: lookedUp?.answer?.checkedAt != nil)
+        if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept) }
         let isByID: Bool = row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)
         return answered
@@ -63,17 +63,16 @@ struct RowAnswers {
 
     /// Only a reading of the group changes these flags. But an account that is gone or has opted out has not left, and
     /// one that an update could not look up may be such an account.
-    private func keepMembership(of row: TableRow, in answered: inout AnswerRow, isEarlier: Bool) {
+    private func keepMembership(of row: TableRow, in answered: inout AnswerRow, isLookedUp: Bool) {
         guard var answer = answered.answer else { return }
         answer.flags.formUnion(row.earlierFlags.intersection(AnswerFlag.membership))
-        if !answer.showsProfile || isEarlier && command.update != nil { answer.flags.remove(.left) }
+        if !answer.showsProfile || !isLookedUp && command.update != nil { answer.flags.remove(.left) }
         answered.answer = answer
     }
 
     /// - Parameter stored: the row in the node, which has its ties.
     private func addReach(
-        from senders: Senders, to answered: inout AnswerRow, of row: TableRow, stored: AnswerRow?,
-        counting summary: inout CheckSummary
+        from senders: Senders, to answered: inout AnswerRow, of row: TableRow, stored: AnswerRow?
     ) {
         guard let answer = answered.answer else { return }
         let platform: Platform = answer.user.screenName.platform
@@ -86,7 +85,6 @@ struct RowAnswers {
         guard stored?.answer?.verdict != nil || answer.flags.isDisjoint(with: [.notChecked, .failed]) else { return }
         answered.reach = Reach(of: answer, ties: stored?.ties, from: senders)
         guard answer.needsTies, stored?.ties == nil, !senders.on(platform).isEmpty else { return }
-        summary.unreadTies += 1
         let hasFailed: Bool = ending.haveTiesFailed && platform == .bluesky || stored?.flags.contains(.failed) == true
         answered.answer?.flags.subtract([.failed, .notChecked])
         answered.answer?.flags.insert(hasFailed ? .failed : .notChecked)

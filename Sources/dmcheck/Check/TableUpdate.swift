@@ -5,6 +5,8 @@ import Foundation
 import Node
 import Tables
 
+import enum Values.Platform
+
 /// `check --update`: merges a group that was just read into a copy of an earlier answer table. An ordinary check of that
 /// copy then looks up what the group's pages have not told, and takes the place of the table.
 struct TableUpdate {
@@ -67,6 +69,7 @@ struct TableUpdate {
 
     /// - Throws: if the table is probably that of another group.
     func merge(_ group: SourceFile) async throws -> Merged {
+        guard case .group(let address) = group.origin else { preconditionFailure("--update is only for groups") }
         let roster = try GroupRoster(in: folder)
         var readAt: Timestamp?
         let pages = try await CheckInput(group.source, scratchFolder: folder) { rows in
@@ -85,7 +88,8 @@ struct TableUpdate {
                     + "this one, and \(roster.withoutRow) would be added. It is unchanged; --force updates it")
         }
         let merging = MergedRows(
-            roster: roster, isWhole: group.group?.fault == nil, usesPages: canUsePages(of: group),
+            roster: roster, platform: address.platform, isWhole: group.group?.fault == nil,
+            usesPages: canUsePages(on: address.platform),
             pageHeadings: pages.layout.headings, layout: input.layout)
         let path: String = group.source.file + ".merged"
         let output: CheckOutput = try await outputOfCopy()
@@ -103,10 +107,9 @@ struct TableUpdate {
     }
 
     /// A page has a verdict and no lists. On Bluesky it also lacks the counts among the details.
-    private func canUsePages(of group: SourceFile) -> Bool {
-        guard case .group(let read) = group.origin else { return false }
-        return command.source.questions == [.dm] && questionsOfTable == [.dm]
-            && (!command.source.details || read.platform == .x)
+    private func canUsePages(on platform: Platform) -> Bool {
+        command.source.questions == [.dm] && questionsOfTable == [.dm]
+            && (!command.source.details || platform == .x)
     }
 
     /// The copy has the table's own columns. An empty one for a new question would be taken for an answer.

@@ -144,15 +144,19 @@ struct CheckCommand: AsyncParsableCommand {
         var source: DatasetSource = self.source
         source.details = table?.command.source.details ?? source.details
         let senders: Senders? = try await CheckSenders(of: source, isQuiet: json).find()
-        let file = try await SourceFile(source, withAnswers: true, senders: senders, isFresh: fresh, isQuiet: json)
+        let file = try await SourceFile(
+            source, withAnswers: true, senders: senders, isFresh: fresh, isForUpdate: table != nil, isQuiet: json)
         var summary: CheckSummary?
-        // The next update wants the group as it is then, unless reading it costs money.
-        let isRereadAnyway: Bool = table != nil && file.group?.address != nil
-        defer { file.close(isUsed: isRereadAnyway ? summary != nil : summary?.isAnswered == true) }
+        var merged: TableUpdate.Merged?
+        defer {
+            if let merged { unlink(merged.path) }
+            // The next update wants the group as it is then, unless this one was interrupted or the group costs money.
+            let isStale: Bool = table != nil && file.group?.address != nil && (summary != nil || merged == nil)
+            file.close(isUsed: isStale || summary?.isAnswered == true)
+        }
         var command: CheckCommand = table?.command ?? self
         if table == nil { command.source = file.source } else { command.source.limit = file.source.limit }
-        let merged: TableUpdate.Merged? = try await table?.merge(file)
-        defer { if let merged { unlink(merged.path) } }
+        merged = try await table?.merge(file)
         summary = try await CheckRun(command, of: file, merged: merged, senders: senders).run()
         try summary?.show(asJSON: json, onStandardOutput: command.output != nil && command.output != "-")
     }

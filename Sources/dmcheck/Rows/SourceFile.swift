@@ -18,14 +18,20 @@ struct SourceFile: Sendable {
     /// - Parameters:
     ///   - withAnswers: whether to keep what a group's pages tell about its members.
     ///   - isFresh: forgets what earlier runs have read.
+    ///   - isForUpdate: does not take the pages that an ordinary check has left, which may be days old.
     ///   - senders: a group's pages on X tell whom the sender there can write to.
-    init(_ source: DatasetSource, withAnswers: Bool, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool)
+    init(
+        _ source: DatasetSource, withAnswers: Bool, senders: Senders? = nil, isFresh: Bool = false,
+        isForUpdate: Bool = false, isQuiet: Bool
+    )
         async throws
     {
         (self.source, origin) = (source, try source.rows)
         if let failure = origin.missingAtSign { throw failure }
         guard !origin.isFile else { return }
-        let terms: [String] = ["rows", "\(withAnswers)", "\(source.details)"] + (senders?.on(.x).map(\.actor) ?? [])
+        let terms: [String] =
+            [isForUpdate ? "update" : "rows", "\(withAnswers)", "\(source.details)"]
+            + (senders?.on(.x).map(\.actor) ?? [])
         let kept = try KeptWork(
             in: KeptWork.parent(), contents: Array("\(origin)".utf8), terms: terms, isFresh: isFresh)
         self.kept = kept

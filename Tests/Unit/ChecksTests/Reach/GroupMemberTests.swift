@@ -41,6 +41,34 @@ struct GroupMemberTests {
         #expect(try world.table() == ["amy", "ben", "cleo"])
     }
 
+    @Test("an account that has left loses that flag while it is gone")
+    func goneLater() throws {
+        let world = try world()
+        #expect(try month(world, ["amy", "cleo"]) == ["amy", "ben left", "cleo"])
+        world.accounts["ben"]?.isGone = true
+        #expect(try month(world, ["amy", "cleo"]) == ["amy", "ben", "cleo"])
+    }
+
+    @Test("a row without an id that was never in the group is added, and never left")
+    func typed() throws {
+        let world = try ReachWorld(["amy": .init(), "ben": .init(), "cleo": .init()])
+        try world.add(from: nil, group: .followers(of: "did:plc:me"), typed: ["ben", "cleo"])
+        try world.checkVerdicts()
+        #expect(try month(world, ["amy", "cleo"]) == ["amy", "ben added", "cleo"])
+        #expect(try month(world, ["amy"]) == ["amy", "ben added", "cleo left"])
+        #expect(try world.events() == [[], [], [.left]])
+    }
+
+    @Test("a revert of a reading takes back who has left by it")
+    func reverted() throws {
+        let world = try world()
+        #expect(try month(world, ["amy", "cleo"]) == ["amy", "ben left", "cleo"])
+        try world.revert(world.trusted)
+        try world.checkVerdicts()
+        #expect(try world.table() == ["amy", "ben", "cleo"])
+        #expect(try world.events() == [[], [], []])
+    }
+
     @Test("nobody has left a group that was cut short or refused", arguments: [DatasetGroup.Ending.cutShort, .refused])
     func notWhole(ending: DatasetGroup.Ending) throws {
         #expect(try month(world(), ["amy"], ending: ending) == ["amy", "ben", "cleo"])

@@ -63,13 +63,14 @@ final class ReachWorld {
     }
 
     /// Adds all accounts as the dataset, or replaces it.
-    func add(from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil) throws {
+    func add(from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil, typed: Set<String> = []) throws {
         var change = DatasetChange(questions: [.dm], senders: senders.map(Self.senders))
         change.group = group.map(DatasetGroup.init)
         let old = try? record
         let terms =
             old?.terms?.replaced(by: change, of: old?.id, at: shards.now) ?? DatasetTerms(change, at: shards.now)
-        var record = try shards.store(accounts.keys.sorted().map { "\($0).example=did:plc:\($0)" }, replacing: true)
+        let cells = accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
+        var record = try shards.store(cells, replacing: true)
         record.terms = terms
         record.questions = [.dm]
         for shard in shards.ids {

@@ -73,7 +73,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a tie that cannot be read is never a no, and the next run asks only for it")
+        @Test("a tie that cannot be read is never a no, and the next run reads all ties anew")
         func failure() async throws {
             try await RandomWorld.with(seed: 7, accounts: 60) { world in
                 try await world.steer("/fail?text=others=did:plc:friend%26")
@@ -83,12 +83,10 @@ extension RealNodes {
                 #expect(RandomWorld.columns.allSatisfy { failed.first?[$0].string ?? "" == "" })
                 #expect(try await world.wrongRows(rows, from: "did:plc:me").count == 1)
                 try await world.steer("/fail")
-                _ = try await world.requests()
+                let open = try #require(rows.first { $0["why"] == "followsYou" })
+                try await world.steer("/set?actor=\(open["accountID"].string ?? "")&unfollows=me.example")
                 let again = try await world.run("check --from me.example --json").rows
                 #expect(try await world.wrongRows(again, from: "did:plc:me") == [])
-                #expect(
-                    try await world.requests().filter { $0.contains("getRelationships") }.map { $0.count { $0 == "&" } }
-                        == [1])
             }
         }
 

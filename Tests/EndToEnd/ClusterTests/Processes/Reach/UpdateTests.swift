@@ -49,17 +49,21 @@ extension RealNodes {
             }
         }
 
-        @Test("a workbook and a CSV come to the same rows", arguments: ["xlsx", "csv"])
+        @Test(
+            "a workbook and a CSV are updated too, and under --max-age an account that is gone has not left",
+            arguments: ["xlsx", "csv"])
         func formats(ending: String) async throws {
             try await RandomWorld.with(seed: 3, accounts: 80) { world in
                 try await world.run("check --from me.example -o ~/mine.\(ending)")
                 let had = try await Self.followers(in: world)
                 try await world.steer("/month")
-                try await world.run("check --from me.example --update ~/mine.\(ending)")
+                try await world.run("check --from me.example --update ~/mine.\(ending) --max-age 1d")
                 let rows = try await world.run("check ~/mine.\(ending) --from me.example --max-age 1d --json").rows
                 let group = try await Self.followers(in: world)
                 #expect(rows.count == had.union(group).count)
                 #expect(Self.ids(rows, flagged: "new") == group.subtracting(had))
+                let shown = try await world.truth(from: "did:plc:me").filter { $0.value["isShown"] == true }.keys
+                #expect(Self.ids(rows, flagged: "left") == had.subtracting(group).intersection(shown))
                 #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
             }
         }
