@@ -88,8 +88,11 @@ struct PrivateLeasing: ShardPart {
                 continue
             }
             try tables.lease(uid, under: lease, to: client, fingerprint: fingerprint)
-            lease.accounts.append(account)
-            if try TieKeeping(stores: stores).hasUnknownSetting(user) { lease.unknownSettings.append(account) }
+            // Aliases are one account, and share its result.
+            if !lease.accounts.contains(account) { lease.accounts.append(account) }
+            if try TieKeeping(stores: stores).hasUnknownSetting(user), !lease.unknownSettings.contains(account) {
+                lease.unknownSettings.append(account)
+            }
         }
         return lease.accounts.isEmpty ? nil : lease
     }
