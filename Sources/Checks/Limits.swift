@@ -113,10 +113,10 @@ package enum Limits {
 
     // MARK: Accounts
 
-    /// Users with the same id that one user exchanges news with. There are more only if a client has invented the id.
-    static let twinsPerUser: Int = 16
-    /// News in one event: 80 KiB with the longest names.
-    static let newsPerEvent: Int = 100
+    /// Users with the same id that one user exchanges its state with. There are more only if a client has invented the id.
+    static let aliasesPerUser: Int = 16
+    /// States of aliases in one event: 80 KiB with the longest names.
+    static let aliasStatesPerEvent: Int = 100
     /// Undelivered events toward one shard at which the ids of further users wait.
     static let pointerWindow: UInt64 = 64
 

@@ -59,7 +59,7 @@ package struct AccountHistory: Sendable {
     private var verdicts: [PastCheck] { checks.map(\.check).filter { $0.question == .dm } }
 
     /// Gives an answer the last change that any user has seen. For an earlier time it also gives it the verdict and the name,
-    /// because a user knows only the present state of its twins.
+    /// because a user knows only the present state of its aliases.
     package func complete(_ answer: inout AccountAnswer, asksDM: Bool, isPresent: Bool) {
         if !isPresent, let (_, last) = checks.last(where: { $0.check.name != nil }) {
             (answer.mention.name, answer.mention.at) = (last.name, last.at)

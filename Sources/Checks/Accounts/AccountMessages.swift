@@ -53,8 +53,8 @@ package struct AccountDeletion: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// What a user tells its *twins*: the other users that have its id.
-struct TwinNews: Hashable, Sendable, PackedRecord {
+/// What a user tells its *aliases*: the other users that have its id.
+struct AliasState: Hashable, Sendable, PackedRecord {
     var key: ScreenName
     var mention: Mention
     /// In the order of ``Question``.
@@ -73,8 +73,8 @@ package enum AccountEvent: Hashable, Sendable, Coded {
     /// For the shard of a name, or of `id:ID`: users of the sender that answer to it.
     case pointers([Pointer])
     /// The answer to a pointer for an id that other users have too.
-    case meetings([Meeting])
-    case news([Letter])
+    case aliasLinks([AliasLink])
+    case aliasStates([AliasMessage])
     /// `users` of the receiver have had the id, and must be looked at.
     case deleted(AccountDeletion, users: [Int64])
 
@@ -90,32 +90,32 @@ package enum AccountEvent: Hashable, Sendable, Coded {
         }
     }
 
-    package struct Meeting: Hashable, Sendable, PackedRecord {
+    package struct AliasLink: Hashable, Sendable, PackedRecord {
         var uid: Int64
-        var twin: UserAddress
+        var alias: UserAddress
 
         package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(uid: coder.next(\.uid), twin: coder.next(\.twin))
+            try Self(uid: coder.next(\.uid), alias: coder.next(\.alias))
         }
     }
 
-    package struct Letter: Hashable, Sendable, PackedRecord {
+    package struct AliasMessage: Hashable, Sendable, PackedRecord {
         var from: Int64
         var to: Int64
         /// `nil`: the sender is deleted, or has lost the id.
-        var news: TwinNews?
+        var state: AliasState?
 
         package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            try Self(from: coder.next(\.from), to: coder.next(\.to), news: coder.next(\.news))
+            try Self(from: coder.next(\.from), to: coder.next(\.to), state: coder.next(\.state))
         }
     }
 
-    /// The approximate number of rows that the event touches. News count for their size.
+    /// The approximate number of rows that the event touches. States count for their size.
     var rows: Int {
         switch self {
         case .pointers(let pointers): pointers.count
-        case .meetings(let meetings): meetings.count
-        case .news(let letters): letters.count * 5
+        case .aliasLinks(let aliasLinks): aliasLinks.count
+        case .aliasStates(let messages): messages.count * 5
         case .deleted(let deletion, let users): 1 + deletion.names.count + users.count
         }
     }
@@ -123,18 +123,18 @@ package enum AccountEvent: Hashable, Sendable, Coded {
     /// Whether it has names as text, or makes the receiver erase some.
     var concernsOtherUsers: Bool {
         switch self {
-        case .pointers, .meetings: false
-        case .news, .deleted: true
+        case .pointers, .aliasLinks: false
+        case .aliasStates, .deleted: true
         }
     }
 
-    private enum Tag: UInt8, CaseTag { case pointers = 1, meetings = 2, news = 3, deleted = 4 }
+    private enum Tag: UInt8, CaseTag { case pointers = 1, aliasLinks = 2, aliasStates = 3, deleted = 4 }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
         case .pointers(let pointers): writer.put(Tag.pointers, pointers)
-        case .meetings(let meetings): writer.put(Tag.meetings, meetings)
-        case .news(let letters): writer.put(Tag.news, letters)
+        case .aliasLinks(let aliasLinks): writer.put(Tag.aliasLinks, aliasLinks)
+        case .aliasStates(let messages): writer.put(Tag.aliasStates, messages)
         case .deleted(let deletion, let users): writer.put(Tag.deleted, deletion, users)
         }
     }
@@ -142,8 +142,8 @@ package enum AccountEvent: Hashable, Sendable, Coded {
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .pointers: self = try .pointers(reader.take())
-        case .meetings: self = try .meetings(reader.take())
-        case .news: self = try .news(reader.take())
+        case .aliasLinks: self = try .aliasLinks(reader.take())
+        case .aliasStates: self = try .aliasStates(reader.take())
         case .deleted: self = try .deleted(reader.take(), users: reader.take())
         }
     }
@@ -180,7 +180,7 @@ package enum AccountQuery: Hashable, Sendable, Coded {
 package struct AccountMatches: Hashable, Sendable, PackedRecord {
     /// The account under the last name that it is known by.
     package var mention: Mention?
-    /// The key of the user that was found, and those of its twins.
+    /// The key of the user that was found, and those of its aliases.
     package var keys: [ScreenName] = []
     /// Those of them that have a list, with a current one first.
     package var listOwners: [ScreenName] = []

@@ -6,7 +6,7 @@ struct AccountReader: ShardPart {
     let stores: Stores
 
     private var lists: ListSource { ListSource(stores: stores) }
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
     func answer(_ query: AccountQuery) throws -> AccountMatches {
@@ -27,17 +27,17 @@ struct AccountReader: ShardPart {
     }
 
     private func describe(_ user: UserRow, in matches: inout AccountMatches) throws {
-        let twins: [TwinNews] = try identities.twins(of: user).map(\.news)
+        let aliases: [AliasState] = try identities.aliases(of: user).map(\.state)
         let own: [ScreenName] = [user.name].compactMap(\.self)
-        let checked: Timestamp = try sightings.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
+        let checked: Timestamp = try nameObservations.lastCheck(of: user)?.at ?? Timestamp(milliseconds: 0)
         matches.mention = try currentName.mention(of: user, orSeenAt: checked)
-        matches.keys = own + twins.map(\.key)
+        matches.keys = own + aliases.map(\.key)
         let owners: [ListOwner] = try graph.isInUse ? graph.lists.owners(of: user.uid) : []
         let hasLists: Bool = try owners.contains { try ListHistory($0, in: lists)?.isReplaced == false }
-        func newestList(_ twin: TwinNews) -> Int64 {
-            twin.answers.filter { $0.length != nil }.compactMap(\.checkedAt?.milliseconds).max() ?? 0
+        func newestList(_ alias: AliasState) -> Int64 {
+            alias.answers.filter { $0.length != nil }.compactMap(\.checkedAt?.milliseconds).max() ?? 0
         }
-        let others: [TwinNews] = twins.filter { newestList($0) > 0 }.sorted { newestList($0) > newestList($1) }
+        let others: [AliasState] = aliases.filter { newestList($0) > 0 }.sorted { newestList($0) > newestList($1) }
         matches.listOwners = (hasLists ? own : []) + others.map(\.key)
     }
 

@@ -38,7 +38,7 @@ final class AccountWork: ShardPart {
         }
         while identities.hasWork {
             try act(on: identities.takeNotes())
-            for event in identities.sendMail() { try take(event, from: context.shard) }
+            for event in identities.sendOutgoing() { try take(event, from: context.shard) }
         }
     }
 
@@ -49,9 +49,9 @@ final class AccountWork: ShardPart {
     }
 
     private func act(on notes: Identities.Notes) throws {
-        for (uid, sighting) in notes.sightings {
-            try live(uid).map { try found.take(sighting, of: $0) }
-            if let name = sighting.name?.other { try eraseIfBlocked(uid, foundAs: name) }
+        for (uid, observed) in notes.nameObservations {
+            try live(uid).map { try found.take(observed, of: $0) }
+            if let name = observed.name?.other { try eraseIfBlocked(uid, foundAs: name) }
         }
         for uid in notes.redecided.sorted() {
             try live(uid).map(found.decideAgain)
@@ -59,9 +59,9 @@ final class AccountWork: ShardPart {
         }
         for uid in notes.identified.sorted() { try live(uid).map(announce) }
         for uid in notes.changed.sorted() {
-            guard let user = try live(uid), user.marks.contains(.twins) else { continue }
-            let news: TwinNews? = try news(of: user)
-            for (twin, _) in try identities.twins(of: user) { identities.send(news, from: uid, to: twin) }
+            guard let user = try live(uid), user.marks.contains(.aliases) else { continue }
+            let state: AliasState? = try state(of: user)
+            for (alias, _) in try identities.aliases(of: user) { identities.send(state, from: uid, to: alias) }
         }
     }
 
@@ -104,10 +104,10 @@ final class AccountWork: ShardPart {
         }
     }
 
-    private func news(of user: UserRow) throws -> TwinNews? {
+    private func state(of user: UserRow) throws -> AliasState? {
         guard let key = user.name, user.account != nil else { return nil }
         let last: (found: ScreenName, at: Timestamp)? = try currentName.lastName(of: user)
-        return try TwinNews(
+        return try AliasState(
             key: key,
             mention: Mention(name: last?.found, account: user.account, at: last?.at ?? Timestamp(milliseconds: 0)),
             answers: Question.allCases.map { try answers.ownAnswer(about: user, to: $0) },
@@ -130,13 +130,13 @@ final class AccountWork: ShardPart {
             for pointer in pointers.sorted(by: { $0.key < $1.key }) {
                 try take(pointer, to: UserAddress(shard: source, uid: pointer.uid))
             }
-        case .meetings(let meetings):
-            for meeting in meetings {
-                guard let news = try live(meeting.uid).flatMap(news) else { continue }
-                identities.send(news, from: meeting.uid, to: meeting.twin)
+        case .aliasLinks(let aliasLinks):
+            for link in aliasLinks {
+                guard let state = try live(link.uid).flatMap(state) else { continue }
+                identities.send(state, from: link.uid, to: link.alias)
             }
-        case .news(let letters):
-            for letter in letters { try take(letter, from: UserAddress(shard: source, uid: letter.from)) }
+        case .aliasStates(let messages):
+            for message in messages { try take(message, from: UserAddress(shard: source, uid: message.from)) }
         case .deleted(let deletion, let uids):
             try erasure.adopt(deletion)
             for uid in uids { identities.noteForReview(uid) }
@@ -160,34 +160,34 @@ final class AccountWork: ShardPart {
                 let deletion = AccountDeletion(account: entry.state, names: [], isBlocked: entry.isBlocked)
                 return identities.send(deletion, concerning: user)
             }
-            for twin in try identities.pointers(from: pointer.key) where twin != user {
-                identities.introduce(user, to: twin)
+            for alias in try identities.pointers(from: pointer.key) where alias != user {
+                identities.link(user, to: alias)
             }
             try identities.addPointer(from: pointer.key, to: user)
         }
     }
 
-    /// Keeps the news of a twin, and answers the first with the user's own.
-    private func take(_ letter: AccountEvent.Letter, from twin: UserAddress) throws {
-        let user: UserRow? = try live(letter.to)
-        let known: [UserAddress] = try user.map(identities.twins)?.map(\.address) ?? []
-        guard let user, let news = letter.news, news.mention.account == user.account,
-            known.contains(twin) || known.count < Limits.twinsPerUser
+    /// Keeps the state of an alias, and answers the first with the user's own.
+    private func take(_ message: AccountEvent.AliasMessage, from alias: UserAddress) throws {
+        let user: UserRow? = try live(message.to)
+        let known: [UserAddress] = try user.map(identities.aliases)?.map(\.address) ?? []
+        guard let user, let state = message.state, state.mention.account == user.account,
+            known.contains(alias) || known.count < Limits.aliasesPerUser
         else {
-            if known.contains(twin) { try identities.keep(nil, of: twin, for: letter.to) }
-            // The sender may have news from before this user lost the id.
-            if letter.news != nil { identities.send(nil, from: letter.to, to: twin) }
-            return datasets.noteChange(ofUser: letter.to)
+            if known.contains(alias) { try identities.keep(nil, of: alias, for: message.to) }
+            // The sender may have a state from before this user lost the id.
+            if message.state != nil { identities.send(nil, from: message.to, to: alias) }
+            return datasets.noteChange(ofUser: message.to)
         }
-        try identities.keep(news, of: twin, for: user.uid)
+        try identities.keep(state, of: alias, for: user.uid)
         datasets.noteChange(ofUser: user.uid)
-        if news.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
+        if state.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
             try answers.answer(about: user, to: Question.allCases)?.flags.contains(.optedOut) == true
         {
             try datasets.profiles.erase(user.uid)
         }
-        if news.answers.contains(where: { $0.verdict == .skipped }) { datasets.noteDoubt(about: user.uid) }
-        if !known.contains(twin) { identities.send(try self.news(of: user), from: user.uid, to: twin) }
+        if state.answers.contains(where: { $0.verdict == .skipped }) { datasets.noteDoubt(about: user.uid) }
+        if !known.contains(alias) { identities.send(try self.state(of: user), from: user.uid, to: alias) }
     }
 
     // MARK: Restoring

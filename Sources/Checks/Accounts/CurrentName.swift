@@ -1,20 +1,22 @@
 import HashRing
 
-/// Chooses the name under which an account is shown: the last one that a check of the user, or of a twin, has found.
+/// Chooses the name under which an account is shown: the last one that a check of the user, or of an alias, has found.
 struct CurrentName: ShardPart {
     let stores: Stores
 
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
 
     /// The last name that this user's own checks have found.
     func lastName(of user: UserRow, asOf: Timestamp? = nil) throws -> (found: ScreenName, at: Timestamp)? {
-        try sightings.newest(of: user, counting: { $0.counts(for: user, asOf: asOf) }) { user.name(for: $0.name) }
+        try nameObservations.newest(of: user, counting: { $0.counts(for: user, asOf: asOf) }) {
+            user.name(for: $0.name)
+        }
     }
 
     /// The user's own name, and every other that a check has found. O(the user's tasks).
     func allNames(of user: UserRow) throws -> [ScreenName] {
         var names: [ScreenName] = [user.ownName].compactMap(\.self)
-        let _: (found: Void, at: Timestamp)? = try sightings.newest(
+        let _: (found: Void, at: Timestamp)? = try nameObservations.newest(
             of: user, counting: { $0.counts(for: user, asOf: nil) }
         ) {
             if let name = $0.name?.other, !names.contains(name) { names.append(name) }
@@ -23,7 +25,7 @@ struct CurrentName: ShardPart {
         return names
     }
 
-    /// The account under the last name that is known, also from the user's twins.
+    /// The account under the last name that is known, also from the user's aliases.
     ///
     /// - Parameter time: when it was last seen, for a user that nothing says is renamed. That saves reading its checks.
     func mention(of user: UserRow, asOf: Timestamp? = nil, orSeenAt time: Timestamp? = nil) throws -> Mention {
@@ -33,15 +35,15 @@ struct CurrentName: ShardPart {
             return mention
         }
         if let (name, at) = try lastName(of: user, asOf: asOf) { (mention.name, mention.at) = (name, at) }
-        for (_, news) in try identities.twins(of: user)
-        where news.mention.at > mention.at && asOf.map({ news.mention.at <= $0 }) ?? true {
-            mention = news.mention
+        for (_, state) in try identities.aliases(of: user)
+        where state.mention.at > mention.at && asOf.map({ state.mention.at <= $0 }) ?? true {
+            mention = state.mention
         }
         return mention
     }
 
     func mayHaveNewName(_ user: UserRow) -> Bool {
-        !user.marks.isDisjoint(with: [.renamed, .twins]) || user.name?.isID == true
+        !user.marks.isDisjoint(with: [.renamed, .aliases]) || user.name?.isID == true
     }
 
     /// The last name that was found, if it is not the user's key.
@@ -61,14 +63,14 @@ struct CurrentName: ShardPart {
     func isNameTaken(from user: UserRow, in shard: ShardID) throws -> Bool {
         guard let name = user.name, identities.isInUse else { return false }
         let own: [UserAddress] =
-            try [UserAddress(shard: shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+            try [UserAddress(shard: shard, uid: user.uid)] + identities.aliases(of: user).map(\.address)
         return try identities.pointers(from: name).contains { !own.contains($0) }
     }
 
     /// Whether listings have the account under this name already, because of another user.
-    func isListedByTwin(_ user: UserRow, as name: ScreenName) throws -> Bool {
-        try identities.twins(of: user).contains { _, news in
-            news.key == name || news.key.isID && user.name.map { news.key < $0 } == true
+    func isListedByAlias(_ user: UserRow, as name: ScreenName) throws -> Bool {
+        try identities.aliases(of: user).contains { _, state in
+            state.key == name || state.key.isID && user.name.map { state.key < $0 } == true
         }
     }
 }

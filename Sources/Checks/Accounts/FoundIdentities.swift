@@ -2,30 +2,30 @@
 struct FoundIdentities: ShardPart {
     let stores: Stores
 
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
     private var marker: TaskMarker { TaskMarker(stores: stores) }
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
     /// Takes a new verdict. It is the newest, so no other has to be read.
-    func take(_ sighting: Sighting, of user: UserRow) throws {
-        guard !user.past.doubtedLeases.contains(sighting.lease) else { return try recheckDoubted(user) }
+    func take(_ observed: NameObservation, of user: UserRow) throws {
+        guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
-        if user.account == nil, let id = sighting.account { try stores.setAccount(id, of: &user, isFound: true) }
-        if let name = user.name(for: sighting.name) { try setName(name, of: user) }
+        if user.account == nil, let id = observed.account { try stores.setAccount(id, of: &user, isFound: true) }
+        if let name = user.name(for: observed.name) { try setName(name, of: user) }
         identities.noteChange(of: user.uid)
         if user.marks.contains(.unboundRows) {
             // An older client does not say under which name it has found an account.
             let isSilent: Bool =
-                try sighting.name == nil && !sighting.isMissing && !leases.lease(numbered: sighting.lease).isByID
+                try observed.name == nil && !observed.isMissing && !leases.lease(numbered: observed.lease).isByID
             try marking.settleRows(
-                of: user, hasName: isSilent || user.account == nil || user.name(for: sighting.name) == user.ownName)
+                of: user, hasName: isSilent || user.account == nil || user.name(for: observed.name) == user.ownName)
             user = try users.find(uid: user.uid) ?? user
         }
         // Nothing says that a row without an id has meant an account that was never seen under the row's name.
-        if datasets.isInUse, sighting.isMissing || sighting.name?.other != nil, user.account != nil,
-            !user.marks.contains(.foundID), try !sightings.hadOwnName(user, before: sighting.lease)
+        if datasets.isInUse, observed.isMissing || observed.name?.other != nil, user.account != nil,
+            !user.marks.contains(.foundID), try !nameObservations.hadOwnName(user, before: observed.lease)
         {
             try marking.separateRowsWithoutID(of: user)
         }
@@ -36,11 +36,11 @@ struct FoundIdentities: ShardPart {
         var user: UserRow = user
         if user.account == nil || user.marks.contains(.foundID) {
             if let old = user.account, case let finder = try lastLease(finding: old, for: user),
-                try !sightings.isConfirmed(old, of: user, shownAfter: finder)
+                try !nameObservations.isConfirmed(old, of: user, shownAfter: finder)
             {
                 try withdrawID(of: &user, shownAfter: finder)
             }
-            if user.account == nil, let id = try sightings.foundID(of: user) {
+            if user.account == nil, let id = try nameObservations.foundID(of: user) {
                 try stores.setAccount(id, of: &user, isFound: true)
             }
         }
@@ -53,7 +53,7 @@ struct FoundIdentities: ShardPart {
         guard listed.marks.contains(.listedID), let id = listed.account, listed.name?.isID == false else { return }
         try mismatches.dismiss(of: listed)
         guard var user = try users.find(uid: listed.uid) else { return }
-        guard try !sightings.isConfirmed(id, of: user, shownAfter: 0) else {
+        guard try !nameObservations.isConfirmed(id, of: user, shownAfter: 0) else {
             return try stores.setAccount(id, of: &user, isFound: true)
         }
         user.past.withdrawnID = id

@@ -2,34 +2,34 @@ import Coding
 import HashRing
 import ShardStore
 
-/// The pointers and twins that a shard stores, and what the current log entry has changed about who its users are.
+/// The pointers and aliases that a shard stores, and what the current log entry has changed about who its users are.
 ///
 /// The other parts only take notes here. ``AccountWork`` acts on them at the end of the entry.
 final class Identities {
     /// What an entry has noted.
     struct Notes {
-        var sightings: [(uid: Int64, sighting: Sighting)] = []
+        var nameObservations: [(uid: Int64, observed: NameObservation)] = []
         /// Users whose observations were reverted or restored.
         var redecided: Set<Int64> = []
         /// Users whose id has to be announced.
         var identified: Set<Int64> = []
-        /// Users that may have news for their twins.
+        /// Users that may have a new state for their aliases.
         var changed: Set<Int64> = []
 
-        var isEmpty: Bool { sightings.isEmpty && redecided.isEmpty && identified.isEmpty && changed.isEmpty }
+        var isEmpty: Bool { nameObservations.isEmpty && redecided.isEmpty && identified.isEmpty && changed.isEmpty }
     }
 
     /// What waits to be sent to one shard.
-    private struct Mail {
+    private struct Outgoing {
         var pointers: [AccountEvent.Pointer] = []
-        var meetings: [AccountEvent.Meeting] = []
-        var letters: [AccountEvent.Letter] = []
+        var aliasLinks: [AccountEvent.AliasLink] = []
+        var messages: [AccountEvent.AliasMessage] = []
         var deletions: [AccountEvent] = []
 
         var events: [AccountEvent] {
             deletions + pointers.pieces(of: Limits.rowsPerEntry).map { .pointers($0) }
-                + meetings.pieces(of: Limits.rowsPerEntry).map { .meetings($0) }
-                + letters.pieces(of: Limits.newsPerEvent).map { .news($0) }
+                + aliasLinks.pieces(of: Limits.rowsPerEntry).map { .aliasLinks($0) }
+                + messages.pieces(of: Limits.aliasStatesPerEvent).map { .aliasStates($0) }
         }
     }
 
@@ -45,10 +45,10 @@ final class Identities {
         ) STRICT, WITHOUT ROWID;
         """
 
-    /// Whether any user was ever renamed, had twins or lost its id. Until then, a usual result needs no note.
+    /// Whether any user was ever renamed, had aliases or lost its id. Until then, a usual result needs no note.
     private(set) var isInUse: Bool
     private var notes: Notes = Notes()
-    private var mail: [ShardID: Mail] = [:]
+    private var outgoing: [ShardID: Outgoing] = [:]
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
@@ -70,8 +70,8 @@ final class Identities {
 
     // MARK: Notes
 
-    func note(_ sightings: [(uid: Int64, sighting: Sighting)]) {
-        if context.hasAccounts { notes.sightings += sightings }
+    func note(_ nameObservations: [(uid: Int64, observed: NameObservation)]) {
+        if context.hasAccounts { notes.nameObservations += nameObservations }
     }
     func noteRedecision(of uid: Int64) { if context.hasAccounts { notes.redecided.insert(uid) } }
     func noteChange(of uid: Int64) { if isInUse { notes.changed.insert(uid) } }
@@ -82,41 +82,44 @@ final class Identities {
         guard context.hasAccounts, before != user.account else { return }
         if let before {
             point(.withdrawnID, from: ScreenName(id: before), to: user.uid)
-            try forgetTwins(of: user)
+            try forgetAliases(of: user)
         }
         notes.identified.insert(user.uid)
     }
 
     /// Returns what was noted since the last call.
     func takeNotes() -> Notes { exchange(&notes, with: Notes()) }
-    var hasWork: Bool { !notes.isEmpty || !mail.isEmpty }
+    var hasWork: Bool { !notes.isEmpty || !outgoing.isEmpty }
 
     // MARK: Sending
 
     func point(_ kind: AccountEvent.Pointer.Kind, from label: ScreenName, to uid: Int64) {
         let pointer = AccountEvent.Pointer(kind: kind, key: users.tombstones.key(label), uid: uid)
-        mail[context.shard(of: label), default: Mail()].pointers.append(pointer)
+        outgoing[context.shard(of: label), default: Outgoing()].pointers.append(pointer)
     }
 
-    func introduce(_ user: UserAddress, to twin: UserAddress) {
-        mail[user.shard, default: Mail()].meetings.append(AccountEvent.Meeting(uid: user.uid, twin: twin))
+    func link(_ user: UserAddress, to alias: UserAddress) {
+        outgoing[user.shard, default: Outgoing()].aliasLinks.append(AccountEvent.AliasLink(uid: user.uid, alias: alias))
     }
 
-    func send(_ news: TwinNews?, from uid: Int64, to twin: UserAddress) {
-        mail[twin.shard, default: Mail()].letters.append(AccountEvent.Letter(from: uid, to: twin.uid, news: news))
+    func send(_ state: AliasState?, from uid: Int64, to alias: UserAddress) {
+        outgoing[alias.shard, default: Outgoing()].messages.append(
+            AccountEvent.AliasMessage(from: uid, to: alias.uid, state: state))
     }
 
     func announce(_ deletion: AccountDeletion) {
-        for shard in context.shards { mail[shard, default: Mail()].deletions.append(.deleted(deletion, users: [])) }
+        for shard in context.shards {
+            outgoing[shard, default: Outgoing()].deletions.append(.deleted(deletion, users: []))
+        }
     }
 
     func send(_ deletion: AccountDeletion, concerning user: UserAddress) {
-        mail[user.shard, default: Mail()].deletions.append(.deleted(deletion, users: [user.uid]))
+        outgoing[user.shard, default: Outgoing()].deletions.append(.deleted(deletion, users: [user.uid]))
     }
 
     /// Emits the events for other shards, and returns those for this one.
-    func sendMail() -> [AccountEvent] {
-        let all: [ShardID: Mail] = exchange(&mail, with: [:])
+    func sendOutgoing() -> [AccountEvent] {
+        let all: [ShardID: Outgoing] = exchange(&outgoing, with: [:])
         for (shard, waiting) in all.sorted(by: { $0.key < $1.key }) where shard != context.shard {
             for event in waiting.events { channels.emit(.account(event), to: shard) }
         }
@@ -125,7 +128,7 @@ final class Identities {
 
     // MARK: Pointers
 
-    func pointers(from key: NameKey, limit: Int = Limits.twinsPerUser) throws -> [UserAddress] {
+    func pointers(from key: NameKey, limit: Int = Limits.aliasesPerUser) throws -> [UserAddress] {
         try sql.all("SELECT shard, uid FROM account_pointers WHERE key = ? ORDER BY 1, 2 LIMIT ?", key, limit) {
             try UserAddress(shard: $0[0], uid: $0[1])
         }
@@ -141,41 +144,41 @@ final class Identities {
         try sql.run("DELETE FROM account_pointers WHERE key = ? AND shard = ? AND uid = ?", key, user.shard, user.uid)
     }
 
-    // MARK: Twins
+    // MARK: Aliases
 
-    func twins(of user: UserRow) throws -> [(address: UserAddress, news: TwinNews)] {
-        guard user.marks.contains(.twins) else { return [] }
+    func aliases(of user: UserRow) throws -> [(address: UserAddress, state: AliasState)] {
+        guard user.marks.contains(.aliases) else { return [] }
         return try sql.all("SELECT shard, twin, news FROM user_twins WHERE uid = ? ORDER BY 1, 2", user.uid) {
             try (UserAddress(shard: $0[0], uid: $0[1]), $0.record(2))
         }
     }
 
-    /// Stores the news of a twin; `nil` forgets it.
-    func keep(_ news: TwinNews?, of twin: UserAddress, for uid: Int64) throws {
-        try sql.run("DELETE FROM user_twins WHERE uid = ? AND shard = ? AND twin = ?", uid, twin.shard, twin.uid)
-        if let news {
-            try sql.run("INSERT INTO user_twins VALUES(?, ?, ?, ?)", uid, twin.shard, twin.uid, news.encoded())
+    /// Stores the state of an alias; `nil` forgets it.
+    func keep(_ state: AliasState?, of alias: UserAddress, for uid: Int64) throws {
+        try sql.run("DELETE FROM user_twins WHERE uid = ? AND shard = ? AND twin = ?", uid, alias.shard, alias.uid)
+        if let state {
+            try sql.run("INSERT INTO user_twins VALUES(?, ?, ?, ?)", uid, alias.shard, alias.uid, state.encoded())
             try beginUse()
         }
-        try users.mark(uid, .twins, sql.exists("SELECT 1 FROM user_twins WHERE uid = ?", uid))
+        try users.mark(uid, .aliases, sql.exists("SELECT 1 FROM user_twins WHERE uid = ?", uid))
     }
 
-    func forgetTwins(of user: UserRow) throws {
-        for (twin, _) in try twins(of: user) {
-            try keep(nil, of: twin, for: user.uid)
-            send(nil, from: user.uid, to: twin)
+    func forgetAliases(of user: UserRow) throws {
+        for (alias, _) in try aliases(of: user) {
+            try keep(nil, of: alias, for: user.uid)
+            send(nil, from: user.uid, to: alias)
         }
     }
 
-    /// The twins' answer to a question, if it is newer than `time`.
-    func twinsAnswer(about user: UserRow, to question: Question, after time: Timestamp?) throws -> QuestionAnswer? {
-        try twins(of: user).compactMap { $0.news.answers.dropFirst(question.number).first }.newest(after: time)
+    /// The aliases' answer to a question, if it is newer than `time`.
+    func aliasAnswer(about user: UserRow, to question: Question, after time: Timestamp?) throws -> QuestionAnswer? {
+        try aliases(of: user).compactMap { $0.state.answers.dropFirst(question.number).first }.newest(after: time)
     }
 
-    /// Whether a twin that comes before the user is in the dataset too, so that the account is counted there.
+    /// Whether an alias that comes before the user is in the dataset too, so that the account is counted there.
     func isCountedElsewhere(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
         let own: UserAddress = UserAddress(shard: context.shard, uid: user.uid)
-        return try twins(of: user).contains { $0.address < own && $0.news.datasets.contains(dataset) }
+        return try aliases(of: user).contains { $0.address < own && $0.state.datasets.contains(dataset) }
     }
 }
 

@@ -96,7 +96,7 @@ package struct UserState: Hashable, Sendable, PackedRecord {
     package var checkedAt: Timestamp?
     /// Whether that check found the account gone or opted out.
     package var isAbsent: Bool
-    /// Whether the account still had that name at its last check, also by its twins' checks.
+    /// Whether the account still had that name at its last check, also by its aliases' checks.
     package var hasName: Bool
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -65,8 +65,8 @@ struct PastReader: ShardPart {
         }
         let isAbsent: Bool = last?.row.showsAbsence ?? false
         let isNameless: Bool = last.map { $0.at > mention.at && ($0.isByID || isAbsent) } ?? true
-        let isRenamedSince: Bool = try identities.twins(of: user).contains {
-            $0.news.mention.at > mention.at && $0.news.mention.name != mention.name
+        let isRenamedSince: Bool = try identities.aliases(of: user).contains {
+            $0.state.mention.at > mention.at && $0.state.mention.name != mention.name
         }
         return UserState(
             key: key, mention: mention, checkedAt: last?.at, isAbsent: isAbsent, hasName: !isNameless && !isRenamedSince
@@ -86,11 +86,11 @@ struct PastReader: ShardPart {
             while found.last.map(isEnough) != true, let check = try reader.next() {
                 for agreeing in check.decisions(counting: { $0.counts(for: user, asOf: asOf) }).reversed() {
                     guard let last = agreeing.last else { continue }
-                    let sighting = Sighting(agreeing.map(\.row), lease: last.leaseNumber)
+                    let observed = NameObservation(agreeing.map(\.row), lease: last.leaseNumber)
                     found.append(
                         PastCheck(
                             at: last.at, question: question, verdict: last.row.verdict,
-                            name: user.name(for: sighting.name),
+                            name: user.name(for: observed.name),
                             isWholeList: last.row.list != nil && !last.row.details.isListShort,
                             isAbsent: last.row.showsAbsence))
                 }
@@ -106,7 +106,7 @@ struct PastReader: ShardPart {
     private func periods(of uid: Int64, _ question: Question, from first: Int, where isWanted: ([Timestamp]) -> Bool)
         throws -> ([ListedPeriods], next: Int?)
     {
-        // At time 0 no twin has replaced a list, so the history is the user's own.
+        // At time 0 no alias has replaced a list, so the history is the user's own.
         guard let user = try users.find(uid: uid), let key = user.name,
             let service = needs.service(for: question, about: user), graph.listServices.contains(service.name),
             let owner = try graph.lists.owner(graph.ownerID(uid, service.name)),

@@ -2,7 +2,7 @@
 struct UserKeys: ShardPart {
     let stores: Stores
 
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// The user that a row of a dataset stands for. One name with two ids is two users.
@@ -17,7 +17,7 @@ struct UserKeys: ShardPart {
         }
         let own: UserReference = try userHere(with: id)
         if try users.find(own.screenName) != nil { return own }
-        let isFree: Bool = try currentName.newName(of: holder) != nil || sightings.isWithoutName(holder)
+        let isFree: Bool = try currentName.newName(of: holder) != nil || nameObservations.isWithoutName(holder)
         return holder.account == nil || isFree ? named : own
     }
 
@@ -25,7 +25,7 @@ struct UserKeys: ShardPart {
     func user(forListed listed: UserReference) throws -> UserReference {
         guard let (id, holder) = try conflict(of: listed) else { return listed }
         let isOthers: Bool =
-            try holder.map { try $0.account != nil || sightings.lastCheck(of: $0)?.found == false }
+            try holder.map { try $0.account != nil || nameObservations.lastCheck(of: $0)?.found == false }
             ?? (!graph.deleted.isEmpty && graph.deleted.sparesIDs(graph.key(listed.screenName)))
         return try isOthers ? userHere(with: id) : listed
     }
@@ -44,7 +44,7 @@ struct UserKeys: ShardPart {
     func freeFormerName(for named: UserReference) throws -> Bool {
         guard context.hasAccounts, !named.screenName.isID, var user = try users.find(named.screenName),
             let id = user.account, named.accountID?.isSameAccount(as: id) != true,
-            try currentName.newName(of: user) != nil || sightings.isWithoutName(user)
+            try currentName.newName(of: user) != nil || nameObservations.isWithoutName(user)
         else { return false }
         try free(&user)
         return true

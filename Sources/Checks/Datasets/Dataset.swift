@@ -112,7 +112,7 @@ package struct AnsweredRow: Hashable, Sendable, PackedRecord {
     package var cells: [UInt8]
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
-    /// The row's user and its twins. ``AnsweredPage`` encodes them, from state version 8 on.
+    /// The row's user and its aliases. ``AnsweredPage`` encodes them, from state version 8 on.
     package var users: [UserAddress] = []
     /// Empty unless the dataset asks for details and the account has some. ``AnsweredPage`` encodes it too.
     package var profile: String = ""

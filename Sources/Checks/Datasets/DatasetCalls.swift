@@ -123,7 +123,7 @@ struct DatasetCalls: ShardPart {
                 answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
             }
             answered.users =
-                try [UserAddress(shard: context.shard, uid: user.uid)] + identities.twins(of: user).map(\.address)
+                try [UserAddress(shard: context.shard, uid: user.uid)] + identities.aliases(of: user).map(\.address)
             // Only the latest ties are kept, so the past has none.
             if asOf == nil { try reach.complete(&answered, of: user, in: part) }
         }

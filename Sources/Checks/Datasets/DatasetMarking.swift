@@ -110,8 +110,8 @@ struct DatasetMarking: ShardPart {
         try tables.save(
             DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))
         part.progress.count(standing, 1)
-        if user.marks.contains(.twins) { identities.noteChange(of: user.uid) }
-        guard context.hasJobs || user.marks.contains(.twins) else { return }
+        if user.marks.contains(.aliases) { identities.noteChange(of: user.uid) }
+        guard context.hasJobs || user.marks.contains(.aliases) else { return }
         datasets.save(part)
         datasets.noteChange(ofUser: user.uid)
     }

@@ -5,7 +5,7 @@
 struct DatasetNeeds: ShardPart {
     let stores: Stores
 
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
     func service(for question: Question, about user: UserRow) -> Service? {
@@ -23,9 +23,9 @@ struct DatasetNeeds: ShardPart {
         return try isInDoubt || part.staleUpTo.map { last.at <= $0 } == true
             || !terms.isFresh(last.at, for: question, on: service.platform)
             || last.row.isSkipped(butFits: terms.maxConnections(in: service))
-            // A twin that did not know of this dataset has had the list skipped.
+            // An alias that did not know of this dataset has had the list skipped.
             || last.row.list != nil
-                && identities.twinsAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
+                && identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
             || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
             || expectsProfile(with: last, to: question, in: part) && datasets.profiles.profile(of: user.uid) == nil
                 && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
@@ -48,9 +48,9 @@ struct DatasetNeeds: ShardPart {
     /// never has a list skipped that another needs. `nil` if only the service's limit applies.
     func maxConnections(for user: UserRow, in service: Service) throws -> Int? {
         guard let question = Question(answeredBy: service) else { return nil }
-        let ofTwins: [DatasetPart] = try identities.twins(of: user).flatMap(\.news.datasets)
+        let ofAliases: [DatasetPart] = try identities.aliases(of: user).flatMap(\.state.datasets)
             .compactMap(datasets.unlessDropped).filter { $0.questions.contains(question) }
-        let limits: [Int] = try (parts(asking: question, about: user) + ofTwins).map {
+        let limits: [Int] = try (parts(asking: question, about: user) + ofAliases).map {
             $0.terms?.maxConnections(in: service) ?? service.settings.maxConnections
         }
         let depth: Int = try graph.lists.owner(graph.ownerID(user.uid, service.name))?.depth ?? 0
@@ -64,7 +64,8 @@ struct DatasetNeeds: ShardPart {
     func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
         guard let name = user.name, !name.isID else { return false }
         guard user.account != nil else {
-            return try terms.maxAgeSeconds(on: name.platform) != nil && sightings.lastCheck(of: user)?.found == false
+            return try terms.maxAgeSeconds(on: name.platform) != nil
+                && nameObservations.lastCheck(of: user)?.found == false
         }
         let mention: Mention = try currentName.mention(of: user)
         guard mention.name == name, mention.at.milliseconds > 0 else { return true }
@@ -105,7 +106,7 @@ struct DatasetNeeds: ShardPart {
                 standing.note(findings, for: question, inDetail: context.hasJobs)
             }
             guard row?.binding != .unbound else { continue }
-            let newer: QuestionAnswer? = try identities.twinsAnswer(
+            let newer: QuestionAnswer? = try identities.aliasAnswer(
                 about: user, to: question, after: findings.decision?.at)
             if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
             guard context.hasJobs else { continue }
@@ -124,7 +125,7 @@ struct DatasetNeeds: ShardPart {
         return (standing, figures)
     }
 
-    /// Twins tell each other only the length of a list. The other figures are then those of the user's own last one.
+    /// Aliases tell each other only the length of a list. The other figures are then those of the user's own last one.
     private func coverage(of user: UserRow, _ question: Question, _ findings: Findings, _ newer: QuestionAnswer?) throws
         -> Coverage
     {

@@ -35,7 +35,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// A row has another id than the one that is stored for its name. It can get no answer.
     static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
 
-    /// A twin of the user is in the dataset too, and stands for the account.
+    /// An alias of the user is in the dataset too, and stands for the account.
     static let countedElsewhere: Standing = Standing(proxy: Bit.countedElsewhere)
 
     /// An account whose questions are all answered, without a verdict.

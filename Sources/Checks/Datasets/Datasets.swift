@@ -113,7 +113,7 @@ final class Datasets {
             }
             var (standing, figures) = try needs.count(of: user, in: part, firstRow: account.firstRow)
             if part.hasPrivateData {
-                // An account that is counted under a twin still needs ties for its own rows.
+                // An account that is counted under an alias still needs ties for its own rows.
                 let isCounted: Bool = standing != .countedElsewhere
                 var own: Standing =
                     try isCounted ? standing : needs.ownCount(of: user, in: part, firstRow: account.firstRow).0

@@ -79,12 +79,12 @@ struct ProfileKeeping: ShardPart {
         }
     }
 
-    /// Whether any question has found since then that the account is gone, or a twin that it has opted out.
+    /// Whether any question has found since then that the account is gone, or an alias that it has opted out.
     func hasLeft(_ user: UserRow, since time: Timestamp) throws -> Bool {
         try Question.allCases.contains { question in
             let own: Observation? = try observations.findings(of: user, on: question).decision
             return try own.map { $0.at >= time && !$0.row.showsProfile } == true
-                || identities.twinsAnswer(about: user, to: question, after: time)?.flags.contains(.optedOut) == true
+                || identities.aliasAnswer(about: user, to: question, after: time)?.flags.contains(.optedOut) == true
         }
     }
 }

@@ -111,7 +111,8 @@ struct FollowReader {
             }
             guard let latest, let list = latest.row.list else { return true }
             if filter.dataset != nil,
-                let newer = try source.sightings.twinsAnswer(about: history.user, from: service, after: latest.at),
+                let newer = try source.nameObservations.aliasAnswer(
+                    about: history.user, from: service, after: latest.at),
                 newer.length == nil, newer.verdict != .unknown, filter.asOf.map({ newer.checkedAt ?? $0 <= $0 }) ?? true
             {
                 return true
@@ -126,7 +127,7 @@ struct FollowReader {
             owner: source.currentName.mention(
                 of: history.user, asOf: filter.asOf, orSeenAt: isNameless ? nil : cursor.at),
             direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
-        // Older results have no names. Of twins, the one that came later has the later name.
+        // Older results have no names. Of aliases, the one that came later has the later name.
         if piece.owner.at.milliseconds == 0 { piece.owner.at = history.user.added }
         defer {
             pieces.append(piece)
@@ -153,7 +154,7 @@ struct FollowReader {
             try unbound.isEmpty
             ? datasets.tables.contains(user.uid, in: dataset)
             : datasets.tables.rows(ofUser: user.uid).contains { $0.dataset == dataset && !unbound.contains($0.number) }
-        return try hasRow || source.sightings.hasTwin(user, in: dataset)
+        return try hasRow || source.nameObservations.hasAlias(user, in: dataset)
     }
 
     private func add(_ entry: ListEntry, to piece: inout FollowPiece, _ history: ListHistory) throws {

@@ -2,7 +2,7 @@
 struct ListSource: ShardPart {
     let stores: Stores
 
-    var sightings: SightingReader { SightingReader(stores: stores) }
+    var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     var currentName: CurrentName { CurrentName(stores: stores) }
 }
 
@@ -32,7 +32,7 @@ final class ListHistory {
     }
 
     let service: Service
-    /// Whether a twin has a newer list. The open relations of the account are then the twin's.
+    /// Whether an alias has a newer list. The open relations of the account are then the alias's.
     private(set) var isReplaced: Bool = false
     /// How many checks were read so far.
     private(set) var checksRead: Int = 0
@@ -61,8 +61,8 @@ final class ListHistory {
         if try !source.observations.revertMarks.isEmpty && source.graph.lists.hasRevertedLease(owner.id) {
             try readWhole()
         }
-        guard user.marks.contains(.twins), let since = try currentList().flatMap(start),
-            let newer = try source.sightings.twinsAnswer(about: user, from: service, after: since),
+        guard user.marks.contains(.aliases), let since = try currentList().flatMap(start),
+            let newer = try source.nameObservations.aliasAnswer(about: user, from: service, after: since),
             newer.length != nil, !newer.flags.contains(.listShort), let replaced = newer.checkedAt
         else { return }
         isReplaced = asOf.map { replaced <= $0 } ?? true

@@ -32,9 +32,9 @@ struct ReportInProgress {
     var profiles: [Int: String] = [:]
     var accounts: [FoundAccount] = []
     /// What the verdicts of this report confirm about who their users are.
-    var sightings: [(uid: Int64, sighting: Sighting)] = []
-    /// Whether every verdict needs a sighting, because some users of the shard are renamed or have twins.
-    var sightsAll: Bool = false
+    var nameObservations: [(uid: Int64, observed: NameObservation)] = []
+    /// Whether every verdict needs a name observation, because some users of the shard are renamed or have aliases.
+    var observesAllNames: Bool = false
     /// The accepted rows for users that the service has checked before, as positions in `rows`.
     var rechecks: [Int] = []
     /// Tasks that fail because enough clients reported the same differing account id.
@@ -76,15 +76,15 @@ struct ReportInProgress {
     }
 
     /// Whether a verdict with this row may change who its user is. It mutates nothing, but would otherwise copy `self`.
-    mutating func needsSighting(_ row: ObservationRow) -> Bool {
-        if sightsAll || row.identifies { return true }
+    mutating func needsNameObservation(_ row: ObservationRow) -> Bool {
+        if observesAllNames || row.identifies { return true }
         return row.verdict == .nonexistent ? users.entries[row.position].user?.accountID != nil : false
     }
 
     /// Notes what the rows that make one verdict confirm. The deciding row is the last.
-    mutating func sight(_ agreeing: [ObservationRow]) {
+    mutating func observeName(_ agreeing: [ObservationRow]) {
         guard let position = agreeing.last?.position, users.entries[position].uid > 0 else { return }
-        sightings.append((users.entries[position].uid, Sighting(agreeing, lease: lease.number)))
+        nameObservations.append((users.entries[position].uid, NameObservation(agreeing, lease: lease.number)))
     }
 
     mutating func reject(_ row: Int, _ reason: RowRejection) {

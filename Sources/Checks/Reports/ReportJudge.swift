@@ -62,7 +62,7 @@ struct ReportJudge: ShardPart {
             lease: lease, bucket: bucket, users: try buckets.bucketUsers(bucket), service: service,
             kind: kind.init(lease, for: service, context: context, graph: graph, isPreview: isPreview))
         report.rows.reserveCapacity(min(rows.count, bucket.count))
-        report.sightsAll = identities.isInUse
+        report.observesAllNames = identities.isInUse
         report.order = leaseReader.shownOrder(of: lease, count: bucket.count)
         report.comparison = Comparison(lease, for: service, context: context, trust: trust)
         report.isFinal =
@@ -208,7 +208,7 @@ struct ReportJudge: ShardPart {
             guard row.isFinal || redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else {
                 return false
             }
-            if report.needsSighting(row) { report.sight([row]) }
+            if report.needsNameObservation(row) { report.observeName([row]) }
             return true
         }
         var quorum = Quorum(others)
@@ -217,7 +217,7 @@ struct ReportJudge: ShardPart {
             isByID: report.lease.isByID)
         let agreeing: [Observation]? = quorum.add(own, redundancy: redundancy)
         let isDecided = agreeing != nil
-        if let agreeing, report.needsSighting(row) { report.sight(agreeing.dropLast().map(\.row) + [row]) }
+        if let agreeing, report.needsNameObservation(row) { report.observeName(agreeing.dropLast().map(\.row) + [row]) }
         if let comparison = report.comparison, comparison.isSampled {
             comparison.compare(own, with: others, decides: isDecided)
             return isDecided

@@ -60,7 +60,7 @@ struct Reporting: ShardPart {
     /// Writes the accepted rows as one record, updates the counters and emits events.
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
         for found in report.accounts { try mismatches.note(found, by: lease) }
-        identities.note(report.sightings)
+        identities.note(report.nameObservations)
         queues.move(report.failed, from: .leased, to: .failed, in: report.service)
         if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {

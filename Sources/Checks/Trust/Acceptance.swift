@@ -83,7 +83,7 @@ struct Acceptance: ShardPart {
             stores.replaceVerdict(old, by: row.verdict, of: uid, in: service)
             bucket[position] = .verdict(row.verdict)
             changes[report, default: [:]][row.position] = row
-            identities.note([(uid, Sighting(agreeing.map(\.row), lease: report.lease))])
+            identities.note([(uid, NameObservation(agreeing.map(\.row), lease: report.lease))])
         }
         for (report, rows) in changes.sorted(by: { ($0.key.bucket, $0.key.lease) < ($1.key.bucket, $1.key.lease) }) {
             try observations.table.replace(rows, of: report.bucket, by: report.lease)

@@ -21,7 +21,7 @@ struct DeletingUsers: ShardPart {
         }
         let id: AccountID? = context.hasAccounts ? user.account ?? account : nil
         let names: [ScreenName] = try id == nil ? [] : [name] + currentName.allNames(of: user)
-        try identities.forgetTwins(of: user)
+        try identities.forgetAliases(of: user)
         let chain = try tasks.chain(from: user.last)
         var seen: Set<ServiceName> = []
         for task in chain {

@@ -6,7 +6,7 @@ struct UserReader: ShardPart {
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
     private var discovery: Discovery { Discovery(stores: stores) }
-    private var sightings: SightingReader { SightingReader(stores: stores) }
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
     /// A user with its tasks and verdicts; with `asOf`, the verdicts that were valid then.
@@ -52,7 +52,7 @@ struct UserReader: ShardPart {
         if user.name?.isID == false, try name == nil || !currentName.isNameTaken(from: user, in: context.shard) {
             return user.reference
         }
-        guard let name, try !currentName.isListedByTwin(user, as: name),
+        guard let name, try !currentName.isListedByAlias(user, as: name),
             try name != user.past.formerName || users.find(name) == nil
         else { return nil }
         return UserReference(screenName: name, accountID: user.account)
@@ -74,7 +74,7 @@ struct UserReader: ShardPart {
         let (rows, next) = try scan(page, prefix: filter.prefix)
         var items: [UserListItem] = []
         for (position, user) in rows.enumerated() {
-            guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .twins]),
+            guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .aliases]),
                 filter.prefix == nil || user.name?.isID == false, let reference = try listed(user)
             else { continue }
             // As in the counts: a user that the service cannot mark is not one of its unmarked users.
@@ -114,8 +114,8 @@ struct UserReader: ShardPart {
                 let findings = try Findings(of: user, for: service, in: observations)
                 (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)
             }
-            if user.marks.contains(.twins), let asked = context.service(service),
-                let newer = try sightings.twinsAnswer(about: user, from: asked, after: row.validFrom),
+            if user.marks.contains(.aliases), let asked = context.service(service),
+                let newer = try nameObservations.aliasAnswer(about: user, from: asked, after: row.validFrom),
                 newer.verdict != row.verdict
             {
                 (row.verdict, row.validFrom, row.flags) = (newer.verdict, newer.checkedAt, newer.flags)

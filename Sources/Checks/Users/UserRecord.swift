@@ -77,8 +77,8 @@ package struct UserRecord: Hashable, Sendable, PackedRecord {
     }
 
     /// Adds the verdicts of another user with the same id, so that the account has one history.
-    package mutating func addHistory(of twin: UserRecord) {
-        verdicts = (verdicts + twin.verdicts).enumerated()
+    package mutating func addHistory(of alias: UserRecord) {
+        verdicts = (verdicts + alias.verdicts).enumerated()
             .sorted { ($0.element.validFrom, $0.offset) < ($1.element.validFrom, $1.offset) }.map(\.element)
         var following: [ServiceName: Timestamp] = [:]
         for index in verdicts.indices.reversed() {

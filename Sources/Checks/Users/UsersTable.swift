@@ -25,7 +25,7 @@ struct UserRow {
         /// The last check found another name than ``UserRow/ownName``.
         static let renamed: Marks = Marks(rawValue: 4)
         /// Other users have the same id.
-        static let twins: Marks = Marks(rawValue: 8)
+        static let aliases: Marks = Marks(rawValue: 8)
         fileprivate static let past: Marks = Marks(rawValue: 16)
         /// Only lists have given the id, so a revert can take it back.
         static let listedID: Marks = Marks(rawValue: 32)

@@ -84,7 +84,7 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
         (since, previousVerdict, previousAt) = (start, previous?.row.verdict, previous?.at)
     }
 
-    /// The newer of this answer and that of a twin. Its last change is the one that its own user has seen: the account's is
+    /// The newer of this answer and that of an alias. Its last change is the one that its own user has seen: the account's is
     /// in ``AccountHistory``.
     func orNewer(_ other: QuestionAnswer) -> QuestionAnswer {
         guard let otherTime = other.checkedAt else { return self }

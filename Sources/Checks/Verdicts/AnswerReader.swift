@@ -8,7 +8,7 @@ struct AnswerReader: ShardPart {
 
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
-    /// The answers about a user's account, with what its twins know. `nil` for a deleted user.
+    /// The answers about a user's account, with what its aliases know. `nil` for a deleted user.
     ///
     /// - Parameter written: the name that a row has for the account, if that is not the user's own.
     func answer(
@@ -18,7 +18,7 @@ struct AnswerReader: ShardPart {
     {
         guard let reference = user.reference else { return nil }
         var answer = AccountAnswer(user: reference)
-        let twins: [TwinNews] = try asOf == nil ? identities.twins(of: user).map(\.news) : []
+        let aliases: [AliasState] = try asOf == nil ? identities.aliases(of: user).map(\.state) : []
         /// The user's own last result.
         var last: Observation?
         /// When a check last found it under its own name.
@@ -38,7 +38,7 @@ struct AnswerReader: ShardPart {
             }
             let own: QuestionAnswer = try self.answer(to: question, about: user, findings)
             answer.take(
-                twins.compactMap { $0.answers.dropFirst(question.number).first }.reduce(own) { $0.orNewer($1) },
+                aliases.compactMap { $0.answers.dropFirst(question.number).first }.reduce(own) { $0.orNewer($1) },
                 to: question,
                 besideDM: questions.contains(.dm))
         }

@@ -120,7 +120,7 @@ package struct AccountCall: OperatorCall {
         var found: AccountLocation = AccountLocation(name)
         found.lastSeen = own.mention
         guard let best = candidates.max(by: { $0.rank < $1.rank }), let mention = best.mention else { return found }
-        // Twins may not have heard of each other yet.
+        // Aliases may not have heard of each other yet.
         let same: [AccountMatches] = identified.filter { $0.mention?.account == mention.account }
         let unidentified: [ScreenName] = own.mention?.account == nil ? own.keys : []
         let isUnchecked: Bool = own.mention?.at.milliseconds == 0

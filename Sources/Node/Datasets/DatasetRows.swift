@@ -37,7 +37,7 @@ package struct DatasetRows: Sendable {
         return rows
     }
 
-    /// A shard answers with the past of its own user. That is the account's, unless the user has twins.
+    /// A shard answers with the past of its own user. That is the account's, unless the user has aliases.
     private func joinHistories(of rows: inout [AnsweredRow]) async throws {
         let places: [Int] = rows.indices.filter { rows[$0].users.count > 1 }
         let histories: [AccountHistory] = try await AccountFinder(access: access).histories(

@@ -54,10 +54,10 @@ extension Endpoints {
             UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
         for key in found.keys.dropFirst() {
             do {
-                let twin: Checks.UserRecord = try await call.run(QueryCall.user(key))
-                if twin.user.accountID == record.user.accountID { record.addHistory(of: twin) }
+                let alias: Checks.UserRecord = try await call.run(QueryCall.user(key))
+                if alias.user.accountID == record.user.accountID { record.addHistory(of: alias) }
             } catch let refusal as Refusal where operation.partial || refusal == Refusal(.unknownUser) {
-                // The twin was deleted meanwhile, or its shard is down.
+                // The alias was deleted meanwhile, or its shard is down.
             }
         }
         if let moment = operation.asOf {

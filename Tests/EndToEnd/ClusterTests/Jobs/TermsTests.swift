@@ -190,7 +190,7 @@ struct TermsTests {
     }
 
     @Test("a list that was skipped under the account's new name is read again for the dataset that needs it")
-    func skippedByTwin() async throws {
+    func skippedByAlias() async throws {
         try await run { office, sky in
             try await office.add("wide?ask=followers", ["h1.example"])
             try await office.work(in: &sky)

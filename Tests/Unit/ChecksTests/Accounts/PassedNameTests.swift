@@ -54,7 +54,7 @@ struct PassedNameTests {
     }
 
     @Test("the newer of two users gives the account its verdict, its time of change and its open relations")
-    func twins() throws {
+    func aliases() throws {
         let world = try AccountWorld(["amy", "ben", "cat"])
         world.accounts[1]?.follows = [2, 3]
         let first = try world.shards.addDataset(["amy"], ask: [.dm, .followings])

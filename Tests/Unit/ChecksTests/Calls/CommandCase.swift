@@ -184,7 +184,7 @@ enum EventCase: CallCase {
         case .trustChanged:
             [.trustChanged(client: Sample.client, TrustStatus(isQuarantined: true, trustedFor: [.dmcheck]))]
         case .graph: [.graph(.listsInUse), .graph(.names([Sample.nameState]))]
-        case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.news([]))]
+        case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.aliasStates([]))]
         case .datasetDropped: [.datasetDropped(DatasetSample.id)]
         case .datasetChanged: [.datasetChanged(DatasetSample.id, DatasetSample.terms)]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]

@@ -63,11 +63,11 @@ extension Shards {
             let page = AnsweredPage(merging: pages)
             (rows, next) = (rows + page.rows, page.next)
         }
-        return try rows.map(joiningTwins)
+        return try rows.map(joiningAliases)
     }
 
     /// Gives a row the history of all users of its account, as a node does.
-    private func joiningTwins(_ row: AnsweredRow) throws -> AnsweredRow {
+    private func joiningAliases(_ row: AnsweredRow) throws -> AnsweredRow {
         guard row.users.count > 1, var answer = row.answer else { return row }
         let checks = try row.users.map { user in
             let past = PastQuery.checks(uids: [user.uid], since: Timestamp(milliseconds: 0), asOf: nil)

@@ -34,7 +34,7 @@ struct ProfileTests {
     }
 
     @Test("not after a check under another name has found that the account has opted out")
-    func twin() throws {
+    func alias() throws {
         let world = try AccountWorld(["amy"])
         try addDataset(["amy"], to: world)
         try world.work(nil, .dmcheck, describe)

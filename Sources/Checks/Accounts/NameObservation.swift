@@ -1,5 +1,5 @@
 /// What the observations of one verdict say about who their user is. An id or a name counts only if all of them have it.
-struct Sighting {
+struct NameObservation {
     let account: AccountID?
     let name: FoundName?
     let isMissing: Bool
@@ -25,12 +25,12 @@ extension UserRow {
 }
 
 /// Derives a user's id from its observations, as verdicts are derived. So a revert takes them back.
-struct SightingReader: ShardPart {
+struct NameObservationReader: ShardPart {
     let stores: Stores
 
     /// The newest verdict of any service for which `find` has a result. Each service is read back to its first.
     func newest<Found>(
-        of user: UserRow, counting counts: (Observation) -> Bool, _ find: (Sighting) -> Found?
+        of user: UserRow, counting counts: (Observation) -> Bool, _ find: (NameObservation) -> Found?
     ) throws -> (found: Found, at: Timestamp)? {
         var best: (found: Found, at: Timestamp)?
         for service in queues.services {
@@ -38,7 +38,9 @@ struct SightingReader: ShardPart {
             reading: while let check = try checks.next() {
                 for agreeing in check.decisions(counting: counts).reversed() {
                     guard let last = agreeing.last, best.map({ $0.at < last.at }) ?? true else { break reading }
-                    guard let found = find(Sighting(agreeing.map(\.row), lease: last.leaseNumber)) else { continue }
+                    guard let found = find(NameObservation(agreeing.map(\.row), lease: last.leaseNumber)) else {
+                        continue
+                    }
                     best = (found, last.at)
                     break reading
                 }
@@ -87,13 +89,13 @@ struct SightingReader: ShardPart {
         } != nil
     }
 
-    /// The twins' answer from a service, if it is newer than `time`.
-    func twinsAnswer(about user: UserRow, from service: Service, after time: Timestamp?) throws -> QuestionAnswer? {
-        try Question(answeredBy: service).flatMap { try identities.twinsAnswer(about: user, to: $0, after: time) }
+    /// The aliases' answer from a service, if it is newer than `time`.
+    func aliasAnswer(about user: UserRow, from service: Service, after time: Timestamp?) throws -> QuestionAnswer? {
+        try Question(answeredBy: service).flatMap { try identities.aliasAnswer(about: user, to: $0, after: time) }
     }
 
-    /// Whether a twin of the user is in the dataset.
-    func hasTwin(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
-        try identities.twins(of: user).contains { $0.news.datasets.contains(dataset) }
+    /// Whether an alias of the user is in the dataset.
+    func hasAlias(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
+        try identities.aliases(of: user).contains { $0.state.datasets.contains(dataset) }
     }
 }
