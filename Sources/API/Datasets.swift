@@ -57,13 +57,14 @@ package struct ChangeDataset: APIOperation {
 package struct ExportDatasetChanges: APIOperation {
     package static let endpoint: Endpoint<Done> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/changes", "What has changed about the dataset's accounts, streamed",
-        access: .operator, answers: .text("text/csv", "at,account,change,from,to: verdict, name, follow or unfollow"),
+        access: .operator,
+        answers: .text("text/csv", "at,account,change,from,to,accountID: verdict, name, follow or unfollow"),
         .text("text/tab-separated-values", "Quoted like CSV"), .text("application/x-ndjson", "An object for each row"),
         .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
     @QueryItem(note: "csv if not given") package var format: TableFormat? = nil
-    @QueryItem(note: "the beginning of the last recheck if not given") package var since: Timestamp? = nil
+    @QueryItem(note: "if not given, all between the dataset's last two checks") package var since: Timestamp? = nil
 }
 
 package struct PreviewDataset: APIOperation {

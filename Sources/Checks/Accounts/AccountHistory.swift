@@ -28,11 +28,29 @@ package struct ListedPeriods: Hashable, Sendable, PackedRecord {
     /// A start, its end, the next start, and so on. An open period has no end.
     package var times: [Timestamp]
 
-    func contains(_ time: Timestamp) -> Bool { !times.count { $0 <= time }.isMultiple(of: 2) }
+    package func contains(_ time: Timestamp) -> Bool { !times.count { $0 <= time }.isMultiple(of: 2) }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(other: coder.next(\.other), times: coder.next(\.times))
     }
+}
+
+/// Which changes of a dataset are wanted.
+package enum ChangePeriod: Sendable {
+    case since(Timestamp)
+    /// Those after the answer that one check of the dataset has got for an account, up to the answer of the next.
+    case between(DatasetCheck, DatasetCheck)
+
+    /// Only checks since then can have found one.
+    package var start: Timestamp {
+        switch self {
+        case .since(let time): time
+        case .between(let previous, _): previous.startedAt
+        }
+    }
+
+    /// The start of the dataset's last check, or of the whole period.
+    package var lastStart: Timestamp { if case .between(_, let last) = self { last.startedAt } else { start } }
 }
 
 /// The one history of an account: the checks of all its users, in the order of time (I12).
@@ -45,30 +63,62 @@ package struct AccountHistory: Sendable {
         package let to: String
     }
 
+    /// An account has entered or left a list between two readings.
+    package typealias ListChange = (period: ClosedRange<Timestamp>, isListed: Bool)
+
     /// `user` is the place of the check's user among those that were given.
     private let checks: [(user: Int, check: PastCheck)]
+    /// The checks that have shown whether the account was there.
+    private let presence: [PastCheck]
 
     /// - Parameter checksOfUsers: first those of the row's own user. Only its name is the row's.
     package init(_ checksOfUsers: [[PastCheck]]) {
-        checks = checksOfUsers.enumerated().flatMap { user, checks in
-            checks.filter { user == 0 || !$0.isAboutName }.map { (user, $0) }
-        }
-        .enumerated().sorted { ($0.element.1.at, $0.offset) < ($1.element.1.at, $1.offset) }.map(\.element)
+        let all: [(user: Int, check: PastCheck)] = checksOfUsers.enumerated()
+            .flatMap { user, checks in checks.map { (user, $0) } }
+            .enumerated().sorted { ($0.element.1.at, $0.offset) < ($1.element.1.at, $1.offset) }.map(\.element)
+        checks = all.filter { $0.user == 0 || !$0.check.isAboutName }
+        // An account that is first found under a name which nobody had may have been deactivated until then.
+        let finder: Int? = all.first { !$0.check.isAboutName }?.user
+        presence = all.filter { $0.check.verdict != .unknown && ($0.user == finder || !$0.check.isAboutName) }
+            .map(\.check)
     }
 
-    private var verdicts: [PastCheck] { checks.map(\.check).filter { $0.question == .dm } }
+    /// The answers to `dm`. As in ``AccountState``, the last is replaced if a later check found the account gone or opted out.
+    private var verdicts: [PastCheck] {
+        let found: [PastCheck] = checks.map(\.check).filter { $0.question == .dm }
+        guard let last = found.last, !last.isAbsent, let newest = presence.last,
+            var absence = presence.reversed().prefix(while: { $0.isAbsent && $0.at > last.at }).last
+        else { return found }
+        absence.verdict = newest.verdict
+        return found + [absence]
+    }
 
-    /// Gives an answer the last change that any user has seen. For an earlier time it also gives it the verdict and the name,
-    /// because a user knows only the present state of its aliases.
-    package func complete(_ answer: inout AccountAnswer, asksDM: Bool, isPresent: Bool) {
-        if !isPresent, let (_, last) = checks.last(where: { $0.check.name != nil }) {
-            (answer.mention.name, answer.mention.at) = (last.name, last.at)
+    // MARK: Rows
+
+    /// Gives an answer for an earlier time what all users had found by then. A user knows only the present state of its aliases.
+    package func setPastState(of answer: inout AccountAnswer, asking questions: [Question]) {
+        if let (_, last) = checks.last(where: { $0.check.name != nil }) {
+            answer.mention.name = last.name
+            answer.mention.at = last.at
         }
-        let verdicts: [PastCheck] = asksDM ? verdicts : []
-        if !isPresent, let last = verdicts.last {
-            if answer.verdict == nil { answer.flags.remove(.notChecked) }
-            answer.verdict = last.verdict
+        var state = AccountState(lastCheck: presence.last.map { QuestionAnswer($0) })
+        for question in questions {
+            let last: (user: Int, check: PastCheck)? = checks.last { $0.check.question == question }
+            var found: QuestionAnswer = last.map { QuestionAnswer($0.check) } ?? QuestionAnswer(flags: [.notChecked])
+            if found.verdict == .listed, state.lastCheck?.absence(replacing: found) == nil {
+                answer.listsOfAliases.insert(question)
+                if last?.user == 0 { found.length = question == .followings ? answer.followings : answer.followers }
+            }
+            state.answers[question] = found
         }
+        answer.flags.subtract([.notChecked, .optedOut, .protected, .suspended, .nonexistent, .listSkipped])
+        answer.checkedAt = nil
+        state.fill(&answer)
+    }
+
+    /// Gives an answer the last change of its verdict that any user has seen.
+    package func setLastChange(of answer: inout AccountAnswer) {
+        let verdicts: [PastCheck] = verdicts
         guard !verdicts.isEmpty else { return }
         let previous: Int? = verdicts.lastIndex { $0.verdict != answer.verdict }
         answer.previousVerdict = previous.map { verdicts[$0].verdict }
@@ -76,16 +126,35 @@ package struct AccountHistory: Sendable {
         answer.since = verdicts.dropFirst(previous.map { $0 + 1 } ?? 0).first?.at ?? answer.since
     }
 
-    package func verdictChanges(since: Timestamp) -> [Change] {
-        Self.changes(in: verdicts.map { ($0.at, $0.verdict.name) }, since: since)
+    // MARK: Changes
+
+    /// The times of the checks whose changes belong to a period. For several questions, it goes by the last answer to any.
+    package func times(in period: ChangePeriod, for questions: [Question], on platform: Platform) -> Range<Timestamp> {
+        let endless = Timestamp(milliseconds: .max)
+        guard case .between(let previous, let last) = period else { return period.start..<endless }
+        var first: Timestamp = .never
+        var end: Timestamp = .never
+        for question in questions {
+            let times: [Timestamp] = checks.filter { $0.check.question == question }.map(\.check.at)
+            let known: Timestamp = min(previous.answerTime(among: times, on: platform) ?? endless, last.startedAt)
+            first = max(first, known.next)
+            end = max(end, last.answerTime(among: times, on: platform)?.next ?? endless)
+        }
+        return first..<max(first, end)
     }
 
-    package func nameChanges(since: Timestamp) -> [Change] {
-        Self.changes(in: checks.compactMap { _, check in check.name.map { (check.at, $0.folded) } }, since: since)
+    package func firstCheck(in times: Range<Timestamp>) -> Timestamp? {
+        checks.map(\.check.at).first { times.contains($0) }
     }
 
-    private static func changes(in values: [(at: Timestamp, text: String)], since: Timestamp) -> [Change] {
-        zip(values, values.dropFirst()).filter { $1.at >= since && $0.text != $1.text }
+    package var verdictChanges: [Change] { Self.changes(in: verdicts.map { ($0.at, $0.verdict.name) }) }
+
+    package var nameChanges: [Change] {
+        Self.changes(in: checks.compactMap { _, check in check.name.map { (check.at, $0.folded) } })
+    }
+
+    private static func changes(in values: [(at: Timestamp, text: String)]) -> [Change] {
+        zip(values, values.dropFirst()).filter { $0.text != $1.text }
             .map { Change(at: $1.at, from: $0.text, to: $1.text) }
     }
 
@@ -98,11 +167,17 @@ package struct AccountHistory: Sendable {
         return all.count - start < 2 || all.last?.check.at ?? since < since ? [] : Array(all[start...])
     }
 
-    /// Whether the account was gone or had opted out at the end of a period, as far as the nearest check since its start shows.
-    package func wasAbsent(atEndOf period: ClosedRange<Timestamp>) -> Bool {
-        func distance(_ check: PastCheck) -> Int64 { abs(check.at.milliseconds - period.upperBound.milliseconds) }
-        return checks.map(\.check).filter { $0.at > period.lowerBound && $0.verdict != .unknown && !$0.isAboutName }
-            .min { distance($0) < distance($1) }?.isAbsent ?? false
+    /// Whether the account has entered a list between two readings only because it is back, or has left it because it is gone or has
+    /// opted out. The check that is nearest to a reading says whether it was there.
+    package func explains(_ change: ListChange) -> Bool {
+        let start: Timestamp = change.period.lowerBound
+        let end: Timestamp = change.period.upperBound
+        let candidates: [PastCheck] = presence.filter { change.isListed ? $0.at < end : $0.at > start }
+        func distance(_ check: PastCheck) -> Int64 {
+            abs(check.at.milliseconds - (change.isListed ? start : end).milliseconds)
+        }
+        return candidates.min { distance($0) < distance($1) }?.isAbsent == true
+            || change.isListed && candidates.contains { $0.at > start && $0.isAbsent }
     }
 
     /// Between which lists another account has come into the lists or has left them. A short list shows nobody leaving, and the first list
@@ -112,9 +187,9 @@ package struct AccountHistory: Sendable {
     package static func changes(
         of periods: [(user: Int, periods: ListedPeriods)], in lists: [(user: Int, check: PastCheck)]
     )
-        -> [(period: ClosedRange<Timestamp>, isListed: Bool)]
+        -> [ListChange]
     {
-        var changes: [(period: ClosedRange<Timestamp>, isListed: Bool)] = []
+        var changes: [ListChange] = []
         var last: (at: Timestamp, isListed: Bool)?
         for (user, list) in lists {
             let isListed: Bool = periods.contains { $0.user == user && $0.periods.contains(list.at) }
@@ -124,4 +199,16 @@ package struct AccountHistory: Sendable {
         }
         return changes
     }
+}
+
+extension QuestionAnswer {
+    fileprivate init(_ check: PastCheck) {
+        self.init(verdict: check.verdict, checkedAt: check.at)
+        if check.isAbsent, check.verdict == .protected { flags.insert(.optedOut) }
+        if check.verdict == .skipped { flags.insert(.listSkipped) }
+    }
+}
+
+extension Timestamp {
+    fileprivate var next: Timestamp { Timestamp(milliseconds: milliseconds + 1) }
 }

@@ -182,11 +182,13 @@ final class AccountWork: ShardPart {
         try identities.keep(state, of: alias, for: user.uid)
         datasets.noteChange(ofUser: user.uid)
         if state.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
-            try answers.answer(about: user, to: Question.allCases)?.flags.contains(.optedOut) == true
+            try answers.hasOptedOut(user)
         {
             try datasets.profiles.erase(user.uid)
         }
-        if state.answers.contains(where: { $0.verdict == .skipped }) { datasets.noteDoubt(about: user.uid) }
+        if state.answers.contains(where: { $0.verdict == .skipped }) || context.hasReach && datasets.asksForDetails {
+            datasets.noteDoubt(about: user.uid)
+        }
         if !known.contains(alias) { identities.send(try self.state(of: user), from: user.uid, to: alias) }
     }
 

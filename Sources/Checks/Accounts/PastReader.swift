@@ -4,6 +4,7 @@ struct PastReader: ShardPart {
 
     private var lists: ListSource { ListSource(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
+    private var answers: AnswerReader { AnswerReader(stores: stores) }
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
 
     func answer(_ query: PastQuery) throws -> PastResult {
@@ -52,18 +53,13 @@ struct PastReader: ShardPart {
 
     private func state(of uid: Int64, asOf: Timestamp?) throws -> UserState? {
         guard let user = try users.find(uid: uid), let key = user.name else { return nil }
-        let last: Observation? = try Question.allCases.compactMap {
-            try observations.findings(of: user, on: $0, asOf: asOf).lastDecision { $0.row.verdict != .unknown }
-        }.max { $0.at < $1.at }
+        let last: Observation? = try answers.lastOwnCheck(of: user, asOf: asOf)
         var mention = Mention(name: nil, account: user.account)
         if let (name, at) = try currentName.lastName(of: user, asOf: asOf) {
             (mention.name, mention.at) = (name, at)
         }
-        // At that time nobody had the name. The account that has taken it since was not gone.
-        if asOf != nil, user.marks.contains(.foundID), mention.name == nil, last?.row.verdict == .nonexistent {
-            mention.account = nil
-        }
-        let isAbsent: Bool = last?.row.showsAbsence ?? false
+        if let asOf, try answers.isUnidentified(user, at: asOf) { mention.account = nil }
+        let isAbsent: Bool = last.map { QuestionAnswer(presenceIn: $0).isAbsent } ?? false
         let isNameless: Bool = last.map { $0.at > mention.at && ($0.isByID || isAbsent) } ?? true
         let isRenamedSince: Bool = try identities.aliases(of: user).contains {
             $0.state.mention.at > mention.at && $0.state.mention.name != mention.name
@@ -92,7 +88,7 @@ struct PastReader: ShardPart {
                             at: last.at, question: question, verdict: last.row.verdict,
                             name: user.name(for: observed.name),
                             isWholeList: last.row.list != nil && !last.row.details.isListShort,
-                            isAbsent: last.row.showsAbsence))
+                            isAbsent: QuestionAnswer(presenceIn: last).isAbsent))
                 }
             }
             return found.reversed()
@@ -126,8 +122,4 @@ struct PastReader: ShardPart {
         }
         return (found, nil)
     }
-}
-
-extension ObservationRow {
-    fileprivate var showsAbsence: Bool { [.nonexistent, .suspended].contains(verdict) || details.isOptedOut }
 }

@@ -200,7 +200,7 @@ extension ShardMachine {
             try parts.purge()
             try home.purge()
             try parts.datasets.purge()
-            parts.datasetPasses.beginDue()
+            try parts.datasetPasses.beginDue()
             return .done
         case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
         case .outboxDelivered(let target, let through):

@@ -121,9 +121,14 @@ struct DatasetCalls: ShardPart {
             guard context.hasJobs else { return answered }
             if part.detailsSince != nil, answer.showsProfile {
                 answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
+                // The check of an alias renews the answers, and not this profile.
+                if !answered.profile.isEmpty, let savedAt = try datasets.profiles.savedAt(user.uid) {
+                    answered.answer?.checkedAt = answer.checkedAt.map { min($0, savedAt) }
+                }
             }
-            answered.users =
-                try [UserAddress(shard: context.shard, uid: user.uid)] + identities.aliases(of: user).map(\.address)
+            let aliases: [UserAddress] =
+                try answer.user.accountID == nil ? [] : identities.aliases(of: user).map(\.address)
+            answered.users = [UserAddress(shard: context.shard, uid: user.uid)] + aliases
             // Only the latest ties are kept, so the past has none.
             if asOf == nil { try reach.complete(&answered, of: user, in: part) }
         }

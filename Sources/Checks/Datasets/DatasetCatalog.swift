@@ -64,7 +64,12 @@ final class DatasetCatalog {
             guard replacing else { throw CheckRefusal.datasetExists }
             try sql.run("DELETE FROM dataset_catalog WHERE id = ?", previous.id)
             record.hasNotes = previous.hasNotes
+            if var terms = previous.terms {
+                noteChecks(in: &terms)
+                record.terms?.timeline = terms.timeline
+            }
         }
+        if context.hasReach { record.terms?.noteChecks(scheduledAt: nil) }
         record.createdAt = context.now
         try sql.run(
             "UPDATE dataset_catalog SET name = ?, touched = NULL, replaced = ?, record = ? WHERE id = ?",
@@ -76,7 +81,9 @@ final class DatasetCatalog {
     func change(_ name: DatasetName, by change: DatasetChange) throws -> (DatasetID, DatasetTerms) {
         guard var record = try record(named: name) else { throw CheckRefusal.unknownDataset }
         var terms: DatasetTerms = record.terms ?? DatasetTerms(takingOver: record.questions)
+        noteChecks(in: &terms)
         terms.apply(change, at: context.now)
+        noteChecks(in: &terms)
         (record.terms, record.questions) = (terms, terms.questions)
         try save(record)
         return (record.id, terms)
@@ -91,6 +98,17 @@ final class DatasetCatalog {
 
     func save(_ record: DatasetRecord) throws {
         try sql.run("UPDATE dataset_catalog SET record = ? WHERE id = ?", record.encoded(), record.id)
+    }
+
+    /// Notes that a period of a dataset's schedule has begun. Only the catalog's shard has the record.
+    func noteScheduledCheck(of id: DatasetID, at start: Timestamp, after previous: Timestamp?) throws {
+        guard context.hasReach, var record = try record(id) else { return }
+        for time in [previous, start] { record.terms?.noteChecks(scheduledAt: time) }
+        try save(record)
+    }
+
+    private func noteChecks(in terms: inout DatasetTerms) {
+        if context.hasReach { terms.noteChecks(scheduledAt: terms.lastScheduled(at: context.now)) }
     }
 
     /// Returns `nil` if the upload was published.

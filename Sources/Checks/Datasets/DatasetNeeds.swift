@@ -6,6 +6,7 @@ struct DatasetNeeds: ShardPart {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
+    private var answers: AnswerReader { AnswerReader(stores: stores) }
     private var currentName: CurrentName { CurrentName(stores: stores) }
 
     func service(for question: Question, about user: UserRow) -> Service? {
@@ -31,6 +32,18 @@ struct DatasetNeeds: ShardPart {
                 && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
             || question == part.questions.first && service.platform == .bluesky
                 && GroupMembers(stores: stores).needsCheck(user.uid, after: last, in: part)
+            || isBackWithoutProfile(user, after: last, to: question, in: part)
+    }
+
+    /// Whether an alias has found the account since its profile was erased. The check of an alias brings the user no new one.
+    private func isBackWithoutProfile(
+        _ user: UserRow, after result: Observation, to question: Question, in part: DatasetPart
+    ) throws -> Bool {
+        guard context.hasReach, user.marks.contains(.aliases), part.detailsSince != nil,
+            question == part.questions.first, try datasets.profiles.profile(of: user.uid) == nil,
+            let last = try answers.lastCheck(of: user)
+        else { return false }
+        return !last.isAbsent && last.checkedAt ?? .never > result.at
     }
 
     /// Every result can bring a profile. A dataset that lacks one asks its first question again.
@@ -97,8 +110,12 @@ struct DatasetNeeds: ShardPart {
             context.hasJobs && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
         let row: RowUser? = isUnusual ? try datasets.tables.rowUser(firstRow, of: part.id) : nil
         if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
+        let read: [Question: Findings] = try part.questions.reduce(into: [:]) {
+            $0[$1] = try observations.findings(of: user, on: $1)
+        }
+        let lastCheck: QuestionAnswer? = try context.hasReach ? answers.lastCheck(of: user, read: read) : nil
         for question in part.questions {
-            let findings: Findings = try observations.findings(of: user, on: question)
+            let findings: Findings = read[question] ?? Findings()
             // An earlier answer may be all that the dataset needs, whatever becomes of a check for another dataset.
             let isOrdered: Bool =
                 user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
@@ -106,8 +123,13 @@ struct DatasetNeeds: ShardPart {
                 standing.note(findings, for: question, inDetail: context.hasJobs)
             }
             guard row?.binding != .unbound else { continue }
-            let newer: QuestionAnswer? = try identities.aliasAnswer(
+            var newer: QuestionAnswer? = try identities.aliasAnswer(
                 about: user, to: question, after: findings.decision?.at)
+            if let lastCheck, lastCheck.isAbsent,
+                let answer = newer ?? findings.decision.map(QuestionAnswer.init(presenceIn:))
+            {
+                newer = lastCheck.absence(replacing: answer) ?? newer
+            }
             if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
             guard context.hasJobs else { continue }
             if let at = newer?.checkedAt ?? findings.decision?.at, at < part.terms?.asked(question) ?? at,

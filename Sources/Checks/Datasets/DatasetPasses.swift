@@ -56,9 +56,10 @@ struct DatasetPasses: ShardPart {
     var nextPeriod: Timestamp? { datasets.wholeParts.compactMap(\.nextPeriod).min() }
 
     /// Begins the rechecks that are due. Periods that have passed while the cluster was off make one recheck.
-    func beginDue() {
+    func beginDue() throws {
         for var part in datasets.wholeParts where part.nextPeriod.map({ $0 <= context.now }) == true {
             guard let period = part.terms?.period(at: context.now) else { continue }
+            try datasets.catalog.noteScheduledCheck(of: part.id, at: period.lowerBound, after: part.scheduledAt)
             part.makeStale(upTo: period.lowerBound)
             (part.scheduledAt, part.nextPeriod) = (period.lowerBound, period.upperBound)
             begin(in: part)

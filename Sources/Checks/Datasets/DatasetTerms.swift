@@ -56,6 +56,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     package internal(set) var group: DatasetGroup?
     /// The version of the dataset that this one has replaced, if that had senders.
     private(set) var predecessor: DatasetID?
+    package internal(set) var timeline: DatasetTimeline?
 
     /// The terms of a new dataset.
     package init(_ change: DatasetChange, at now: Timestamp) { apply(change, at: now) }
@@ -134,9 +135,21 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
     package func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
 
+    /// Since when the dataset, or an earlier version of it, asks the question; `nil` if that is not known.
+    package func firstAsked(_ question: Question) -> Timestamp? {
+        timeline?.firstAsked(question) ?? (version == 1 ? asked(question) : nil)
+    }
+
+    /// Brings the timeline up to date, before and after a change. It needs state version 9.
+    mutating func noteChecks(scheduledAt: Timestamp?) {
+        var updated: DatasetTimeline = timeline ?? DatasetTimeline()
+        updated.note(self, scheduledAt: scheduledAt)
+        timeline = updated
+    }
+
     /// `nil` if no answer is too old. That is the default where a look-up costs money.
     package func maxAgeSeconds(on platform: Platform) -> Int? {
-        settings.maxAgeSeconds ?? (platform.definition.terms.centsPerUser > 0 ? nil : CommonLimits.datasetMaxAgeSeconds)
+        settings.maxAgeSeconds ?? platform.usualMaxAgeSeconds
     }
 
     /// The default is the service's limit where lists cost money, or where an operator has changed it.
@@ -171,6 +184,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         terms.senders = try coder.field(7, \.senders)
         terms.group = try coder.field(8, \.group)
         terms.predecessor = try coder.field(9, \.predecessor)
+        terms.timeline = try coder.field(10, \.timeline)
         return terms
     }
 }

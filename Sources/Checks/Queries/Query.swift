@@ -49,6 +49,8 @@ package indirect enum Query: Hashable, Sendable, Numbered {
     /// Events for `target` after number `after`.
     case outbox(target: ShardID, after: UInt64, limit: Int)
     case statistics
+    /// The index of the last applied entry. While it stays the same, so does every answer.
+    case appliedIndex
     case digest
 
     private enum Tag: UInt8, CaseTag {
@@ -56,7 +58,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case mayRegister = 8, mayUnregister = 9, lease = 20, leaseAsGranted = 21, leases = 22, users = 23
         case user = 24, events = 25, counts = 26, export = 27, mayRenew = 28, mayReport = 29, outbox = 40
         case statistics = 41, digest = 42, relations = 60, audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130
+        case past = 130, appliedIndex = 131
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -104,6 +106,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .past(let query): writer.value(Tag.past, query)
         case .audit(let query): writer.value(Tag.audit, query)
         case .outbox(let target, let after, let limit): writer.message(Tag.outbox, target, after, limit)
+        case .appliedIndex: writer.message(Tag.appliedIndex)
         case .statistics: writer.message(Tag.statistics)
         case .digest: writer.message(Tag.digest)
         }
@@ -141,6 +144,7 @@ package indirect enum Query: Hashable, Sendable, Numbered {
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
         case .outbox: self = try .outbox(target: payload.field(1), after: payload.field(2), limit: payload.field(3))
+        case .appliedIndex: self = .appliedIndex
         case .statistics: self = .statistics
         case .digest: self = .digest
         }
@@ -178,6 +182,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
     case audit(AuditResult)
     case outbox(first: UInt64, events: [OutboxEvent])
     case statistics(ShardStatistics)
+    case appliedIndex(UInt64)
     case digest([UInt8])
 
     private enum Tag: UInt8, CaseTag {
@@ -185,7 +190,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case openWork = 8, registration = 9, lease = 20, leases = 21, users = 22, user = 23, events = 24
         case counts = 25, export = 26, mayReport = 27, outbox = 40, statistics = 41, digest = 42, relations = 60
         case audit = 80, dataset = 90, job = 100, account = 110
-        case past = 130
+        case past = 130, appliedIndex = 131
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -218,6 +223,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
                 $0.field(1, first)
                 $0.repeated(2, events)
             }
+        case .appliedIndex(let index): writer.value(Tag.appliedIndex, index)
         case .statistics(let statistics): writer.value(Tag.statistics, statistics)
         case .digest(let digest): writer.value(Tag.digest, digest)
         }
@@ -250,6 +256,7 @@ package indirect enum QueryResult: Hashable, Sendable, Numbered {
         case .account: self = try .account(payload.value())
         case .past: self = try .past(payload.value())
         case .outbox: self = try .outbox(first: payload.field(1), events: payload.repeated(2))
+        case .appliedIndex: self = try .appliedIndex(payload.value())
         case .statistics: self = try .statistics(payload.value())
         case .digest: self = try .digest(payload.value())
         }
@@ -265,6 +272,7 @@ extension Query {
         case .user(let name, _), .events(let name, _): .users([name])
         case .dataset(let query): query.needs
         case .past(let query): query.needs
+        case .appliedIndex: Needs(version: StateVersion.reach)
         case .job: Needs(version: StateVersion.longHistories)
         case .account: Needs(version: StateVersion.accounts)
         case .audit(.origin(let name, let service, _)) where name.isID: .users([name], service: service)
@@ -321,6 +329,7 @@ extension ShardMachine {
             let found = try channels.events(target, after: after, limit: limit)
             return .outbox(first: found.first, events: found.events.fittingOneEntry)
         case .audit(let query): return try answer(query)
+        case .appliedIndex: return .appliedIndex(appliedIndex)
         case .statistics:
             var statistics = try parts.statisticsReader.statistics()
             statistics.clients = try home.clientCounts()

@@ -104,19 +104,12 @@ struct FollowReader {
         let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
         if cursor.list == 0 {
             // In the cluster's graph, a list that can no longer be read stays as it was last seen, but it ends with its
-            // account. A dataset has what a new check would find.
+            // account. A dataset has what a new check would find, and its rows say whether an alias has found something newer.
             let latest = try findings.lastDecision {
                 filter.dataset == nil
                     ? $0.row.list != nil || $0.row.verdict == .nonexistent : $0.row.verdict != .unknown
             }
             guard let latest, let list = latest.row.list else { return true }
-            if filter.dataset != nil,
-                let newer = try source.nameObservations.aliasAnswer(
-                    about: history.user, from: service, after: latest.at),
-                newer.length == nil, newer.verdict != .unknown, filter.asOf.map({ newer.checkedAt ?? $0 <= $0 }) ?? true
-            {
-                return true
-            }
             (cursor.list, cursor.at) = (list.number, latest.at)
         }
         // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
@@ -161,7 +154,8 @@ struct FollowReader {
         for other in try history.accounts(in: entry, of: source.graph)
         where try history.isRelated(to: other, while: cursor.list) {
             var mention: Mention = Mention(name: nil, account: other.account)
-            if let (name, list) = try history.name(of: other, upTo: cursor.list) {
+            // The list 0 stands for a reverted or a later one, whose name serves only where there is no id.
+            if let (name, list) = try history.name(of: other, upTo: cursor.list), list > 0 || other.account == nil {
                 mention.name = name
                 mention.at = try list == cursor.list ? cursor.at : history.start(of: list) ?? mention.at
             }

@@ -17,6 +17,8 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     /// The lengths of the lists that were read.
     package var followings: Int?
     package var followers: Int?
+    /// For an earlier time: the lists that an alias had read last, whose lengths are not known. A node adds them, so they are not encoded.
+    var listsOfAliases: Set<Question> = []
     /// The oldest of the last checks for the questions.
     package var checkedAt: Timestamp?
     package var flags: Set<AnswerFlag> = []
@@ -40,15 +42,13 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
         return answer
     }
 
-    mutating func take(_ part: QuestionAnswer, to question: Question, besideDM: Bool) {
-        flags.formUnion(part.flags)
-        checkedAt = [checkedAt, part.checkedAt].compactMap(\.self).min()
+    /// Whether the account's list counts in the dataset.
+    package func hasList(_ question: Question) -> Bool {
         switch question {
-        case .dm: (verdict, since, previousVerdict) = (part.verdict, part.since, part.previousVerdict)
-        case .followings: followings = part.length
-        case .followers: followers = part.length
+        case .dm: false
+        case .followings: followings != nil || listsOfAliases.contains(question)
+        case .followers: followers != nil || listsOfAliases.contains(question)
         }
-        if !besideDM, let word = part.verdict.flatMap({ AnswerFlag(rawValue: $0.name) }) { flags.insert(word) }
     }
 }
 
@@ -96,10 +96,7 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
 extension [QuestionAnswer] {
     /// The last answer that counts, if it was found after `time`.
     func newest(after time: Timestamp?) -> QuestionAnswer? {
-        let never: Timestamp = Timestamp(milliseconds: 0)
-        return filter {
-            $0.checkedAt ?? never > time ?? never && $0.flags.isDisjoint(with: [.unconfirmed, .conditional])
-        }
-        .max { $0.checkedAt ?? never < $1.checkedAt ?? never }
+        filter { $0.checkedAt ?? .never > time ?? .never && $0.flags.isDisjoint(with: [.unconfirmed, .conditional]) }
+            .max { $0.checkedAt ?? .never < $1.checkedAt ?? .never }
     }
 }

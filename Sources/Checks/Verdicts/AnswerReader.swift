@@ -2,8 +2,6 @@ import Coding
 
 /// Answers questions about accounts from what clients have found.
 struct AnswerReader: ShardPart {
-    private static let never: Timestamp = Timestamp(milliseconds: 0)
-
     let stores: Stores
 
     private var currentName: CurrentName { CurrentName(stores: stores) }
@@ -18,11 +16,12 @@ struct AnswerReader: ShardPart {
     {
         guard let reference = user.reference else { return nil }
         var answer = AccountAnswer(user: reference)
-        let aliases: [AliasState] = try asOf == nil ? identities.aliases(of: user).map(\.state) : []
+        var state = AccountState()
+        var read: [Question: Findings] = [:]
         /// The user's own last result.
         var last: Observation?
         /// When a check last found it under its own name.
-        var seenAt: Timestamp = Self.never
+        var seenAt: Timestamp = .never
         for question in questions {
             let findings: Findings = try observations.findings(of: user, on: question, asOf: asOf)
             if let shown = findings.shown {
@@ -36,21 +35,70 @@ struct AnswerReader: ShardPart {
                     try answer.user.accountID ?? shown.row.account
                     ?? findings.lastDecision { $0.row.account != nil }?.row.account
             }
-            let own: QuestionAnswer = try self.answer(to: question, about: user, findings)
-            answer.take(
-                aliases.compactMap { $0.answers.dropFirst(question.number).first }.reduce(own) { $0.orNewer($1) },
-                to: question,
-                besideDM: questions.contains(.dm))
+            read[question] = findings
+            state.answers[question] =
+                try asOf == nil
+                ? latestAnswer(to: question, about: user, findings) : self.answer(to: question, about: user, findings)
         }
+        state.lastCheck = try lastCheck(of: user, asOf: asOf, read: read)
+        state.fill(&answer)
         answer.mention = try currentName.mention(of: user, asOf: asOf, orSeenAt: seenAt)
+        if let asOf, written?.isID != true, try isUnidentified(user, at: asOf) {
+            answer.user.accountID = nil
+            answer.mention = Mention(name: written ?? user.ownName, account: nil)
+        }
         answer.mention.account = answer.user.accountID
         // A client that asks by id has said so if the account has no name now. An older one says nothing.
         let isNameless: Bool = last.map { $0.isByID && $0.row.foundName == nil && $0.at > answer.mention.at } ?? false
-        if answer.mention.at > Self.never, !isNameless { answer.currentName = answer.mention.name }
+        if answer.mention.at > .never, !isNameless { answer.currentName = answer.mention.name }
         if let name = written ?? user.ownName, !name.isID, answer.currentName ?? name != name {
             answer.flags.insert(.renamed)
         }
         return answer
+    }
+
+    /// The last check, for any question, that has shown whether the account is there. Aliases count only for the present.
+    ///
+    /// - Parameter read: the findings that the caller has already.
+    func lastCheck(of user: UserRow, asOf: Timestamp? = nil, read: [Question: Findings] = [:]) throws -> QuestionAnswer?
+    {
+        let aliases: [QuestionAnswer] = try asOf == nil ? identities.aliases(of: user).flatMap(\.state.answers) : []
+        let own: QuestionAnswer? = try lastOwnCheck(of: user, asOf: asOf, read: read).map { .init(presenceIn: $0) }
+        return aliases.filter { $0.verdict != .unknown }.newest(after: own?.checkedAt) ?? own
+    }
+
+    func lastOwnCheck(of user: UserRow, asOf: Timestamp?, read: [Question: Findings] = [:]) throws -> Observation? {
+        try Question.allCases.compactMap { question -> Observation? in
+            guard let platform = user.name?.platform, queues.counts[question.service(on: platform)] != nil else {
+                return nil
+            }
+            return try (read[question] ?? observations.findings(of: user, on: question, asOf: asOf))
+                .lastDecision { $0.row.verdict != .unknown }
+        }.max { $0.at < $1.at }
+    }
+
+    /// Whether the user was only a name at that time. The account that a later check found under it may have had another name then.
+    func isUnidentified(_ user: UserRow, at time: Timestamp) throws -> Bool {
+        try user.marks.contains(.foundID)
+            && Question.allCases.allSatisfy {
+                try observations.findings(of: user, on: $0, asOf: time).lastDecision {
+                    ![.nonexistent, .unknown].contains($0.row.verdict)
+                }
+                    == nil
+            }
+    }
+
+    /// Whether the last answer to any question, also that of an alias, says that the account has opted out.
+    func hasOptedOut(_ user: UserRow) throws -> Bool {
+        try Question.allCases.contains {
+            try latestAnswer(to: $0, about: user, observations.findings(of: user, on: $0)).flags.contains(.optedOut)
+        }
+    }
+
+    private func latestAnswer(to question: Question, about user: UserRow, _ findings: Findings) throws -> QuestionAnswer
+    {
+        try identities.aliases(of: user).compactMap { $0.state.answers.dropFirst(question.number).first }
+            .reduce(answer(to: question, about: user, findings)) { $0.orNewer($1) }
     }
 
     /// What the user's own checks say.

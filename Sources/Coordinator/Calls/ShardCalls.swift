@@ -184,6 +184,15 @@ extension QueryCall {
         }
     }
 
+    /// The last applied entry of each shard.
+    package static func appliedIndexes() -> Self where Answer == [UInt64] {
+        Self(ofAll: .appliedIndex) {
+            if case .appliedIndex(let index) = $0 { index } else { nil }
+        } sum: { (indexes: [UInt64], _) in
+            indexes
+        }
+    }
+
     /// One reading of the counts. ``CountsCall`` also waits for discovery.
     package static func counts(of service: ServiceName) -> Self where Answer == ShardCounts {
         Self(ofAll: .counts(service)) {

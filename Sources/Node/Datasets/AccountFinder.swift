@@ -11,6 +11,14 @@ struct AccountFinder: Sendable {
         var kept: UserAddress?
     }
 
+    /// What the checks of all users with one id have last found.
+    struct Account: Sendable {
+        let users: [UserAddress]
+        let mention: Mention
+        /// The time of the last check, if that found it gone or opted out.
+        let absentAt: Timestamp?
+    }
+
     let access: DatasetAccess
 
     /// Waits for the pointers that are on their way between shards, so that what was just checked is found.
@@ -38,15 +46,20 @@ struct AccountFinder: Sendable {
         return found
     }
 
-    /// For each account, the time of its last check if that found it gone or opted out.
-    func absences(of accounts: [AccountID], asOf: Timestamp? = nil) async throws -> [Timestamp?] {
-        try await zip(accounts, find(accounts.map { ScreenName(id: $0) }, asOf: asOf)).map { account, found in
-            let checked: [UserState] = found.users.map(\.state).filter {
-                $0.mention.account == account && $0.checkedAt != nil
+    /// Leaves out the accounts that have no user.
+    func accounts(_ ids: [AccountID], asOf: Timestamp? = nil) async throws -> [AccountID: Account] {
+        var accounts: [AccountID: Account] = [:]
+        for (id, found) in try await zip(ids, find(ids.map { ScreenName(id: $0) }, asOf: asOf)) {
+            let users: [(address: UserAddress, state: UserState)] = found.users.filter {
+                $0.state.mention.account == id
             }
-            let last: UserState? = checked.max { $0.checkedAt ?? $0.mention.at < $1.checkedAt ?? $1.mention.at }
-            return last?.isAbsent == true ? last?.checkedAt : nil
+            guard let mention = users.map(\.state.mention).max(by: { $0.at < $1.at }),
+                let last = users.map(\.state).max(by: { $0.checkedAt ?? .never < $1.checkedAt ?? .never })
+            else { continue }
+            accounts[id] = Account(
+                users: users.map(\.address), mention: mention, absentAt: last.isAbsent ? last.checkedAt : nil)
         }
+        return accounts
     }
 
     /// The history of each account, given as its users, as far as it shows the changes since a time.
@@ -63,14 +76,6 @@ struct AccountFinder: Sendable {
         [PastCheck]]
     {
         try await read(users, \.checks) { .checks(uids: $0, since: since, asOf: asOf) }
-    }
-
-    func histories(ofAccounts accounts: [AccountID], since: Timestamp) async throws -> [AccountHistory] {
-        let users: [[UserAddress]] = try await zip(accounts, find(accounts.map { ScreenName(id: $0) })).map {
-            account, found in
-            found.users.filter { $0.state.mention.account == account }.map(\.address)
-        }
-        return try await histories(of: users, since: since)
     }
 
     /// Asks each user's shard. An answer may end after some of the users, and the others are then asked again.

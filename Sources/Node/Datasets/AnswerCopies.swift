@@ -3,14 +3,15 @@ import Coordinator
 
 /// Keeps the copies of the answer tables that were viewed last, for as long as they are true.
 ///
-/// A copy is read again when the dataset's counts or the cluster's results have changed. There is one exception. While a large
+/// A copy is read again when any shard has applied an entry, so nothing that changes a table has to tell the copies. There is one exception. While a large
 /// dataset is being checked, no copy would ever be used twice. It then serves for a while, and says since when it is behind.
 actor AnswerCopies {
     /// What changes when an answer table does.
     private struct State: Equatable {
         let record: DatasetRecord
         let progress: DatasetProgress
-        let results: UInt64
+        /// `nil` during an upgrade, while the shards cannot say it.
+        let appliedIndexes: [UInt64]?
     }
 
     private struct Entry {
@@ -38,9 +39,11 @@ actor AnswerCopies {
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now
-        let state = State(record: record, progress: progress, results: try await access.acceptedResults())
+        let canTell: Bool = try await access.run(RegistryReadCall()).stateVersion >= StateVersion.reach
+        let indexes: [UInt64]? = canTell ? try await access.run(QueryCall.appliedIndexes()) : nil
+        let state = State(record: record, progress: progress, appliedIndexes: indexes)
         func isPresent(_ entry: Entry) -> Bool {
-            entry.state == state || entry.state.record == record && entry.begun > askedAt
+            canTell && entry.state == state || entry.state.record == record && entry.begun > askedAt
         }
         while true {
             if let entry = entries.first(where: { isPresent($0) || mayBeBehind && Self.isRecentEnough($0, for: state) })

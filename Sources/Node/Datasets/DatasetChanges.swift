@@ -1,23 +1,38 @@
 import Checks
-import Coding
 import ShardStore
 import Tables
 
-/// Writes what the checks since a time have found changed about a dataset's accounts, in the order of time.
+/// Writes what the checks of a period have found changed about a dataset's accounts, in the order of time. Accounts have the names
+/// that they have in the present graph.
 ///
 /// For `follow` and `unfollow`, `account` is the one whose list has shown it, `from` is the follower and `to` the followed. An
-/// account that is gone or has opted out leaves all lists, which is no unfollow.
+/// account that is gone or has opted out leaves all lists, which is no unfollow, and its return is no follow.
 struct DatasetChanges: Sendable {
-    static let headings: [String] = ["at", "account", "change", "from", "to"]
+    static let headings: [String] = ["at", "account", "change", "from", "to", "accountID"]
+
+    /// An account of the dataset, with its number in the ``AccountDirectory``.
+    private struct Member {
+        let number: Int
+        let platform: Platform
+        let row: AnswerRow
+    }
+
+    private typealias ListChange = (other: Mention, change: AccountHistory.ListChange)
 
     private let record: DatasetRecord
-    private let since: Timestamp
+    private let period: ChangePeriod
     private let finder: AccountFinder
 
-    init(of record: DatasetRecord, since: Timestamp, with access: DatasetAccess) {
+    /// - Parameter since: `nil` for the changes between the dataset's last two checks. If only one is known, it is the start of that.
+    init(of record: DatasetRecord, since: Timestamp?, with access: DatasetAccess) async throws {
         self.record = record
-        self.since = since
         finder = AccountFinder(access: access)
+        let lastRecheck: Timestamp? = record.lastRecheck(try await access.figures(of: record))
+        let checks: [DatasetCheck] = record.terms?.timeline?.checks ?? []
+        period =
+            since == nil && checks.count == 2
+            ? .between(checks[0], checks[1])
+            : .since(since ?? checks.last?.startedAt ?? lastRecheck ?? record.createdAt)
     }
 
     func write(_ format: TableFormat, to write: ([UInt8]) async throws -> Void) async throws {
@@ -26,124 +41,171 @@ struct DatasetChanges: Sendable {
         try await finder.catchUp()
         var rows = DatasetRows(of: record, with: finder.access)
         while let page = try await rows.next() {
-            let accounts: [(mention: Mention, users: [UserAddress])] = try page.compactMap { _, row in
-                guard let mention = row.answer?.mention, !row.users.isEmpty, try changes.isNew(mention.key) else {
-                    return nil
-                }
-                for change in row.privateChanges where change.at >= since {
-                    try changes.add([mention.label, change.change, change.from, change.to], at: change.at)
-                }
-                return (mention, row.users)
+            var members: [Member] = []
+            for (_, row) in page {
+                guard let answer = row.answer else { continue }
+                let number: Int = try changes.directory.add(answer)
+                guard !row.users.isEmpty, try changes.isFirstRow(of: number) else { continue }
+                members.append(Member(number: number, platform: answer.user.screenName.platform, row: row))
             }
-            for (account, history) in try await zip(accounts, finder.histories(of: accounts.map(\.users), since: since))
-            {
-                let verdicts: [AccountHistory.Change] =
-                    record.questions.contains(.dm) ? history.verdictChanges(since: since) : []
-                for (kind, found) in [("verdict", verdicts), ("name", history.nameChanges(since: since))] {
-                    for change in found {
-                        try changes.add([account.mention.label, kind, change.from, change.to], at: change.at)
-                    }
-                }
-                for question in record.questions where question != .dm {
-                    try await addFollows(of: account.mention, account.users, history, question, to: changes)
-                }
-            }
+            let histories: [AccountHistory] = try await finder.histories(
+                of: members.map(\.row.users), since: period.start)
+            for (member, history) in zip(members, histories) { try await addChanges(of: member, history, to: changes) }
         }
+        if !changes.isEmpty { try await addListedNames(to: changes.directory) }
+        try await changes.resolve()
         let writer = try TableWriter(format, headings: Self.headings, scratchFolder: scratch)
         while let rows = try changes.next() { try await write(writer.add(rows.map { $0.map { Cell($0) } })) }
         try await writer.finish(write)
     }
 
-    private func addFollows(
-        of owner: Mention, _ users: [UserAddress], _ history: AccountHistory, _ question: Question,
-        to changes: SortedChanges
-    ) async throws {
-        let lists: [(user: Int, check: PastCheck)] = history.lists(for: question, since: since)
-        guard let first = lists.first else { return }
+    private func addChanges(of member: Member, _ history: AccountHistory, to changes: SortedChanges) async throws {
+        func times(for questions: [Question]) -> Range<Timestamp> {
+            history.times(in: period, for: questions, on: member.platform)
+        }
+        func add(_ kind: String, _ found: [AccountHistory.Change], within times: Range<Timestamp>) throws {
+            for change in found where times.contains(change.at) {
+                try changes.add(kind, of: member.number, from: change.from, to: change.to, at: change.at)
+            }
+        }
+        if record.questions.contains(.dm) { try add("verdict", history.verdictChanges, within: times(for: [.dm])) }
+        try add("name", history.nameChanges, within: times(for: record.questions))
+        // These have no check of their own. The dataset's last check causes them, or an earlier one of another dataset.
+        let firstCheck: Timestamp = history.firstCheck(in: times(for: record.questions)) ?? period.lastStart
+        for change in member.row.privateChanges where change.at >= min(firstCheck, period.lastStart) {
+            try changes.add(change.change, of: member.number, from: change.from, to: change.to, at: change.at)
+        }
+        for question in record.questions where question != .dm {
+            let found: [ListChange] = try await listChanges(of: member, history, question, times(for: [question]))
+            try await addFollows(
+                found.filter { !$0.change.isListed || !history.explains($0.change) }, of: member, question, to: changes)
+        }
+    }
+
+    /// Who has entered or left the member's list.
+    private func listChanges(
+        of member: Member, _ history: AccountHistory, _ question: Question, _ times: Range<Timestamp>
+    ) async throws -> [ListChange] {
+        let lists: [(user: Int, check: PastCheck)] = history.lists(for: question, since: times.lowerBound)
+        guard let first = lists.first else { return [] }
         let readers: [Int] = Set(lists.map(\.user)).sorted()
         var listed: [String: [(user: Int, periods: ListedPeriods)]] = [:]
         for user in readers {
             var next: Int? = 0
             while let chunk = next {
                 let query: PastQuery = .periods(
-                    uid: users[user].uid, question, after: first.check.at, onlyChanged: readers.count == 1,
+                    uid: member.row.users[user].uid, question, after: first.check.at, onlyChanged: readers.count == 1,
                     fromChunk: chunk)
-                let page: PastResult = try await finder.past(query, of: users[user].shard)
+                let page: PastResult = try await finder.past(query, of: member.row.users[user].shard)
                 for entry in page.periods { listed[entry.other.key, default: []].append((user, entry)) }
                 next = page.next
             }
         }
-        let found: [(other: Mention, period: ClosedRange<Timestamp>, isListed: Bool)] = listed.sorted {
-            $0.key < $1.key
-        }.flatMap {
-            _, periods in
-            let newest: Mention? = (periods.last { $0.user == lists.last?.user } ?? periods.last)?.periods.other
-            return AccountHistory.changes(of: periods, in: lists).filter { $0.period.upperBound >= since }.compactMap {
-                change in
-                newest.map { ($0, change.period, change.isListed) }
+        return listed.sorted { $0.key < $1.key }.flatMap { _, periods -> [ListChange] in
+            // Its name is that of the last list which had it.
+            let mentions: [Mention] = periods.map { user, entry in
+                let seen: Timestamp? = lists.last { $0.user == user && entry.contains($0.check.at) }?.check.at
+                return Mention(name: entry.other.name, account: entry.other.account, at: seen ?? .never)
             }
-        }
-        let leavers: [AccountID] = Array(Set(found.filter { !$0.isListed }.compactMap(\.other.account)))
-        let pasts: [AccountID: AccountHistory] = try await Dictionary(
-            uniqueKeysWithValues: zip(leavers, finder.histories(ofAccounts: leavers, since: first.check.at)))
-        for (other, period, isListed) in found {
-            guard isListed || other.account.flatMap({ pasts[$0] })?.wasAbsent(atEndOf: period) != true else { continue }
-            let (from, to) = question == .followings ? (owner, other) : (other, owner)
-            try changes.add(
-                [owner.label, isListed ? "follow" : "unfollow", from.label, to.label], at: period.upperBound,
-                pair: "\(from.key) \(to.key)")
+            guard let other = mentions.max(by: { $0.at < $1.at }) else { return [] }
+            return AccountHistory.changes(of: periods, in: lists).filter { times.contains($0.period.upperBound) }
+                .map { (other, $0) }
         }
     }
-}
 
-extension Mention {
-    fileprivate var label: String { name?.folded ?? key }
-    /// The same for all mentions of an account.
-    fileprivate var key: String { account.map { ScreenName(id: $0).folded } ?? name?.folded ?? "" }
+    /// Adds the changes of a list, unless the other account has only gone or come back.
+    private func addFollows(_ found: [ListChange], of member: Member, _ question: Question, to changes: SortedChanges)
+        async throws
+    {
+        guard let start = found.map(\.change.period.lowerBound).min() else { return }
+        let others: [(key: AccountID, value: AccountFinder.Account)] = try await Array(
+            finder.accounts(Array(Set(found.compactMap(\.other.account)))))
+        let histories: [AccountID: AccountHistory] = try await Dictionary(
+            uniqueKeysWithValues: zip(others.map(\.key), finder.histories(of: others.map(\.value.users), since: start)))
+        for (_, other) in others { try changes.directory.add(other.mention) }
+        for (other, change) in found where other.account.flatMap({ histories[$0] })?.explains(change) != true {
+            let number: Int = try changes.directory.add(other)
+            try changes.add(
+                change.isListed ? "follow" : "unfollow", of: member.number,
+                between: question == .followings ? (member.number, number) : (number, member.number),
+                at: change.period.upperBound)
+        }
+    }
+
+    /// Any of the dataset's lists may show an account's new name, or a name's new owner.
+    private func addListedNames(to directory: AccountDirectory) async throws {
+        guard record.questions != [.dm] else { return }
+        try await finder.access.readAll(.follows(FollowFilter(dataset: record.id)), pageSize: FollowGraph.piecesPerPage)
+        {
+            for entry in $0.flatMap({ $0.entries + $0.carried }) { try directory.add(entry) }
+        }
+    }
 }
 
 /// A temporary database that puts changes into the order of time. A follow that both its accounts' lists show comes once.
 private final class SortedChanges {
-    private static let rowsAtOnce: Int = 2000
-
-    private let sql: StatementCache
+    let directory: AccountDirectory
     private var count: Int = 0
     private var last: (at: Int64, number: Int) = (.min, 0)
 
+    private var sql: StatementCache { directory.sql }
+    var isEmpty: Bool { count == 0 }
+
     init(in folder: String) throws {
-        sql = try .scratch(
+        // A follow gets the labels of `follower` and `followed` as its `old` and `new`.
+        directory = try AccountDirectory(
             in: folder,
             tables: """
-                CREATE TABLE accounts(key TEXT PRIMARY KEY) WITHOUT ROWID;
-                CREATE TABLE changes(at INTEGER, number INTEGER, pair TEXT, kind TEXT, cells BLOB, PRIMARY KEY(at, number))
-                    WITHOUT ROWID;
-                CREATE INDEX changes_pair ON changes(pair, at, number) WHERE pair NOT NULL;
+                CREATE TABLE members(mention INTEGER PRIMARY KEY);
+                CREATE TABLE changes(number INTEGER PRIMARY KEY, at INTEGER, member INTEGER, kind TEXT, old TEXT, new TEXT,
+                    follower INTEGER, followed INTEGER);
+                CREATE INDEX changes_time ON changes(at, number);
+                CREATE INDEX changes_pair ON changes(old, new, at, number) WHERE follower NOT NULL;
                 """)
     }
 
-    /// Whether this is the account's first row.
-    func isNew(_ account: String) throws -> Bool {
-        try sql.run("INSERT OR IGNORE INTO accounts VALUES(?)", account) == 1
+    func isFirstRow(of member: Int) throws -> Bool {
+        try sql.run("INSERT OR IGNORE INTO members VALUES(?)", member) == 1
     }
 
-    /// - Parameter cells: all but the time.
-    func add(_ cells: [String], at: Timestamp, pair: String? = nil) throws {
+    func add(_ kind: String, of member: Int, from old: String, to new: String, at: Timestamp) throws {
         count += 1
         try sql.run(
-            "INSERT INTO changes VALUES(?, ?, ?, ?, ?)", at.milliseconds, count, pair, cells[1], cells.encoded())
+            "INSERT INTO changes VALUES(?, ?, ?, ?, ?, ?, NULL, NULL)", count, at.milliseconds, member, kind, old, new)
+    }
+
+    func add(_ kind: String, of member: Int, between pair: (follower: Int, followed: Int), at: Timestamp) throws {
+        count += 1
+        try sql.run(
+            "INSERT INTO changes VALUES(?, ?, ?, ?, NULL, NULL, ?, ?)", count, at.milliseconds, member, kind,
+            pair.follower, pair.followed)
+    }
+
+    /// Names the accounts, after all changes were added.
+    func resolve() async throws {
+        try await directory.assignLabels()
+        try await directory.run(
+            """
+            UPDATE changes SET old = (SELECT label FROM mentions WHERE id = follower),
+                new = (SELECT label FROM mentions WHERE id = followed)
+            WHERE number BETWEEN ? AND ? AND follower NOT NULL
+            """, upTo: count)
     }
 
     func next() throws -> [[String]]? {
-        let rows: [(at: Int64, number: Int, cells: [UInt8])] = try sql.all(
+        let rows: [(at: Int64, number: Int, cells: [String])] = try sql.all(
             """
-            SELECT at, number, cells FROM changes this WHERE (at, number) > (?, ?) AND kind IS NOT (
-                SELECT kind FROM changes WHERE pair = this.pair AND (at, number) < (this.at, this.number)
-                ORDER BY at DESC, number DESC)
-            ORDER BY at, number LIMIT ?
-            """, last.at, last.number, Self.rowsAtOnce
-        ) { try ($0[0], $0[1], $0[2]) }
+            SELECT this.at, number, label, kind, old, new, ifnull(account, '')
+            FROM changes this CROSS JOIN mentions ON id = member
+            WHERE (this.at, number) > (?, ?) AND (follower IS NULL OR old != new AND kind IS NOT (
+                SELECT kind FROM changes WHERE follower NOT NULL AND old = this.old AND new = this.new
+                    AND (at, number) < (this.at, this.number)
+                ORDER BY at DESC, number DESC))
+            ORDER BY this.at, number LIMIT ?
+            """, last.at, last.number, AccountDirectory.rowsAtOnce
+        ) { try ($0[0], $0[1], [$0[2], $0[3], $0[4], $0[5], $0[6]]) }
         guard let end = rows.last else { return nil }
         last = (end.at, end.number)
-        return try rows.map { try [Timestamp(milliseconds: $0.at).text] + [String](encoded: $0.cells) }
+        return rows.map { [Timestamp(milliseconds: $0.at).text] + $0.cells }
     }
 }

@@ -37,14 +37,19 @@ package struct DatasetRows: Sendable {
         return rows
     }
 
-    /// A shard answers with the past of its own user. That is the account's, unless the user has aliases.
+    /// A shard answers from the last checks of its own user. The whole history is needed if the user has aliases, and to say since when
+    /// an account is gone, which the check of any question may have found.
     private func joinHistories(of rows: inout [AnsweredRow]) async throws {
-        let places: [Int] = rows.indices.filter { rows[$0].users.count > 1 }
+        let places: [Int] = rows.indices.filter { place in
+            guard let answer = rows[place].answer, !rows[place].users.isEmpty else { return false }
+            return rows[place].users.count > 1 || asOf == nil && !answer.showsProfile && answer.previousVerdict != nil
+        }
         let histories: [AccountHistory] = try await AccountFinder(access: access).histories(
-            of: places.map { rows[$0].users }, since: Timestamp(milliseconds: 0), asOf: asOf)
+            of: places.map { rows[$0].users }, since: .never, asOf: asOf)
         for (place, history) in zip(places, histories) {
             guard var answer = rows[place].answer else { continue }
-            history.complete(&answer, asksDM: record.questions.contains(.dm), isPresent: asOf == nil)
+            if asOf != nil { history.setPastState(of: &answer, asking: record.questions) }
+            if record.questions.contains(.dm) { history.setLastChange(of: &answer) }
             rows[place].answer = answer
         }
     }

@@ -13,7 +13,7 @@ package struct FollowGraph: Sendable {
     /// The attributes of every node.
     private static let answerAttributes: [AnswerColumn] = [.accountID, .verdict, .flags]
     /// Pieces of lists that are read at a time: at most some ten thousand names.
-    private static let piecesPerPage: Int = 32
+    static let piecesPerPage: Int = 32
 
     private let access: DatasetAccess
     private let lists: FollowFilter
@@ -53,26 +53,19 @@ package struct FollowGraph: Sendable {
             if !bytes.isEmpty { try await write(bytes) }
             bytes.removeAll(keepingCapacity: true)
         }
-        func declare(_ answer: AccountAnswer, _ further: @autoclosure () -> [String]) throws {
-            let values: [String] = [answer.verdict?.name ?? "", answer.flags.text]
-            try collection.declare(answer, values: format == .graphml ? values + further() : [])
+        func values(of answer: AccountAnswer, _ further: @autoclosure () -> [String]) -> [String] {
+            [answer.verdict?.name ?? "", answer.flags.text] + (format == .graphml ? further() : [])
         }
-        if let dataset {
-            var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
-            while let page = try await rows.next() {
-                for (_, row) in page {
-                    guard let answer = row.answer else { continue }
-                    try declare(answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
-                    for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
-                        kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
-                    }
-                }
+        try await declareRows(in: collection) { row, answer in
+            for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
+                kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
             }
+            return values(of: answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
         }
         if lists.dataset == nil, !isWithin {
             try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems)
             {
-                for answer in $0 { try declare(answer, outside) }
+                for answer in $0 { try collection.declare(answer, values: values(of: answer, outside)) }
             }
         }
         try await addFollows(to: collection)
@@ -101,37 +94,38 @@ package struct FollowGraph: Sendable {
         guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
         let folder: String = access.environment.scratchFolder
         let collection = try FollowCollection(in: folder, isClosed: isWithin)
-        var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
-        while let page = try await rows.next() {
-            for (_, row) in page {
-                guard let answer = row.answer else { continue }
-                try collection.declare(answer, values: NetworkSummary.values(of: row, answer))
-            }
-        }
+        try await declareRows(in: collection, values: NetworkSummary.values)
         try await addFollows(to: collection)
         return try await NetworkSummary(of: dataset, in: folder).summarise(collection)
     }
 
-    private func addFollows(to collection: FollowCollection) async throws {
-        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { try $0.forEach(collection.add) }
-        while try collection.resolveSome() { await Task.yield() }
-        try await removeAbsentAccounts(from: collection)
-    }
-
-    /// An account that is gone or has opted out has no edges, although older lists still have it. If a list has shown it since, it
-    /// is back. For a dataset's own accounts, the graph goes by their checks alone, as the table does.
-    private func removeAbsentAccounts(from collection: FollowCollection) async throws {
-        guard try await access.hasJobs() else { return }
-        let finder = AccountFinder(access: access)
-        try await finder.catchUp()
-        while let accounts = try collection.nextAccounts() {
-            for case (let account, let time?) in try await zip(
-                accounts, finder.absences(of: accounts.map(\.id), asOf: lists.asOf))
-            {
-                let isOwn: Bool = account.isDeclared && lists.dataset != nil
-                try collection.removeEdges(of: account.label, upTo: isOwn ? Timestamp(milliseconds: .max) : time)
+    private func declareRows(in collection: FollowCollection, values: (AnswerRow, AccountAnswer) -> [String])
+        async throws
+    {
+        guard let dataset else { return }
+        let asked: [Question] = dataset.questions.filter { question in
+            lists.asOf.map { dataset.terms?.firstAsked(question) ?? $0 <= $0 } ?? true
+        }
+        var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
+        while let page = try await rows.next() {
+            for (_, row) in page {
+                guard let answer = row.answer else { continue }
+                try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
             }
         }
+    }
+
+    /// A dataset's graph has the lists that its rows count, and no others.
+    private func addFollows(to collection: FollowCollection) async throws {
+        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
+            for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }
+        }
+        if try await access.hasJobs() {
+            let finder = AccountFinder(access: access)
+            try await finder.catchUp()
+            try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)
+        }
+        try await collection.resolve()
     }
 
     /// - Parameter kinds: those of the dataset's own columns; `nil` for one that is empty.

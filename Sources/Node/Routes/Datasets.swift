@@ -42,9 +42,7 @@ extension Endpoints {
             Route(custom: ExportDatasetChanges.self) { operation, call in
                 let format: TableFormat = operation.format ?? .csv
                 let record: DatasetRecord = try await readable(operation.name, call).record
-                let lastRecheck: Timestamp? = record.lastRecheck(try await access(call).figures(of: record))
-                let since: Timestamp = operation.since ?? lastRecheck ?? record.createdAt
-                let changes = DatasetChanges(of: record, since: since, with: access(call))
+                let changes = try await DatasetChanges(of: record, since: operation.since, with: access(call))
                 return .stream(format.contentType) { try await changes.write(format, to: $0) }
             },
             Route(ChangeDataset.self) { operation, call in

@@ -299,7 +299,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: "The format (csv).")
         var format: TableFormat?
 
-        @Option(help: PointInTime.help("Not those of the last recheck, but all since"))
+        @Option(help: PointInTime.help("Not those between the last two checks, but all since"))
         var since: PointInTime?
 
         @OptionGroup var cluster: ClusterOptions

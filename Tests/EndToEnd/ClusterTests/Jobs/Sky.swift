@@ -24,11 +24,15 @@ struct Sky {
 
     /// One look-up that found out about a person.
     struct Check {
+        /// Counts all look-ups.
+        let number: Int
         let month: Int
         let question: String
         let verdict: String
         let name: String?
         let list: Set<Int>?
+
+        var isAbsent: Bool { verdict == "nonexistent" || verdict == "protected" }
     }
 
     /// When the volunteer sends an account's profile.
@@ -45,6 +49,7 @@ struct Sky {
     private var missed: Set<String> = []
     private(set) var foundLate: Set<Int> = []
     private var lastHandle = 0
+    private var lookUps = 0
 
     init(count: Int) {
         for _ in 0..<count { addPerson(newHandle()) }
@@ -146,9 +151,11 @@ struct Sky {
                 shown = visible
             }
         }
+        lookUps += 1
         checks[number, default: []].append(
             Check(
-                month: month, question: question, verdict: person.verdict, name: isThere ? person.handle : nil,
+                number: lookUps, month: month, question: question, verdict: person.verdict,
+                name: isThere ? person.handle : nil,
                 list: shown))
         return .object(row)
     }

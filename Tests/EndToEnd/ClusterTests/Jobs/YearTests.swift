@@ -14,7 +14,7 @@ struct YearTests {
         return first..<first + (number("DMCHECK_YEARS") ?? 3)
     }()
 
-    @Test("after each month the tables, the changes and the graphs equal the truth", arguments: seeds)
+    @Test("after each month the tables, the views, the changes and the graphs equal the truth", arguments: seeds)
     func I14_year(seed: UInt64) async throws {
         let scratch = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID())"
         try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
@@ -45,7 +45,10 @@ struct YearTests {
             try await TestNode.run(in: folder, clock: clock) { try await year.finish(in: Office($0)) }
             clock.advance(by: .seconds(31 * 86_400))
         }
-        #expect(year.seen.isSuperset(of: ["verdict", "name", "follow", "unfollow", "renamed", "asOf"]), "\(year.seen)")
+        #expect(
+            year.seen.isSuperset(of: [
+                "verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers",
+            ]), "\(year.seen)")
     }
 }
 
@@ -57,7 +60,9 @@ private struct Year {
         /// The cell, and whom it means. A name that nobody has means the first account that is found under it.
         var rows: [(cell: String, person: Int?)] = []
         var isRefreshed = false
-        var earlier: [(at: String, people: Set<Int>, edges: Set<[Int]>)] = []
+        var checkedIn: [Int] = []
+        /// The graph as it was shown in each month since rows were last added.
+        var earlier: [(at: String, edges: Set<[String]>, ids: [String: String])] = []
 
         var people: Set<Int> { Set(rows.compactMap(\.person)) }
         var header: String { name == "ids" ? "did" : "handle" }
@@ -90,7 +95,7 @@ private struct Year {
             datasets[index].isRefreshed = true
             if sky.month == 1 || roll == 0 && name != "monthly" {
                 if sky.month > 1 { try await office.call(.DELETE, "datasets/\(name)") }
-                (datasets[index].rows, datasets[index].earlier) = ([], [])
+                datasets[index] = Dataset(name: name, questions: datasets[index].questions, isRefreshed: true)
                 try await bring(index, more: 10, to: office)
             } else if roll == 1 {
                 try await bring(index, more: 2, to: office)
@@ -98,6 +103,7 @@ private struct Year {
                 datasets[index].isRefreshed = roll > 2
                 if roll > 2 { try await office.call(.POST, "datasets/\(name)/rechecks", [:]) }
             }
+            if datasets[index].isRefreshed { datasets[index].checkedIn.append(sky.month) }
         }
         try await office.work(in: &sky, leases: Int.random(in: 0..<12, using: &random))
     }
@@ -109,6 +115,7 @@ private struct Year {
             let (person, isByID) = (sky.people[number], datasets[index].name == "ids")
             guard !person.isBlocked, let cell = isByID ? person.id : person.handle else { continue }
             let old = datasets[index].rows.first { $0.cell == cell }
+            datasets[index].earlier = []
             datasets[index].rows.append(old ?? (cell, isByID ? number : sky.owner(of: cell)))
         }
         let dataset = datasets[index]
@@ -119,6 +126,8 @@ private struct Year {
     }
 
     mutating func finish(in office: Office) async throws {
+        // The node keeps the tables that were viewed last.
+        for dataset in datasets.prefix(2).reversed() { try await office.call(.GET, "datasets/\(dataset.name)/view") }
         try await office.work(in: &sky)
         for (name, person) in exchange(&sky.foundByName, with: []) {
             for index in datasets.indices {
@@ -132,7 +141,10 @@ private struct Year {
             datasets[index].rows.removeAll { $0.person.map { sky.people[$0].isBlocked } == true }
             let place = "seed \(seed), month \(sky.month), \(datasets[index].name)"
             try await checkTable(of: datasets[index], in: office, place)
-            try await checkChanges(of: datasets[index], in: office, place)
+            try await checkChanges(of: datasets[index], byDefault: false, in: office, place)
+            if datasets[index].checkedIn.count > 1 {
+                try await checkChanges(of: datasets[index], byDefault: true, in: office, place + ", by default")
+            }
             try await checkGraphs(of: index, in: office, place)
         }
     }
@@ -159,6 +171,7 @@ private struct Year {
     private mutating func checkTable(of dataset: Dataset, in office: Office, _ place: String) async throws {
         let (table, shown) = (try await office.table(dataset.name), try await office.show(dataset.name))
         try #require(table.map { $0[dataset.header].string } == dataset.rows.map(\.cell), "\(place)")
+        #expect(try await office.lines("datasets/\(dataset.name)/view?format=ndjson") == table, "\(place)")
         let accounts = dataset.people.count + Set(dataset.rows.filter { $0.person == nil }.map(\.cell)).count
         #expect([shown["accounts"].int, shown["done"].int] == [accounts, accounts], "\(place): \(shown)")
         for (line, row) in zip(table, dataset.rows) {
@@ -173,6 +186,12 @@ private struct Year {
             let previous =
                 [verdicts.last { $0 != verdict } ?? ""] + (sky.foundLate.contains(number) ? ["nonexistent"] : [])
             #expect(previous.contains { found == [person.id, verdict, $0] }, "\(place): \(line)")
+            for question in dataset.questions.dropFirst() {
+                let list = checks(of: number).last?.isAbsent == true ? nil : checks(of: number, question).last?.list
+                // A blocked account may still be counted.
+                let counts = [list?.count, list?.count { !sky.people[$0].isBlocked }]
+                #expect(counts.contains(line[question].int), "\(place): \(line)")
+            }
             guard dataset.isRefreshed else { continue }
             #expect(line["checkedAt"].string ?? "" >= monthStart, "\(place): \(line)")
             guard person.state != .deactivated, let handle = person.handle else { continue }
@@ -183,61 +202,97 @@ private struct Year {
         }
     }
 
-    private mutating func checkChanges(of dataset: Dataset, in office: Office, _ place: String) async throws {
-        let table = try await office.lines("datasets/\(dataset.name)/changes?format=ndjson&since=\(monthStart)")
-        var rows = table.map { line in ["change", "account", "from", "to"].map { line[$0].string ?? "" } }
-        seen.formUnion(rows.map { $0[0] })
-        // Somebody else may have a former handle of the person, so a row under the present one comes first.
-        func take(_ kind: String, of person: Sky.Person, _ step: [String?]) {
-            let fitting = rows.indices.filter {
-                rows[$0][0] == kind && person.labels.contains(rows[$0][1]) && [rows[$0][2], rows[$0][3]] == step
+    /// The pairs of a person's checks whose second is in this month, or by default between the dataset's last two checks.
+    private func steps(
+        of person: Int, for questions: [String], in dataset: Dataset, byDefault: Bool, among found: [Sky.Check]
+    ) -> [(old: Sky.Check, new: Sky.Check)] {
+        let all = zip(found, found.dropFirst()).map { (old: $0, new: $1) }
+        guard byDefault else { return all.filter { $0.new.month == sky.month } }
+        let months = Array(dataset.checkedIn.suffix(2))
+        let answers = months.map { month in
+            questions.map { checks(of: person, $0).first { $0.month >= month }?.number ?? .max }.max() ?? 0
+        }
+        return all.filter { ($0.new.number > answers[0] || $0.new.month >= months[1]) && $0.new.number <= answers[1] }
+    }
+
+    /// Whether checks have found the person away in a month; `nil` if only those of other months suggest it.
+    private func wasAway(_ person: Int, in month: Int) -> Bool? {
+        if let check = checks(of: person).first(where: { $0.month == month }) { return check.isAbsent }
+        return checks(of: person).contains(where: \.isAbsent) || sky.foundLate.contains(person) ? nil : false
+    }
+
+    /// Whether the changes may call the person so. One that the dataset has just seen has its present handle.
+    private func isName(_ label: String?, of person: Int, in dataset: Dataset) -> Bool {
+        let isSeen =
+            dataset.people.contains(person)
+            || dataset.people.contains { member in
+                sky.people[member].state == .active
+                    && dataset.questions.dropFirst().contains { sky.list($0, of: member).contains(person) }
             }
-            let index = fitting.first { rows[$0][1] == person.handle } ?? fitting.first
-            #expect(index != nil, "\(place): no \(kind) of \(person.labels) in \(table)")
-            if let index { rows.remove(at: index) }
-        }
-        func steps(_ checks: [Sky.Check]) -> [(Sky.Check, Sky.Check)] {
-            zip(checks, checks.dropFirst()).filter { $1.month == sky.month }
-        }
-        var follows: Set<[Int]> = []
-        var unfollows: Set<[Int]> = []
+        guard dataset.isRefreshed, isSeen, sky.people[person].state == .active, let handle = sky.people[person].handle
+        else { return sky.people[person].labels.contains(label ?? "") }
+        return label == handle
+    }
+
+    private mutating func checkChanges(of dataset: Dataset, byDefault: Bool, in office: Office, _ place: String)
+        async throws
+    {
+        let query = byDefault ? "" : "&since=\(monthStart)"
+        let table = try await office.lines("datasets/\(dataset.name)/changes?format=ndjson\(query)")
+        seen.formUnion(table.compactMap { $0["change"].string })
+        var follows: [(kind: String, pair: [Int], isCertain: Bool)] = []
         for person in dataset.people {
-            for (old, new) in steps(checks(of: person, "dm"))
-            where old.verdict != new.verdict && !sky.foundLate.contains(person) {
-                take("verdict", of: sky.people[person], [old.verdict, new.verdict])
+            let own = table.filter { $0["accountID"].string == sky.people[person].id }
+            func shown(_ kind: String) -> [[String?]] {
+                own.filter { $0["change"].string == kind }.map { [$0["from"].string, $0["to"].string] }
             }
-            for (old, new) in steps(checks(of: person).filter { $0.name != nil }) where old.name != new.name {
-                take("name", of: sky.people[person], [old.name, new.name])
+            func steps(_ questions: [String], _ found: [Sky.Check]) -> [(old: Sky.Check, new: Sky.Check)] {
+                self.steps(of: person, for: questions, in: dataset, byDefault: byDefault, among: found)
             }
+            let misnamed = own.filter { !isName($0["account"].string, of: person, in: dataset) }
+            #expect(misnamed == [], "\(place)")
+            let verdicts = steps(["dm"], checks(of: person, "dm")).filter { $0.old.verdict != $0.new.verdict }
+            if verdicts.contains(where: { !dataset.checkedIn.contains($0.new.month) }), byDefault {
+                seen.insert("foundByOthers")
+            }
+            if !sky.foundLate.contains(person) {
+                #expect(shown("verdict") == verdicts.map { [$0.old.verdict, $0.new.verdict] }, "\(place): \(person)")
+            }
+            let names = steps(dataset.questions, checks(of: person).filter { $0.name != nil })
+                .map { [$0.old.name, $0.new.name] }
+            #expect(shown("name") == names.filter { $0[0] != $0[1] }, "\(place): \(person)")
             for question in dataset.questions.dropFirst() {
-                func pairs(_ others: Set<Int>) -> [[Int]] {
-                    others.filter { !sky.people[$0].isBlocked }.map {
-                        question == "followings" ? [person, $0] : [$0, person]
-                    }
-                }
-                for (old, new) in steps(checks(of: person, question).filter { $0.list != nil }) {
+                for (old, new) in steps([question], checks(of: person, question).filter { $0.list != nil }) {
                     let (before, after) = (old.list ?? [], new.list ?? [])
-                    follows.formUnion(pairs(after.subtracting(before)))
-                    let isThere = { other in
-                        !["nonexistent", "protected"].contains(checks(of: other).last { $0.month > old.month }?.verdict)
+                    for other in before.symmetricDifference(after) where !sky.people[other].isBlocked {
+                        let isFollow = after.contains(other)
+                        let isBack = (checks(of: person) + checks(of: other)).contains {
+                            isFollow && $0.isAbsent && (old.month..<new.month).contains($0.month)
+                        }
+                        let isAway = wasAway(other, in: isFollow ? old.month : new.month)
+                        if isBack { seen.insert("return") }
+                        guard !isBack, isAway != true else { continue }
+                        let pair = question == "followings" ? [person, other] : [other, person]
+                        follows.append((isFollow ? "follow" : "unfollow", pair, isAway == false))
                     }
-                    unfollows.formUnion(pairs(before.subtracting(after).filter(isThere)))
                 }
             }
         }
-        let late = dataset.people.intersection(sky.foundLate).flatMap { sky.people[$0].labels }
-        rows.removeAll { $0[0] == "verdict" && late.contains($0[1]) }
-        // Two people may have had one handle, so rows are matched by their ends' labels and then counted.
-        for (kind, pairs) in ["follow": follows, "unfollow": unfollows] {
-            for pair in pairs {
-                let (from, to) = (sky.people[pair[0]].labels, sky.people[pair[1]].labels)
-                #expect(
-                    rows.contains { $0[0] == kind && from.contains($0[2]) && to.contains($0[3]) },
-                    "\(place): no \(kind) \(from) \(to)")
-            }
-            #expect(rows.count { $0[0] == kind } == pairs.count, "\(place): \(kind) \(rows)")
+        let rows = table.filter { $0["change"].string?.hasSuffix("follow") == true }
+        let matches = rows.map { row in
+            follows.filter { kind, pair, _ in
+                row["change"].string == kind && pair.contains { sky.people[$0].id == row["accountID"].string }
+                    && isName(row["from"].string, of: pair[0], in: dataset)
+                    && isName(row["to"].string, of: pair[1], in: dataset)
+            }.map { "\($0.kind) \($0.pair)" }
         }
-        #expect(rows.allSatisfy { $0[0].hasSuffix("follow") }, "\(place): \(rows)")
+        for (row, found) in zip(rows, matches) { #expect(!found.isEmpty, "\(place): invented \(row)") }
+        let missing = Set(follows.filter(\.isCertain).map { "\($0.kind) \($0.pair)" }).subtracting(matches.joined())
+        #expect(missing == [], "\(place): \(rows)")
+        for pair in Dictionary(grouping: rows, by: { [$0["from"].string, $0["to"].string] }).values {
+            let repeated = zip(pair, pair.dropFirst()).filter { $0["change"] == $1["change"] }
+            #expect(repeated.isEmpty, "\(place): twice \(pair)")
+        }
     }
 
     private mutating func checkGraphs(of index: Int, in office: Office, _ place: String) async throws {
@@ -245,13 +300,18 @@ private struct Year {
         func ids(_ edges: Set<[Int]>) -> Set<[String]> {
             Set(edges.filter { !$0.contains { sky.people[$0].isBlocked } }.map { $0.map { sky.people[$0].id } })
         }
-        if let (at, _, edges) = dataset.earlier.first(where: {
-            $0.people.filter { !sky.people[$0].isBlocked } == dataset.people
-        }) {
-            let wrong = try await office.graph(dataset.name, "?asOf=\(at)").edges.symmetricDifference(ids(edges))
-            #expect(wrong == [], "\(place), as of \(at): \(wrong)")
+        let blocked = Set(sky.people.filter(\.isBlocked).map(\.id))
+        for (at, edges, names) in dataset.earlier.prefix(1) + dataset.earlier.dropFirst().suffix(1) {
+            let graph = try await office.graph(dataset.name, "?asOf=\(at)")
+            let kept = edges.filter { blocked.isDisjoint(with: $0) }
+            #expect(graph.edges.symmetricDifference(kept) == [], "\(place), as of \(at)")
+            for (name, id) in names where kept.joined().contains(id) {
+                #expect(graph.ids[name] == id, "\(place), as of \(at): \(name)")
+            }
             seen.insert("asOf")
         }
+        let graph = try await office.graph(dataset.name)
+        datasets[index].earlier.append((office.now, graph.edges, graph.ids))
         guard dataset.isRefreshed else { return }
         var edges: Set<[Int]> = []
         for person in dataset.people where sky.people[person].state == .active {
@@ -260,7 +320,6 @@ private struct Year {
                 edges.formUnion(others.map { question == "followings" ? [person, $0] : [$0, person] })
             }
         }
-        let graph = try await office.graph(dataset.name)
         #expect(graph.edges.symmetricDifference(ids(edges)) == [], "\(place)")
         for person in Set(edges.joined()).map({ sky.people[$0] }) where !person.isBlocked {
             if let handle = person.handle { #expect(graph.ids[handle] == person.id, "\(place): \(handle)") }
@@ -269,6 +328,5 @@ private struct Year {
         #expect(
             try await office.graph(dataset.name, "?within=true").edges.symmetricDifference(ids(inside)) == [],
             "\(place), within \(dataset.rows)")
-        datasets[index].earlier.append((office.now, dataset.people, edges))
     }
 }

@@ -3,7 +3,7 @@ import Checks
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
     case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
-    case job, account, past, dataset, audit, outbox, statistics, digest
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
 
     init(_ value: Query) {
         switch value {
@@ -34,6 +34,7 @@ enum QueryCase: CallCase {
         case .past: self = .past
         case .audit: self = .audit
         case .statistics: self = .statistics
+        case .appliedIndex: self = .appliedIndex
         case .digest: self = .digest
         }
     }
@@ -84,6 +85,7 @@ enum QueryCase: CallCase {
         case .audit: RevertSample.queries.map { .audit($0) }
         case .statistics: [.statistics]
         case .digest: [.digest]
+        case .appliedIndex: [.appliedIndex]
         }
     }
 }
@@ -91,7 +93,7 @@ enum QueryCase: CallCase {
 enum QueryResultCase: CallCase {
     case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
     case lease, leases, mayReport, users, user, events, counts, export, relations
-    case job, account, past, dataset, audit, outbox, statistics, digest
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
 
     init(_ value: QueryResult) {
         switch value {
@@ -120,6 +122,7 @@ enum QueryResultCase: CallCase {
         case .past: self = .past
         case .audit: self = .audit
         case .statistics: self = .statistics
+        case .appliedIndex: self = .appliedIndex
         case .digest: self = .digest
         }
     }
@@ -152,6 +155,7 @@ enum QueryResultCase: CallCase {
         case .dataset: DatasetSample.results.map { .dataset($0) }
         case .audit: RevertSample.results.map { .audit($0) }
         case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
+        case .appliedIndex: [.appliedIndex(900)]
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         }
     }

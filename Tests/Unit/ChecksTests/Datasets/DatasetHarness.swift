@@ -76,7 +76,7 @@ extension Shards {
             }
             return result.checks[0]
         }
-        AccountHistory(checks).complete(&answer, asksDM: true, isPresent: true)
+        AccountHistory(checks).setLastChange(of: &answer)
         var joined = row
         joined.answer = answer
         return joined

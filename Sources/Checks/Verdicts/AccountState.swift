@@ -1,0 +1,66 @@
+/// A dataset's account at one time. Its row in the table, its node and its lists in the graph, and the dataset's counts all go by it.
+///
+/// Datasets ask different questions at different times, but an account has one state. So a check that finds it gone or opted out
+/// replaces the older answers to the other questions.
+struct AccountState {
+    /// The last answer to each question of the dataset.
+    var answers: [Question: QuestionAnswer] = [:]
+    /// The last check, for any question, that has shown whether the account is there.
+    var lastCheck: QuestionAnswer?
+
+    func fill(_ row: inout AccountAnswer) {
+        for question in answers.keys {
+            guard let answer = answer(to: question) else { continue }
+            row.flags.formUnion(answer.flags)
+            row.checkedAt = [row.checkedAt, answer.checkedAt].compactMap(\.self).min()
+            switch question {
+            case .dm:
+                row.verdict = answer.verdict
+                row.since = answer.since
+                row.previousVerdict = answer.previousVerdict
+            case .followings: row.followings = answer.length
+            case .followers: row.followers = answer.length
+            }
+            if answers[.dm] == nil, let word = answer.verdict.flatMap({ AnswerFlag(rawValue: $0.name) }) {
+                row.flags.insert(word)
+            }
+        }
+    }
+
+    private func answer(to question: Question) -> QuestionAnswer? {
+        guard let answer = answers[question] else { return nil }
+        if let absence = lastCheck?.absence(replacing: answer) { return absence }
+        let isBack: Bool =
+            question != .dm && answer.isAbsent && lastCheck?.isAbsent == false
+            && Array(answers.values).newest(after: answer.checkedAt)?.isAbsent == false
+        // Nobody has read the list since the account came back.
+        return isBack ? QuestionAnswer(checkedAt: answer.checkedAt, flags: [.notChecked]) : answer
+    }
+}
+
+extension QuestionAnswer {
+    /// What a result says about whether its account is there.
+    init(presenceIn result: Observation) {
+        let flags: [AnswerFlag] = result.row.details.flags.compactMap { AnswerFlag(rawValue: $0) }
+        self.init(
+            verdict: result.row.verdict, checkedAt: result.at, flags: Set(flags).intersection([.optedOut, .demo]))
+    }
+
+    /// Whether it found the account gone or opted out. The made-up answers to two questions need not agree, so they never do.
+    var isAbsent: Bool {
+        (verdict == .nonexistent || verdict == .suspended || flags.contains(.optedOut)) && !flags.contains(.demo)
+    }
+
+    /// What becomes of an older answer that found the account, if this one did not.
+    func absence(replacing older: QuestionAnswer) -> QuestionAnswer? {
+        guard isAbsent, !older.isAbsent, let at = checkedAt, older.checkedAt ?? at < at else { return nil }
+        return QuestionAnswer(
+            verdict: verdict, checkedAt: at, since: at, previousVerdict: older.verdict,
+            flags: flags.intersection([.optedOut]).union(older.flags.intersection([.failed])))
+    }
+}
+
+extension Timestamp {
+    /// Before every check.
+    package static let never = Timestamp(milliseconds: 0)
+}
