@@ -93,8 +93,10 @@ struct PastReader: ShardPart {
             }
             return found.reversed()
         }
-        if user.marks.contains(.foundID), let first = all.filter({ $0.verdict != .nonexistent }).map(\.at).min() {
-            for index in all.indices where all[index].at < first { all[index].isAboutName = true }
+        if user.marks.contains(.foundID) {
+            // Up to an earlier time, no check may have found the account yet.
+            let first: Timestamp? = all.filter { $0.verdict != .nonexistent }.map(\.at).min()
+            for index in all.indices where first.map({ all[index].at < $0 }) ?? true { all[index].isAboutName = true }
         }
         return all
     }
