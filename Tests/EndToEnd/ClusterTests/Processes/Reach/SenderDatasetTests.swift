@@ -138,7 +138,7 @@ extension RealNodes {
                     #expect(rows.prefix(earlier.count).map { $0["accountID"] } == earlier)
                     #expect(rows.count == members.union(earlier).count)
                     #expect(flagged("new") == members.subtracting(earlier))
-                    #expect(flagged("left") == left)
+                    #expect(flagged("left") == left.filter { truth[$0]?["isShown"] == true })
                     #expect(try await desk.changes("left").count == left.subtracting(leftBefore).count)
                     #expect(
                         try await desk.changes("joined").count == flagged("new").count
