@@ -45,7 +45,7 @@ const actions = {
     const question = `The rows and columns of “${title}” are erased for good, and its checking stops. What is known about the accounts stays.`;
     if (!(await ask(question, "Delete"))) return;
     await send();
-    location.assign("/dashboard/datasets");
+    location.assign("/");
   },
 };
 

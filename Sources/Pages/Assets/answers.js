@@ -2,13 +2,14 @@
 
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
+import { Notes } from "./notes.js";
 import { follow } from "./progress.js";
-import { counted, flagWords, profileLink, verdictWords } from "./words.js";
+import { showRows, tableOf } from "./rows.js";
+import { canWriteWords, counted, flagWords, verdictWords, whyWords } from "./words.js";
 
 /**
- * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number> }} Group
- * @typedef {{ headings: string[], accountColumn: string, added: Record<string, string>, rows: { cells: string[], account?: string }[],
- *   matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
+ * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
+ * @typedef {import("./rows.js").Table & { matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
  *   flags: Record<string, number>, outdatedSince?: string }} View
  */
 
@@ -17,52 +18,19 @@ const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
 const manyRows = 20_000;
-const filters = ["only", "flags", "changed", "q", "cells"];
+const filters = ["only", "flags", "changed", "q", "cells", "worklist"];
 
-/** The added columns in the order in which they are shown. The owner's stand after the second. @type {Record<string, string>} */
-const addedWords = {
-  verdict: "Answer",
-  flags: "Remarks",
-  displayName: "Display name",
-  bio: "Bio",
-  followersCount: "Followers",
-  followingsCount: "Follows",
-  postsCount: "Posts",
-  createdAt: "Joined",
-  followings: "Follows read",
-  followers: "Followers read",
-  currentName: "Name now",
-  previousVerdict: "Earlier answer",
-  changedAt: "Changed (UTC)",
-  checkedAt: "Checked (UTC)",
-  accountID: "Id",
-};
+/** The added columns that a dataset with senders is filtered and counted by. Each has a field with its name as the id. */
+const senderColumns = { canWrite: { label: "Answer", words: canWriteWords }, why: { label: "Reason", words: whyWords } };
 
 /** @param {string} id @returns {HTMLSelectElement} */
 const select = id => find(id, HTMLSelectElement);
 
-/** @param {string | undefined} kind The plain heading of an added column. @param {string} text @returns {Node | string} */
-function shownCell(kind, text) {
-  if (!kind || !text) return text;
-  if (kind === "verdict") return element("span", { className: text === "dm" ? "pill good" : "pill" }, verdictWords[text] ?? text);
-  if (kind === "previousVerdict") return verdictWords[text] ?? text;
-  if (kind === "flags")
-    return text
-      .split(" ")
-      .map(flag => flagWords[flag] ?? flag)
-      .join(", ");
-  if (kind.endsWith("At")) return text.slice(0, kind === "createdAt" ? 10 : 16).replace("T", " ");
-  return /^(follow|posts)/.test(kind) ? number(Number(text)) : text;
-}
+/** @param {Map<string, string>} cells @returns {string} */
+const cellsText = cells => (cells.size > 0 ? JSON.stringify(Object.fromEntries(cells)) : "");
 
-/** @param {HTMLElement[]} heads @param {HTMLElement[][]} rows @returns {HTMLTableElement} */
-const tableOf = (heads, rows) =>
-  element(
-    "table",
-    {},
-    element("thead", {}, element("tr", {}, ...heads)),
-    element("tbody", {}, ...rows.map(cells => element("tr", {}, ...cells))),
-  );
+/** @returns {boolean} */
+const isWritingNote = () => document.activeElement?.matches("#rows textarea") ?? false;
 
 class AnswerTable {
   #address = new URLSearchParams(location.search);
@@ -76,11 +44,17 @@ class AnswerTable {
   #usualGroups = "";
   /** What each part shows. Replacing one needlessly would take the focus and the selection. @type {Map<string, string>} */
   #shown = new Map();
+  /** The headings of the added columns, by their plain names. @type {Record<string, string>} */
+  #added = {};
+  /** Whether the worklist still shows rows that have been ticked since it was drawn. */
+  #showsTicked = false;
   #path;
+  #notes;
 
   /** @param {string} path */
   constructor(path) {
     this.#path = path;
+    this.#notes = new Notes(path, () => this.#recountWorklist());
     this.#fillForm();
   }
 
@@ -99,11 +73,22 @@ class AnswerTable {
     }
   }
 
-  /** What decides the rows and their order, for the page and for a download alike. @returns {URLSearchParams} */
-  get #query() {
+  /**
+   * What decides the rows and their order, for the page and for a download alike.
+   * @param {AbortSignal} signal
+   * @returns {Promise<URLSearchParams>}
+   */
+  async #query(signal) {
     const query = new URLSearchParams(this.#address);
     if (query.get("changed")) query.set("changedSince", part("state").dataset.checked ?? "");
-    for (const name of ["changed", "page", "by"]) query.delete(name);
+    if (query.has("worklist")) {
+      // The table has the column for the tick only while it has a note, and a colleague can make the first one.
+      const { added } = await call("GET", `${this.#path}/view?glimpse=true&limit=0`, { signal });
+      const cells = added.canWrite ? this.#cells.set(added.canWrite, "yes") : this.#cells.set(added.verdict ?? "verdict", "dm");
+      if (added.contactedAt) cells.set(added.contactedAt, "");
+      query.set("cells", cellsText(cells));
+    }
+    for (const name of ["changed", "page", "by", "worklist"]) query.delete(name);
     return query;
   }
 
@@ -112,7 +97,8 @@ class AnswerTable {
     input("search").value = this.#address.get("q") ?? "";
     select("only").value = this.#address.get("only") ?? "";
     input("changed").checked = this.#address.has("changed");
-    if (["flags", "changed", "cells"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
+    input("worklist").checked = this.#address.has("worklist");
+    if (["flags", "changed"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
 
   /** @param {Record<string, string>} values An empty one is removed. @returns {Promise<void>} */
@@ -139,8 +125,33 @@ class AnswerTable {
 
   /** @param {1 | -1} step @returns {void} */
   turn(step) {
-    const page = this.#page + step;
-    if (page >= 1 && (page - 1) * pageRows < this.#matching) this.change({ page: page > 1 ? String(page) : "" });
+    // Later rows have moved up into the places of the ticked ones, and the next page would pass over them.
+    const stays = step === 1 && this.#showsTicked;
+    const page = this.#page + (stays ? 0 : step);
+    if (stays || (page >= 1 && (page - 1) * pageRows < this.#matching)) this.change({ page: page > 1 ? String(page) : "" });
+  }
+
+  /** @param {boolean} isOn @returns {void} */
+  setWorklist(isOn) {
+    const cells = this.#cells;
+    cells.delete(this.#added.canWrite);
+    this.change({ worklist: isOn ? "true" : "", cells: cellsText(cells) });
+  }
+
+  /** @param {string} kind The plain name of an added column. @param {string} [value] @returns {void} */
+  filterByAdded(kind, value) {
+    this.#filterBy(this.#added[kind], value);
+  }
+
+  /** A ticked row stays in its place, so that it can still get a note, and the tick can be taken back. @returns {void} */
+  #recountWorklist() {
+    if (!this.#address.has("worklist") || this.#asked > 0) return;
+    this.#read(true).catch(error => error.name === "AbortError" || this.say(error.message));
+  }
+
+  /** @returns {void} */
+  noteTick() {
+    this.#showsTicked = this.#address.has("worklist") && part("rows").querySelector(":checked") !== null;
   }
 
   /** @returns {Promise<void>} */
@@ -154,11 +165,15 @@ class AnswerTable {
     await this.#read();
   }
 
-  /** @returns {Promise<void>} */
-  async #read() {
+  /** @param {boolean} [keepsRows] Only the counts and the downloads are brought up to date. @returns {Promise<void>} */
+  async #read(keepsRows = false) {
     this.#request.abort();
     this.#request = new AbortController();
-    const query = this.#query;
+    const { signal } = this.#request;
+    const changes = this.#notes.changes;
+    await this.#notes.saving;
+    const query = await this.#query(signal);
+    signal.throwIfAborted();
     for (const link of part("answers").querySelectorAll("a[data-format]")) {
       link.setAttribute(
         "href",
@@ -172,19 +187,27 @@ class AnswerTable {
     const first = (this.#page - 1) * pageRows;
     query.set("offset", String(first));
     /** @type {View} */
-    const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal: this.#request.signal });
-    [this.#matching, this.isBehind] = [view.matching, Boolean(view.outdatedSince)];
-    if (first > 0 && first >= view.matching) return this.change({});
-    this.#showRows(view);
+    const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal });
+    // Nobody has asked for new rows, so they wait until the note is written.
+    const isHeldBack = !keepsRows && this.#asked === 0 && isWritingNote();
+    // The view may be older than a tick.
+    if (!keepsRows && !isHeldBack && changes !== this.#notes.changes) return this.#read();
+    this.#matching = view.matching;
+    this.#added = view.added;
+    this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
+    if (!keepsRows && !isHeldBack) {
+      if (first > 0 && first >= view.matching) return this.change({});
+      this.#showRows(view);
+    }
     this.#showChoices(view);
     this.#showGroups(view, by);
     part("clear").hidden = !isFiltered;
     part("earlier").ariaDisabled = String(first === 0);
-    part("later").ariaDisabled = String(first + pageRows >= view.matching);
+    part("later").ariaDisabled = String(first + pageRows >= view.matching && !this.#showsTicked);
     const all = counted(view.total, "row");
     const sentences = [
       isFiltered ? `${number(view.matching)} of ${all} ${view.matching === 1 ? "matches" : "match"}.` : `${all}.`,
-      view.matching > pageRows ? `These are ${number(first + 1)} to ${number(first + view.rows.length)}.` : "",
+      view.matching > pageRows && !this.#showsTicked ? `These are ${number(first + 1)} to ${number(first + view.rows.length)}.` : "",
       ...unsettledFlags.map(flag =>
         view.flags[flag] ? `${counted(view.flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
       ),
@@ -192,9 +215,10 @@ class AnswerTable {
     ];
     this.say(sentences.filter(Boolean).join(" "));
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
-    if (by || !fewest || !view.added.verdict) return;
-    this.#usualGroups = fewest;
-    await this.#read();
+    const usual = view.added.why ?? fewest;
+    if (by || !usual || !view.added.verdict) return;
+    this.#usualGroups = usual;
+    await this.#read(keepsRows);
   }
 
   /** @param {string} name @param {unknown} contents @returns {boolean} */
@@ -203,32 +227,16 @@ class AnswerTable {
     return before !== this.#shown.set(name, JSON.stringify(contents)).get(name);
   }
 
-  /** The answer stands beside the account, so that a phone shows it. @param {View} view @returns {void} */
-  #showRows({ headings, accountColumn, added, rows }) {
-    const [sort, isDescending] = [this.#address.get("sort"), this.#address.has("descending")];
-    if (!this.#isNew("rows", [headings, rows, sort, isDescending])) return;
-    const kinds = new Map(Object.entries(added).map(([kind, heading]) => [heading, kind]));
-    const ours = Object.keys(addedWords).flatMap(kind => added[kind] ?? []);
-    const first = [accountColumn, ...["verdict", "flags"].flatMap(kind => added[kind] ?? [])];
-    const order = [...new Set([...first, ...headings.filter(heading => !kinds.has(heading)), ...ours, ...headings])];
-    const heads = order.map(heading => {
-      const text = addedWords[kinds.get(heading) ?? ""] ?? (heading || `column ${headings.indexOf(heading) + 1}`);
-      const onclick = () => this.change({ sort: heading, descending: heading === sort && !isDescending ? "true" : "" });
-      const ariaSort = heading !== sort ? null : isDescending ? "descending" : "ascending";
-      return element("th", { scope: "col", ariaSort }, element("button", { type: "button", className: "plain", onclick }, text));
-    });
-    const body = rows.map(({ cells, account }) =>
-      order.map(heading => {
-        const text = cells[headings.indexOf(heading)];
-        const id = cells[headings.indexOf(added.accountID)];
-        const content =
-          heading === accountColumn && account ? profileLink(text || account, account, id) : shownCell(kinds.get(heading), text);
-        return element("td", text.length > 40 ? { title: text } : {}, content);
-      }),
-    );
-    const focused = [...part("rows").querySelectorAll("th button")].indexOf(document.activeElement ?? document.body);
-    part("rows").replaceChildren(tableOf(heads, body));
-    heads[focused]?.firstChild.focus({ preventScroll: true });
+  /** @param {import("./rows.js").Table} table @returns {void} */
+  #showRows(table) {
+    const sort = this.#address.get("sort");
+    const isDescending = this.#address.has("descending");
+    const hasSeveralSenders = Number(part("state").dataset.senders) > 1;
+    if (!this.#isNew("rows", [table.headings, table.rows, sort, isDescending, hasSeveralSenders, this.#notes.changes])) return;
+    const onSort = (/** @type {string} */ heading) =>
+      this.change({ sort: heading, descending: heading === sort && !isDescending ? "true" : "" });
+    showRows(part("rows"), table, { sort, isDescending, onSort }, this.#notes, hasSeveralSenders);
+    this.#showsTicked = false;
   }
 
   /** A filter for each own column with few values, and for each that the address names. @param {View} view @returns {void} */
@@ -240,6 +248,12 @@ class AnswerTable {
     }
     select("flag").value = flag;
 
+    for (const kind of Object.keys(senderColumns)) {
+      select(kind).value = cells.has(added[kind]) ? `=${cells.get(added[kind])}` : "";
+      cells.delete(added[kind]);
+    }
+    if (cells.size > 0 && this.#isNew("cells", [...cells])) part("more-filters").setAttribute("open", "");
+
     const offered = new Map(choices.map(({ heading, values }) => [heading, values]));
     for (const [heading, value] of cells) offered.set(heading, [...new Set([...(offered.get(heading) ?? []), value])]);
     if (this.#isNew("choices", [...offered])) {
@@ -249,15 +263,19 @@ class AnswerTable {
         field.addEventListener("change", () => this.#filterBy(heading, field.value ? field.value.slice(1) : undefined));
         return element("div", {}, element("label", { htmlFor: field.id }, heading || "(no heading)"), field);
       });
-      part("choices").replaceChildren(part("choices").children[0], ...fields);
+      part("choices").replaceChildren(...fields);
     }
     for (const [place, heading] of [...offered.keys()].entries())
       select(`choice-${place}`).value = cells.has(heading) ? `=${cells.get(heading)}` : "";
 
     const own = headings.filter(heading => heading && heading !== accountColumn && !Object.values(added).includes(heading));
-    if (this.#isNew("by", own))
-      select("by").replaceChildren(new Option("Choose a column", ""), ...own.map(heading => new Option(heading, heading)));
-    part("counts").hidden = own.length === 0 || !added.verdict;
+    const groupings = [
+      ...Object.entries(senderColumns).flatMap(([kind, { label }]) => (added[kind] ? [[label, added[kind]]] : [])),
+      ...own.map(heading => [heading, heading]),
+    ];
+    if (this.#isNew("by", groupings))
+      select("by").replaceChildren(new Option("Choose a column", ""), ...groupings.map(([label, heading]) => new Option(label, heading)));
+    part("counts").hidden = groupings.length === 0 || !added.verdict;
   }
 
   /** @param {string} heading @param {string} [value] @returns {void} */
@@ -265,18 +283,25 @@ class AnswerTable {
     const cells = this.#cells;
     if (value === undefined) cells.delete(heading);
     else cells.set(heading, value);
-    this.change({ cells: cells.size > 0 ? JSON.stringify(Object.fromEntries(cells)) : "" });
+    // The worklist is a filter by this column too.
+    this.change({ cells: cellsText(cells), ...(heading === this.#added.canWrite && { worklist: "" }) });
     this.#fillForm();
   }
 
   /** @param {View} view @param {string} by @returns {void} */
-  #showGroups({ groups }, by) {
+  #showGroups({ groups, added }, by) {
     select("by").value = by;
-    if (!this.#isNew("groups", [groups, by])) return;
-    const countOf = (/** @type {Group} */ { rows, byVerdict }, /** @type {string} */ verdict) =>
-      verdict ? (byVerdict[verdict] ?? 0) : Object.values(byVerdict).reduce((rest, count) => rest - count, rows);
-    const verdicts = Object.keys(verdictWords).filter(verdict => verdict === "dm" || groups.some(group => countOf(group, verdict) > 0));
-    const heads = [by, "Rows", ...verdicts.map(verdict => verdictWords[verdict])].map(text => element("th", { scope: "col" }, text));
+    if (!this.#isNew("groups", [groups, by, added.canWrite])) return;
+    const words = added.canWrite ? canWriteWords : verdictWords;
+    /** @type {(group: Group, answer: string) => number} */
+    const countOf = ({ rows, byVerdict, byCanWrite }, answer) => {
+      /** @type {Record<string, number>} */
+      const counts = (added.canWrite ? byCanWrite : byVerdict) ?? {};
+      return answer ? (counts[answer] ?? 0) : Object.values(counts).reduce((rest, count) => rest - count, rows);
+    };
+    const answers = Object.keys(words).filter((answer, place) => place === 0 || groups.some(group => countOf(group, answer) > 0));
+    const column = Object.entries(senderColumns).find(([kind]) => added[kind] === by)?.[1];
+    const heads = [column?.label ?? by, "Rows", ...answers.map(answer => words[answer])].map(text => element("th", { scope: "col" }, text));
     const body = groups.map(group => {
       const onclick = () => {
         this.#filterBy(by, group.value);
@@ -285,9 +310,9 @@ class AnswerTable {
       const name =
         group.value === undefined
           ? "All others"
-          : element("button", { type: "button", className: "plain", onclick }, group.value || "(empty)");
-      const cells = verdicts.map(verdict => {
-        const count = countOf(group, verdict);
+          : element("button", { type: "button", className: "plain", onclick }, column?.words[group.value] ?? (group.value || "(empty)"));
+      const cells = answers.map(answer => {
+        const count = countOf(group, answer);
         return element("td", {}, number(count), element("small", {}, count > 0 ? ` (${Math.round((100 * count) / group.rows)}%)` : ""));
       });
       return [element("th", { scope: "row" }, name), element("td", {}, number(group.rows)), ...cells];
@@ -312,6 +337,13 @@ export function enableAnswers(section) {
   for (const [id, name] of Object.entries({ only: "only", flag: "flags", by: "by" })) {
     select(id).addEventListener("change", () => table.change({ [name]: select(id).value }));
   }
+  for (const [kind, { words }] of Object.entries(senderColumns)) {
+    const field = select(kind);
+    field.append(...Object.entries(words).map(([value, text]) => new Option(text, `=${value}`)));
+    field.addEventListener("change", () => table.filterByAdded(kind, field.value ? field.value.slice(1) : undefined));
+  }
+  input("worklist").addEventListener("change", () => table.setWorklist(input("worklist").checked));
+  part("rows").addEventListener("change", () => table.noteTick());
   input("changed").addEventListener("change", () => table.change({ changed: input("changed").checked ? "true" : "" }));
   part("filter").addEventListener("submit", event => event.preventDefault());
   part("clear").addEventListener("click", () => table.clear());

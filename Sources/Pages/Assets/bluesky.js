@@ -128,8 +128,8 @@ export class Bluesky {
   }
 
   /** Any other method's valid body, or the error body of a 400. Undefined if Bluesky keeps failing for it. */
-  ask(method, query, isValid) {
-    return this.#get(method, query, isValid, strikesPerAccount);
+  ask(method, query, isValid, strikes = strikesPerAccount) {
+    return this.#get(method, query, isValid, strikes);
   }
 
   /**

@@ -6,14 +6,20 @@ import { refresh } from "./live.js";
 import { beginUnlessLarge, follow } from "./progress.js";
 import { counted, verdictWords } from "./words.js";
 
-/** @typedef {{ at: string, account: string, change: "verdict" | "name" | "follow" | "unfollow", from: string, to: string }} Change */
+/** @typedef {{ at: string, account: string, change: string, from: string, to: string }} Change */
 
 // Of each kind. The download has all.
 const changesShown = 25;
 const restSeconds = 10;
 
-/** @type {Record<Change["change"], { count: [string, string], row: (change: Change) => string[] }>} */
+/** @type {Record<string, { count: [string, string], row: (change: Change) => string[] }>} */
 const kinds = {
+  joined: { count: ["new member", "new members"], row: ({ account }) => [account, "Has joined the group"] },
+  left: { count: ["member has left", "members have left"], row: ({ account }) => [account, "Has left the group"] },
+  canWrite: {
+    count: ["change in whom you can write to", "changes in whom you can write to"],
+    row: ({ account, to }) => [account, to === "yes" ? "You can now write" : "You can no longer write"],
+  },
   verdict: {
     count: ["changed answer", "changed answers"],
     row: ({ account, from, to }) => [account, `${verdictWords[to]}; before: ${verdictWords[from]}`],

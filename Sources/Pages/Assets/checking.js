@@ -4,6 +4,7 @@ import { call, on, part, tell } from "./api.js";
 import { Client, newCredential } from "./client.js";
 import { number, stored } from "./common.js";
 import { claim, Identities } from "./identity.js";
+import { PrivateWorker } from "./private.js";
 
 /** Set by the form for a new dataset, so that its page begins to check. */
 export const isAskedToCheck = stored("sessionStorage", "dmcheck.organiser.starts");
@@ -15,6 +16,9 @@ export function enableChecking(section) {
   let identity;
   /** @type {Client | null} */
   let client = null;
+  /** @type {PrivateWorker | null} */
+  let worker = null;
+  let isWorkerBusy = false;
   let checked = 0;
   // The identity under which this tab works. It survives a reload, and so do the leases.
   const working = stored("sessionStorage", "dmcheck.organiser.working");
@@ -33,6 +37,9 @@ export function enableChecking(section) {
 
   /** @param {string} state @param {string} text @returns {void} */
   function stop(state, text) {
+    worker?.giveBack();
+    worker = null;
+    isWorkerBusy = false;
     // The browser keeps its identity, which must not keep an operator's word for longer than it works.
     if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
     client?.stop();
@@ -45,6 +52,18 @@ export function enableChecking(section) {
   function fail(error) {
     stop("failed", error.message);
     tell(error.message);
+  }
+
+  /** @param {Client} vouched @returns {void} */
+  function startWorker(vouched) {
+    worker = new PrivateWorker(vouched, section.dataset.shortLinks ?? "", {
+      onBusy(isBusy) {
+        isWorkerBusy = isBusy;
+        if (isBusy) show("working");
+      },
+      onFailure: text => show("waiting", `${text} This tab keeps trying.`),
+    });
+    worker.run().catch(fail);
   }
 
   /** @returns {Promise<void>} */
@@ -66,8 +85,9 @@ export function enableChecking(section) {
       async onRegistered() {
         identities.keep(own);
         await call("POST", `/v1/clients/${own.id}/vouch`);
+        if (client && !worker) startWorker(client);
       },
-      onStatus: show,
+      onStatus: (/** @type {string} */ state, /** @type {string} */ text) => (state === "idle" && isWorkerBusy) || show(state, text),
       onResults(/** @type {unknown} */ _, /** @type {number} */ count) {
         checked += count;
         show("working");
@@ -98,6 +118,7 @@ export function enableChecking(section) {
   addEventListener("pageswap", event => {
     isReloading = /** @type {any} */ (event).activation?.entry?.url === location.href;
   });
-  addEventListener("pagehide", () => isReloading || stop("stopped", "Stopped."));
+  // After a reload the client finds its leases again, but not the private ones.
+  addEventListener("pagehide", () => (isReloading ? worker?.giveBack() : stop("stopped", "Stopped.")));
   resume().catch(fail);
 }

@@ -50,6 +50,11 @@ export class Client {
     this.bluesky = new Bluesky(blueskyBase, this.#abort.signal, page.onStatus);
   }
 
+  /** Is aborted by `stop`. */
+  get signal() {
+    return this.#abort.signal;
+  }
+
   /** Works until `stop` is called. Rejects if it cannot go on. */
   async run() {
     try {
@@ -73,7 +78,7 @@ export class Client {
 
   async #registerAndWork() {
     const { id, secret, name, displayName, invite } = this.identity;
-    const register = more => this.#call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite, ...more });
+    const register = more => this.call("PUT", `clients/${id}`, { screenName: name, secret, capability, invite, ...more });
     await register({ capability: { ...capability, byID: true }, displayName }).catch(error => {
       // During an upgrade, an older node refuses these fields.
       if (error.slug !== "invalid-fields") throw error;
@@ -92,12 +97,12 @@ export class Client {
 
   /** The services take turns. After a reload or a lost answer the client already holds leases, so no key is needed. */
   async #nextLeases() {
-    const services = (await this.#call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
+    const services = (await this.call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
     let seconds = 30;
     this.#isLeasing = true;
     // A lease that ends during the call may still be listed.
     const held = new Set(this.#leases);
-    let leases = (await this.#call("GET", "leases")).items.filter(lease => !held.has(lease.id));
+    let leases = (await this.call("GET", "leases")).items.filter(lease => !held.has(lease.id));
     for (let left = services.length; leases.length === 0 && left > 0; left--) {
       const answer = await this.#askForLease(services[this.#turn++ % services.length]);
       leases = answer.leases;
@@ -111,13 +116,13 @@ export class Client {
   }
 
   async #askForLease({ name: service, direction }) {
-    if (this.#isNodeOlder) return this.#call("POST", "leases", { service });
+    if (this.#isNodeOlder) return this.call("POST", "leases", { service });
     const { lists, pages } = this.#seen;
     const maxUsers = direction && lists > 0 ? Math.ceil(requestsPerLease * lists / pages) : undefined;
-    return this.#call("POST", "leases", { service, leaseSeconds, maxUsers }).catch(error => {
+    return this.call("POST", "leases", { service, leaseSeconds, maxUsers }).catch(error => {
       if (error.slug !== "invalid-fields") throw error;
       this.#isNodeOlder = true;
-      return this.#call("POST", "leases", { service });
+      return this.call("POST", "leases", { service });
     });
   }
 
@@ -151,7 +156,7 @@ export class Client {
       // An older node rejects a row with a field that it does not know.
       if (!lease.takesFlags) for (const result of results) delete result.flags;
       if (!lease.takesIDs) for (const result of results) result.currentName = result.listSize = undefined;
-      const receipt = await this.#call("POST", `leases/${lease.id}/results`, { results });
+      const receipt = await this.call("POST", `leases/${lease.id}/results`, { results });
       if (receipt.state !== "open") isOpen = false;
       if (results[0].complete === false) return;
       this.page.onResults(results, receipt.accepted + receipt.replayed);
@@ -168,7 +173,7 @@ export class Client {
       await Promise.all(batches.map(users => lease.schema === "users" ? this.#readLists(users, lease, report) : check(users)));
       this.#fruitless = isOpen && accepted === 0 ? this.#fruitless + 1 : 0;
       // Some users have no result, or the node rejected it. Another volunteer gets those users.
-      if (isOpen) await this.#call("DELETE", `leases/${lease.id}`);
+      if (isOpen) await this.call("DELETE", `leases/${lease.id}`);
     } catch (error) {
       if (error.slug !== "lease-gone") throw error;
     } finally {
@@ -183,13 +188,13 @@ export class Client {
     // A longer lease may have been renewed before a reload, and be near its end.
     if (seconds <= leaseSeconds) await sleep(Math.max(seconds / 4, 1), signal);
     for (;;) {
-      await this.#call("POST", `leases/${id}/renew`);
+      await this.call("POST", `leases/${id}/renew`);
       await sleep(Math.max(Math.min(seconds, leaseSeconds) / 4, 1), signal);
     }
   }
 
   /** Returns the body of the answer. Repeats the call while the node is unreachable or busy. */
-  async #call(method, path, json) {
+  async call(method, path, json) {
     const { signal } = this.#abort;
     const headers = json ? { ...this.headers, "Content-Type": "application/json" } : this.headers;
     for (let failures = 0; ; failures++) {

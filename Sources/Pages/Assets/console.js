@@ -8,11 +8,13 @@ import { enableBackup, enableNewOrganiser, enableRemoval } from "./duties.js";
 import { keepUpToDate } from "./live.js";
 import { enableNetwork } from "./network.js";
 import { enableCurve } from "./progress.js";
+import { enableSenders } from "./senders.js";
 import { enableUpload } from "./upload.js";
 
 const parts = {
   "sign-in": enableSignIn,
   upload: enableUpload,
+  "senders-form": enableSenders,
   answers: enableAnswers,
   plot: enableCurve,
   picture: enableNetwork,

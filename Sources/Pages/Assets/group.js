@@ -1,12 +1,14 @@
-// Turns what was pasted into a file. The members of a group are read from Bluesky by this page, never by the node.
+// Reads a group from Bluesky, and turns what was pasted into a file. A group is read by this page, never by the node.
 
 import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 import { fetchJSON, number } from "./common.js";
 import { counted } from "./words.js";
 
 /**
- * @typedef {{ file: File, title: string, remarks: string[] }} Source
- * @typedef {{ method: string, query: Record<string, string>, members: (page: any) => any[] | undefined, title: string, size?: number }} Group
+ * @typedef {{ file: File, title: string, remarks: string[], group?: string }} Source `group` is an address with its owner's DID.
+ * @typedef {{ method: string, query: Record<string, string>, members: (page: any) => any[] | undefined, title: string, size?: number,
+ *   address: string }} Group
+ * @typedef {{ accountID: string, currentName?: string }} Member
  * @typedef {{ bluesky: string, shortLinks: string, signal: AbortSignal, say: (text: string) => void }} Setting
  */
 
@@ -43,116 +45,144 @@ function refusalOfX(path) {
   return isGroup ? `Likes, reposts and searches cannot be read. ${workingKinds}` : undefined;
 }
 
-class GroupReader {
-  #setting;
-  #bluesky;
+/** The group cannot be read, and asking again would not change that. */
+export class GroupRefusal extends Error {}
 
-  /** @param {Setting} setting */
-  constructor(setting) {
-    this.#setting = setting;
-    this.#bluesky = new Bluesky(
-      setting.bluesky,
-      setting.signal,
-      (/** @type {string} */ _, /** @type {string} */ text) => text && setting.say(text),
-    );
+export class GroupReader {
+  #bluesky;
+  #shortLinks;
+  #signal;
+
+  /** @param {Bluesky} bluesky @param {string} shortLinks Their host. @param {AbortSignal} signal */
+  constructor(bluesky, shortLinks, signal) {
+    this.#bluesky = bluesky;
+    this.#shortLinks = shortLinks;
+    this.#signal = signal;
   }
 
   /** @param {string} method @param {Record<string, string>} query @param {string} what @param {(body: any) => unknown} isValid @returns {Promise<any>} */
   async #get(method, query, what, isValid) {
     const body = await this.#bluesky.ask(method, query, isValid);
     if (!body) throw new Error(`Bluesky fails to show ${what}. Please try again later.`);
-    if (body.error) throw new Error(`Bluesky does not have ${what}, or no longer shows it.`);
+    if (body.error) throw new GroupRefusal(`Bluesky does not have ${what}, or no longer shows it.`);
     return body;
   }
 
   /** @param {string} actor @returns {Promise<any>} */
   async #owner(actor) {
     const profile = await this.#get("actor.getProfile", { actor }, `the account ${actor}`, body => isDID(body.did));
-    if (hasOptedOut(profile)) throw new Error(`${actor} asks not to be shown to logged-out visitors, so this group is not read.`);
+    if (hasOptedOut(profile)) throw new GroupRefusal(`${actor} asks not to be shown to logged-out visitors, so this group is not read.`);
     return profile;
   }
 
-  /** @param {string} uri @returns {Promise<Group>} */
-  async #list(uri) {
+  /** @param {string} uri @param {string} address @returns {Promise<Group>} */
+  async #list(uri, address) {
     const { list } = await this.#get("graph.getList", { list: uri, limit: "1" }, "this list", body => body.list);
     const members = (/** @type {any} */ page) => page.items?.map((/** @type {any} */ item) => item.subject);
-    return { method: "graph.getList", query: { list: uri }, members, title: list.name || "A list", size: list.listItemCount };
+    return { method: "graph.getList", query: { list: uri }, members, title: list.name || "A list", size: list.listItemCount, address };
   }
 
   /** @param {string} code @returns {Promise<string[]>} */
   async #followShortLink(code) {
-    const { signal, shortLinks } = this.#setting;
     const { status, body } = await fetchJSON(
-      `${shortLinks}/${encodeURIComponent(code)}`,
-      /** @type {any} */ ({ signal, headers: { accept: "application/json" } }),
+      `${this.#shortLinks}/${encodeURIComponent(code)}`,
+      /** @type {any} */ ({ signal: this.#signal, headers: { accept: "application/json" } }),
     );
     const target = status === 200 ? partsOf(String(body?.url)) : undefined;
     if (target?.host === "bsky.app" && ["start", "starter-pack"].includes(target.path[0])) return target.path;
-    throw new Error(
-      [200, 404].includes(status)
-        ? "This short link leads to no starter pack."
-        : "Bluesky's short links cannot be reached. Please paste the pack's full address.",
-    );
+    if ([200, 404].includes(status)) throw new GroupRefusal("This short link leads to no starter pack.");
+    throw new Error("Bluesky's short links cannot be reached. Please paste the pack's full address.");
   }
 
-  /** @param {string} host @param {string[]} given @returns {Promise<Group>} */
-  async find(host, given) {
+  /** @param {string} link @returns {Promise<Group>} */
+  async find(link) {
+    const { host, path: given = [] } = partsOf(link) ?? {};
     const code = host === "go.bsky.app" ? given[0] : given[0] === "starter-pack-short" ? given[1] : undefined;
     const [kind, actor, tab, key, ...rest] = code ? await this.#followShortLink(code) : given;
     if (["start", "starter-pack"].includes(kind) && tab) {
-      const query = { starterPack: `at://${(await this.#owner(actor)).did}/app.bsky.graph.starterpack/${tab}` };
+      const { did } = await this.#owner(actor);
+      const query = { starterPack: `at://${did}/app.bsky.graph.starterpack/${tab}` };
       const { starterPack } = await this.#get("graph.getStarterPack", query, "this starter pack", body => body.starterPack);
-      if (!starterPack.list?.uri) throw new Error("The list of this starter pack has been deleted.");
-      return this.#list(starterPack.list.uri);
+      if (!starterPack.list?.uri) throw new GroupRefusal("The list of this starter pack has been deleted.");
+      return this.#list(starterPack.list.uri, `https://bsky.app/starter-pack/${did}/${tab}`);
     }
     if (kind === "profile" && tab === "lists" && key && rest.length === 0) {
-      return this.#list(`at://${(await this.#owner(actor)).did}/app.bsky.graph.list/${key}`);
+      const { did } = await this.#owner(actor);
+      return this.#list(`at://${did}/app.bsky.graph.list/${key}`, `https://bsky.app/profile/${did}/lists/${key}`);
     }
-    if (kind !== "profile" || !["followers", "follows"].includes(tab)) throw new Error(`This kind of link cannot be read. ${workingKinds}`);
+    if (kind !== "profile" || !["followers", "follows"].includes(tab))
+      throw new GroupRefusal(`This kind of link cannot be read. ${workingKinds}`);
     const owner = await this.#owner(actor);
     const [method, title, size] =
       tab === "followers"
         ? ["graph.getFollowers", "Followers of", owner.followersCount]
         : ["graph.getFollows", "Followed by", owner.followsCount];
-    return { method, query: { actor: owner.did }, members: page => page[tab], title: `${title} ${nameOf(owner) ?? actor}`, size };
+    const address = `https://bsky.app/profile/${owner.did}/${tab}`;
+    return { method, query: { actor: owner.did }, members: page => page[tab], title: `${title} ${nameOf(owner) ?? actor}`, size, address };
   }
 
-  /** @param {Group} group @returns {Promise<Source>} */
-  async read({ method, query, members, title, size = 0 }) {
-    const [seen, lines] = [new Set(), ["account,did"]];
-    let [cursor, fruitless] = ["", 0];
+  /**
+   * Passes on the members of each page: each of them once, and none that has opted out.
+   * @param {Group} group
+   * @param {(members: Member[], seen: number) => unknown} take The next page waits for it.
+   * @returns {Promise<{ seen: number, shortfall?: string }>} `shortfall` says why the group is cut short, if it is.
+   */
+  async read({ method, query, members, size = 0 }, take) {
+    const seen = new Set();
+    let cursor = "";
+    let fruitless = 0;
     do {
-      const page = await this.#get(method, { ...query, limit: "100", ...(cursor && { cursor }) }, "all of this group", body =>
-        Array.isArray(members(body)),
+      const pageQuery = { ...query, limit: "100", ...(cursor && { cursor }) };
+      const page = await this.#get(method, pageQuery, "all of this group", body => Array.isArray(members(body))).catch(error => {
+        if (!(error instanceof GroupRefusal) || seen.size === 0) throw error;
+      });
+      if (!page) return { seen: seen.size, shortfall: "Bluesky has refused a later page" };
+      const fresh = (members(page) ?? []).filter(
+        member => isDID(member?.did) && /^[\w.:%-]+$/.test(member.did) && seen.size < seen.add(member.did).size,
       );
-      const before = seen.size;
-      for (const member of members(page) ?? []) {
-        if (!/^did:[\w.:%-]+$/.test(member?.did) || seen.has(member.did)) continue;
-        seen.add(member.did);
-        if (!hasOptedOut(member)) lines.push(`${nameOf(member) ?? member.did},${member.did}`);
-      }
-      fruitless = seen.size > before ? 0 : fruitless + 1;
-      if (fruitless === fruitlessPages) throw new Error("Bluesky does not come to the end of this group. Please try again later.");
+      const shown = fresh.filter(member => !hasOptedOut(member)).map(member => ({ accountID: member.did, currentName: nameOf(member) }));
+      await take(shown, seen.size);
+      fruitless = fresh.length > 0 ? 0 : fruitless + 1;
+      const isCircle = page.cursor && (page.cursor === cursor || fruitless === fruitlessPages);
+      if (isCircle) return { seen: seen.size, shortfall: "Bluesky does not come to its end" };
       cursor = page.cursor;
-      this.#setting.say(`Reading from Bluesky: ${number(seen.size)}${size > seen.size ? ` of about ${number(size)}` : ""}…`);
     } while (cursor);
-
-    const hidden = seen.size - (lines.length - 1);
-    if (seen.size === 0)
-      throw new Error(size > 0 ? `Bluesky counts ${counted(size, "member")} in this group, but shows none.` : "This group is empty.");
-    if (lines.length === 1) throw new Error("All members of this group ask not to be shown to logged-out visitors.");
     // Counts include accounts that are gone, so a few are always missing.
     const isShort = 4 * seen.size < 3 * size && size - seen.size >= 10;
-    const remarks = [
-      `${counted(lines.length - 1, "member")} read from Bluesky.`,
-      hidden > 0 ? `${number(hidden)} more left out, because they ask not to be shown to logged-out visitors.` : "",
-      isShort
-        ? `The group seems cut short: Bluesky counts ${number(size)}, and has shown ${number(seen.size)}. Try again in a minute.`
-        : "",
-      !isShort && size > seen.size ? `Bluesky counts ${number(size - seen.size)} more, which it does not show.` : "",
-    ];
-    return { file: new File([`${lines.join("\n")}\n`], "members.csv"), title, remarks: remarks.filter(Boolean) };
+    return { seen: seen.size, shortfall: isShort ? `Bluesky counts ${number(size)}, and has shown ${number(seen.size)}` : undefined };
   }
+}
+
+/** @param {string} link @param {Setting} setting @returns {Promise<Source>} */
+async function readGroup(link, { bluesky, shortLinks, signal, say }) {
+  const platform = new Bluesky(bluesky, signal, (/** @type {string} */ _, /** @type {string} */ text) => text && say(text));
+  const reader = new GroupReader(platform, shortLinks, signal);
+  const group = await reader.find(link);
+  const { title, size = 0, address } = group;
+  /** @type {string[]} */
+  const lines = [];
+  const { seen, shortfall } = await reader.read(group, (members, count) => {
+    lines.push(...members.map(({ accountID, currentName }) => `${currentName ?? accountID},${accountID}\n`));
+    say(`Reading from Bluesky: ${number(count)}${size > count ? ` of about ${number(size)}` : ""}…`);
+  });
+  if (seen === 0)
+    throw new Error(size > 0 ? `Bluesky counts ${counted(size, "member")} in this group, but shows none.` : "This group is empty.");
+  if (lines.length === 0) throw new Error("All members of this group ask not to be shown to logged-out visitors.");
+  const remarks = [
+    `${counted(lines.length, "member")} read from Bluesky.`,
+    seen > lines.length ? `${number(seen - lines.length)} more left out, because they ask not to be shown to logged-out visitors.` : "",
+    shortfall ? `The group seems cut short: ${shortfall}. Try again in a minute.` : "",
+    !shortfall && size > seen ? `Bluesky counts ${number(size - seen)} more, which it does not show.` : "",
+  ];
+  return { file: new File([`account,did\n${lines.join("")}`], "members.csv"), title, remarks: remarks.filter(Boolean), group: address };
+}
+
+/** The link to the followers of an account on Bluesky. @param {string} account A handle, a DID or a profile's link. @returns {string} */
+export function followersLink(account) {
+  const { host, path = [] } = partsOf(account) ?? {};
+  const actor = host === "bsky.app" && path[0] === "profile" ? path[1] : account.replace(/^(@|at:\/\/)/, "");
+  if (!/^[\w%-]+[.:][\w.:%-]+$/.test(actor ?? "")) throw new Error(`“${account}” is no account on Bluesky, such as you.bsky.social.`);
+  return `https://bsky.app/profile/${actor}/followers`;
 }
 
 /** @param {string} text A link, names, or cells that were copied from a spreadsheet. @param {Setting} setting @returns {Promise<Source>} */
@@ -161,10 +191,7 @@ export async function readPasted(text, setting) {
   const refusal = ["x.com", "twitter.com"].includes(host) ? refusalOfX(path) : undefined;
   if (refusal) throw new Error(refusal);
   const isProfile = path[0] === "profile" && (path.length === 2 || (path[2] === "post" && path.length === 4));
-  if (host === "go.bsky.app" || (host === "bsky.app" && !isProfile)) {
-    const reader = new GroupReader(setting);
-    return reader.read(await reader.find(host, path));
-  }
+  if (host === "go.bsky.app" || (host === "bsky.app" && !isProfile)) return readGroup(text.trim(), setting);
   // “Anna Smith” must not become two accounts. Blanks part only what can be nothing but accounts.
   const cells = text.split(/[\n\r,;]+/).flatMap(cell => {
     const words = cell.trim().split(/\s+/);

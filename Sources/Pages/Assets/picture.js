@@ -2,16 +2,29 @@
 // import stands on one line, and the three files share no name.
 
 import { layOut } from "./layout.js";
-import { counted, profileLink, verdictWords } from "./words.js";
+import { canWriteWords, counted, profileLink, verdictWords } from "./words.js";
 
 /**
- * @typedef {{ name: string, accountID?: string, verdict?: string, followers?: number, hasSkippedList?: boolean, followedBy: number, cells?: string[] }} Account
+ * @typedef {{ name: string, accountID?: string, verdict?: string, canWrite?: string, followers?: number, hasSkippedList?: boolean,
+ *   followedBy: number, cells?: string[] }} Account
  * @typedef {{ title: string, accounts: number, follows: number, unreadLists: number, unsettled: number, columns: string[], nodes: Account[],
  *   edges: number[], inside: Account[], outside: Account[] }} Network
  */
 
 // Paul Tol's and Okabe and Ito's colours, which most colour-blind people can tell apart, on light and on dark.
 const palette = ["#009e73", "#e69f00", "#3a8fd6", "#cc79a7", "#d55e00", "#56c8e9", "#9a9a2e", "#8a6fd1", "#a6624a"];
+/** What each of them could be called. A party that is named Green must not be drawn in orange. */
+const colourNames = [
+  "green|teal",
+  "amber|orange|yellow|gold",
+  "blue",
+  "pink|magenta",
+  "red|coral",
+  "cyan|turquoise",
+  "olive",
+  "violet|purple",
+  "brown",
+];
 const grey = "#98a19d";
 /** Half the width of the picture at its first zoom. */
 const half = 500;
@@ -38,6 +51,16 @@ function svg(tag, attributes, ...children) {
   // XML forbids control characters.
   made.append(...children.map(child => (typeof child === "string" ? child.replace(/[\p{Cc}\p{Cs}\ufffe\uffff]/gu, " ") : child)));
   return made;
+}
+
+/** Gives each value a colour of its own. @param {string[]} values At most one for each colour. @returns {Map<string, string>} */
+function coloursOf(values) {
+  /** @type {(string | undefined)[]} */
+  const owners = [];
+  for (const names of colourNames)
+    owners.push(values.find(value => !owners.includes(value) && new RegExp(`\\b(${names})s?\\b`, "i").test(value)));
+  for (const value of values) if (!owners.includes(value)) owners[owners.indexOf(undefined)] = value;
+  return new Map(values.map(value => [value, palette[owners.indexOf(value)]]));
 }
 
 export class Picture {
@@ -164,7 +187,13 @@ export class Picture {
       const chosen = select.selectedOptions[0]?.text;
       select.replaceChildren(...choices.map(([text, value]) => new Option(text, value, false, text === chosen)));
     };
-    offer(this.#colours, [["Answer", "verdict"], ...columns.map((heading, column) => [heading, String(column)])]);
+    const answers = nodes.some(node => node.canWrite)
+      ? [
+          ["Whom you can write to", "canWrite"],
+          ["Answer for a stranger", "verdict"],
+        ]
+      : [["Answer", "verdict"]];
+    offer(this.#colours, [...answers, ...columns.map((heading, column) => [heading, String(column)])]);
     const hasCounts = nodes.some(node => node.followers !== undefined);
     offer(this.#sizes, [...(hasCounts ? [["All followers", "followers"]] : []), ["Followers in this list", "followedBy"]]);
 
@@ -189,18 +218,19 @@ export class Picture {
   /** Sets the colours and the sizes. @returns {void} */
   #paint() {
     const { nodes } = this.#network;
-    const byVerdict = this.#colours.value === "verdict";
-    const values = nodes.map(node => (byVerdict ? node.verdict : node.cells?.[Number(this.#colours.value)]) ?? "");
+    const by = this.#colours.value;
+    const words = { verdict: verdictWords, canWrite: canWriteWords }[by];
+    const values = nodes.map(node => (by === "verdict" || by === "canWrite" ? node[by] : node.cells?.[Number(by)]) ?? "");
     /** @type {Map<string, number>} */
     const counts = new Map();
     for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
     const largestFirst = [...counts].sort((one, other) => other[1] - one[1]).map(([value]) => value);
-    const coloured = (byVerdict ? Object.keys(verdictWords) : largestFirst).filter(Boolean).slice(0, palette.length);
-    this.#key = coloured
-      .map((value, place) => ({ label: `${byVerdict ? verdictWords[value] : value} (${counts.get(value)})`, colour: palette[place] }))
-      .filter((_, place) => counts.has(coloured[place]));
-    const others = values.filter(value => !coloured.includes(value)).length;
-    if (others > 0) this.#key.push({ label: `${byVerdict ? verdictWords[""] : "Other or empty"} (${others})`, colour: grey });
+    const colours = coloursOf((words ? Object.keys(words) : largestFirst).filter(Boolean).slice(0, palette.length));
+    this.#key = [...colours]
+      .filter(([value]) => counts.has(value))
+      .map(([value, colour]) => ({ label: `${words?.[value] ?? value} (${counts.get(value)})`, colour }));
+    const others = values.filter(value => !colours.has(value)).length;
+    if (others > 0) this.#key.push({ label: `${words?.[""] ?? "Other or empty"} (${others})`, colour: grey });
     const swatch = (/** @type {string} */ fill) =>
       svg("svg", { viewBox: "-1 -1 2 2", "aria-hidden": "true" }, svg("circle", { r: 1, fill }));
     this.#legend.replaceChildren(...this.#key.map(({ label, colour }) => html("li", {}, swatch(colour), label)));
@@ -213,7 +243,7 @@ export class Picture {
     const [largest, unit] = [Math.max(1, ...sizes), Math.min(9, 22 / nodes.length ** 0.27)];
     for (const [node, dot] of this.#dots.entries()) {
       dot.radius = unit * (0.9 + 3 * Math.sqrt(sizes[node] / largest));
-      dot.circle.setAttribute("fill", palette[coloured.indexOf(values[node])] ?? grey);
+      dot.circle.setAttribute("fill", colours.get(values[node]) ?? grey);
     }
     this.#frame();
   }
@@ -240,11 +270,11 @@ export class Picture {
       circle.setAttribute("fill-opacity", matches.length === 0 || this.#marked.has(node) ? "1" : "0.15");
     }
     if (only >= 0) {
-      const { name, accountID, verdict = "", followedBy, followers } = nodes[only];
+      const { name, accountID, verdict = "", canWrite, followedBy, followers } = nodes[only];
       const all = followers === undefined ? "" : `, and by at least ${followers.toLocaleString("en")} in all`;
       this.#found.replaceChildren(
         profileLink(name, name, accountID),
-        `: ${verdictWords[verdict]}. Followed by ${followedBy} in this list${all}.`,
+        `: ${canWrite ? canWriteWords[canWrite] : verdictWords[verdict]}. Followed by ${followedBy} in this list${all}.`,
       );
       if (this.#view.zoom > 1) Object.assign(this.#view, { x: this.#dots[only].x, y: this.#dots[only].y });
     } else {

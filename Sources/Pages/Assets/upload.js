@@ -3,7 +3,8 @@
 import { call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
 import { isAskedToCheck } from "./checking.js";
 import { element } from "./common.js";
-import { readPasted } from "./group.js";
+import { followersLink, readPasted } from "./group.js";
+import { rememberSenders, typedSenders } from "./senders.js";
 import { counted } from "./words.js";
 
 /**
@@ -119,9 +120,25 @@ class UploadForm {
     }
   }
 
+  /** Takes those of the first sender. @returns {Promise<void>} */
+  async takeFollowers() {
+    const [sender] = typedSenders();
+    try {
+      if (!sender) throw new Error("Please enter your account on Bluesky first.");
+      find("pasted", HTMLTextAreaElement).value = followersLink(sender);
+    } catch (error) {
+      input("senders").focus();
+      return this.#say(error instanceof Error ? error.message : "", "waiting");
+    }
+    await this.takePasted();
+    if (!part("preview").hidden) part("start").focus();
+  }
+
   /** @param {import("./group.js").Source} source @returns {Promise<void>} */
   #take(source) {
     this.#source = source;
+    // A group has no columns of its own that say who its members are.
+    input("details").checked ||= Boolean(source.group) && !this.#setting.replaces;
     input("title").value = this.#setting.replaces ? (document.querySelector("h1")?.textContent ?? "") : source.title.slice(0, 200);
     return this.preview("");
   }
@@ -214,6 +231,11 @@ class UploadForm {
     options.set("ask", questions.join(","));
     options.set("title", input("title").value);
     if (input("details").checked) options.set("details", "true");
+    const senders = typedSenders().join(",");
+    // A corrected file keeps the senders that it does not set, even if their names have passed to others since.
+    const hasNewSenders = replaces ? input("senders").value !== input("senders").defaultValue : senders && this.#hasBluesky;
+    if (hasNewSenders) options.set("from", senders || "none");
+    if (this.#source?.group) options.set("source", this.#source.group);
     this.#say("Adding the rows. Please keep this page open.", "waiting");
     try {
       if (replaces) {
@@ -221,7 +243,14 @@ class UploadForm {
         options.set("about", (await call("GET", `/v1/datasets/${replaces}`)).about);
       }
       const name = replaces || (await freeName(input("title").value));
-      await call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
+      const send = () => call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
+      await send().catch(error => {
+        // A cluster that still has nodes of an earlier release can take the members, but cannot keep the group.
+        // Such a node itself answers 400, and a newer one 409.
+        if (![400, 409].includes(error.status) || !options.has("source")) throw error;
+        options.delete("source");
+        return send();
+      });
       isAskedToCheck.set(this.#hasBluesky && nodeWorks !== "true");
       location.assign(`/dashboard/datasets/${name}`);
     } catch (error) {
@@ -234,6 +263,14 @@ class UploadForm {
 export function enableUpload(section) {
   const form = new UploadForm(section.dataset);
   input("file").addEventListener("change", () => form.takeFile());
+  if (!section.dataset.replaces) rememberSenders();
+  part("followers").addEventListener("click", () => form.takeFollowers());
+  input("senders").addEventListener("keydown", event => {
+    if (event.key !== "Enter" || !part("preview").hidden) return;
+    // The form would be sent, with nothing in it yet.
+    event.preventDefault();
+    form.takeFollowers();
+  });
   part("read").addEventListener("click", () => form.takePasted());
   part("pasted").addEventListener("input", event => {
     if (event instanceof InputEvent && ["insertFromPaste", "insertFromDrop"].includes(event.inputType)) form.takePasted();

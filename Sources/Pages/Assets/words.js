@@ -12,6 +12,22 @@ export const verdictWords = {
 };
 
 /** @type {Record<string, string>} */
+export const canWriteWords = { yes: "You can write", no: "You cannot write", "": "Not known" };
+
+/** @type {Record<string, string>} */
+export const whyWords = {
+  open: "Open to anybody",
+  followsYou: "Follows you",
+  notFollowing: "Only if they follow you",
+  closed: "Accepts no messages",
+  blocked: "Blocked, by you or by them",
+  gone: "The account is gone",
+  optedOut: "Hidden from logged-out visitors",
+  self: "This is you",
+  "": "No answer",
+};
+
+/** @type {Record<string, string>} */
 export const flagWords = {
   invalid: "not an account",
   notChecked: "not checked yet",
@@ -28,6 +44,10 @@ export const flagWords = {
   listSkipped: "list too long, skipped",
   listShort: "list incomplete",
   demo: "made up for a demonstration",
+  new: "new in the group",
+  left: "has left the group",
+  added: "added by hand",
+  doubtful: "may not be meant as an account",
 };
 
 /**
@@ -43,9 +63,12 @@ export function profileAddress(name, id) {
   return `https://x.com/${known ? "i/user/" : ""}${escaped}`;
 }
 
+/** @param {string} textContent @param {string} href @returns {HTMLAnchorElement} */
+export const outsideLink = (textContent, href) =>
+  Object.assign(document.createElement("a"), { textContent, href, target: "_blank", rel: "noreferrer" });
+
 /** @param {string} text @param {string} name @param {string} [id] @returns {HTMLAnchorElement} */
-export const profileLink = (text, name, id) =>
-  Object.assign(document.createElement("a"), { textContent: text, href: profileAddress(name, id), target: "_blank", rel: "noreferrer" });
+export const profileLink = (text, name, id) => outsideLink(text, profileAddress(name, id));
 
 /** @param {number} count @param {string} one @param {string} [many] @returns {string} */
 export const counted = (count, one, many = `${one}s`) => `${count.toLocaleString("en")} ${count === 1 ? one : many}`;

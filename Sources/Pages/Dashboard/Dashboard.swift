@@ -29,17 +29,19 @@ package enum Dashboard {
         let replace = QueryParameter("replace", .text(.length(1...32)), "the dataset whose file is corrected")
         let groupHosts: [WebAddress] = [setup.bluesky, setup.shortLinks]
         return [
-            page("/", "The dashboard", asking: groupHosts) { try await overview($0, setup) },
+            page("/", "The dashboard", cursors: ["datasets"], asking: groupHosts) { try await overview($0, setup) },
             page("/dashboard/cluster", "Nodes, shards and storage") { try await ClusterOverview.page($0) },
             page(
                 "/dashboard/datasets", "The datasets, and a form for a new one", query: [replace],
                 cursors: ["datasets"], asking: groupHosts
-            ) {
-                try await DatasetPages(visit: $0, setup: setup).all()
+            ) { visit in
+                guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
+                guard let name = visit.query["replace"] else { return try await overview(visit, setup) }
+                return try await DatasetPages(visit: visit, setup: setup).correction(of: name)
             },
             page(
                 "/dashboard/datasets/{name}", "A dataset's progress and answers", query: DatasetPages.viewParameters,
-                asking: [setup.bluesky]
+                asking: groupHosts
             ) {
                 try await DatasetPages(visit: $0, setup: setup).dataset($0.path())
             },
@@ -113,6 +115,6 @@ package enum Dashboard {
         }
         async let datasets = DatasetPages(visit: visit, setup: setup).summary()
         let cluster: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
-        return try await DashboardPage(title: "Start", labels: cluster.troubles, sections: [datasets, work])
+        return try await DashboardPage(title: "Datasets", labels: cluster.troubles, sections: [datasets, work])
     }
 }

@@ -15,8 +15,8 @@ struct DashboardPage {
     var isLive: Bool = true
 
     private static let places: KeyValuePairs<String, String> = [
-        "/": "Start", "/dashboard/datasets": "Datasets", "/dashboard/clients": "Volunteers",
-        "/dashboard/users": "Accounts", "/dashboard/duties": "Duties", "/dashboard/cluster": "Cluster",
+        "/": "Datasets", "/dashboard/clients": "Volunteers", "/dashboard/users": "Accounts",
+        "/dashboard/duties": "Duties", "/dashboard/cluster": "Cluster",
     ]
 
     /// - Parameters:

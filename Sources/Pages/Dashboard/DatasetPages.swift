@@ -7,7 +7,7 @@ import Values
 struct DatasetPages {
     /// What the address of a dataset's page may say about its view. Only `answers.js` reads it.
     static let viewParameters: [QueryParameter] = [
-        "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page",
+        "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
 
     let visit: Visit
@@ -18,25 +18,16 @@ struct DatasetPages {
         guard visit.source.isSignedIn else {
             return .section("Datasets", #"<p><a href="/signin">Sign in</a> to see and add datasets.</p>"#)
         }
-        let list: HTML = try await visit.ifAvailable {
-            let page: Page<Dataset> = try await visit.ask(.datasets.asking("limit", Visit.rows))
-            let more: HTML =
-                page.nextCursor == nil ? "" : #"<p class="links"><a href="/dashboard/datasets">All datasets</a></p>"#
-            return page.items.isEmpty ? .note("There is none yet.") : "\(Self.table(page.items))\(more)"
-        }
-        return "\(StartForm(setup: setup).html)\(HTML.section("Your datasets", list))"
+        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: Self.table)
+        return "\(StartForm(setup: setup).html)\(list)"
     }
 
-    func all() async throws -> DashboardPage {
-        guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
-        if let name = visit.query["replace"] {
-            guard DatasetName(name) != nil else { throw HTTPProblem.notFound("There is no such dataset.") }
-            let dataset: Dataset = try await visit.ask(.dataset(name))
-            return DashboardPage(
-                title: dataset.title, sections: [StartForm(setup: setup, replaced: dataset).html], isLive: false)
-        }
-        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: Self.table)
-        return DashboardPage(title: "Datasets", sections: [StartForm(setup: setup).html, list])
+    /// The form for a corrected file.
+    func correction(of name: String) async throws -> DashboardPage {
+        guard DatasetName(name) != nil else { throw HTTPProblem.notFound("There is no such dataset.") }
+        let dataset: Dataset = try await visit.ask(.dataset(name))
+        return DashboardPage(
+            title: dataset.title, sections: [StartForm(setup: setup, replaced: dataset).html], isLive: false)
     }
 
     func dataset(_ name: DatasetName) async throws -> DashboardPage {
@@ -47,8 +38,9 @@ struct DatasetPages {
         return DashboardPage(
             title: dataset.title, labels: [Self.contents],
             sections: [
-                dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>", progress.sentence, progress.bars,
-                progress.advice, Self.answers(of: dataset), Self.counts(of: dataset), Self.network(progress),
+                dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>", progress.sentence,
+                Self.senders(of: dataset), progress.bars, progress.advice, Self.answers(of: dataset),
+                Self.counts(of: dataset), Self.network(progress),
                 Self.changes(progress), progress.history, checking,
                 try await InviteSections(visit: visit).form(), Self.duties(of: dataset),
             ])
@@ -60,17 +52,28 @@ struct DatasetPages {
         """
 
     private static func table(_ datasets: [Dataset]) -> HTML {
-        .table(["dataset", "accounts", "answered", "accept messages", "added"], datasets, id: { "dataset-\($0.name)" })
-        {
+        let heads: [String] = ["dataset", "accounts", "answered", "you can write to", "accept from anybody", "added"]
+        return .table(heads, datasets, id: { "dataset-\($0.name)" }) { dataset in
             [
-                "<a href=\"/dashboard/datasets/\($0.name)\">\($0.title.isEmpty ? $0.name : $0.title)</a>",
-                "\($0.accounts)", "\($0.shareAnswered)",
-                $0.questions.contains("dm") ? "\($0.byVerdict["dm"] ?? 0)" : "–", .time($0.createdAt),
+                "<a href=\"/dashboard/datasets/\(dataset.name)\">\(dataset.title.isEmpty ? dataset.name : dataset.title)</a>",
+                "\(dataset.accounts)", "\(dataset.shareAnswered)", dataset.byCanWrite.map { "\($0.yes)" } ?? "–",
+                dataset.questions.contains("dm") ? "\(dataset.byVerdict["dm"] ?? 0)" : "–", .time(dataset.createdAt),
             ]
         }
     }
 
     // MARK: One dataset
+
+    /// `senders.js` sends the form.
+    private static func senders(of dataset: Dataset) -> HTML {
+        let summary: String =
+            dataset.from.map { "Writing as \($0.joined(separator: ", "))" }
+            ?? "Say who will write, to see whom you can write to"
+        return """
+            <details id="writer" data-own><summary>\(summary)</summary><form id="senders-form" data-path="/v1/datasets/\(dataset.name)">\
+            \(StartForm.senders(dataset.from ?? [], "<button>Save</button>"))</form></details>
+            """
+    }
 
     /// `answers.js` fills the table and the filters.
     private static func answers(of dataset: Dataset) -> HTML {
@@ -78,21 +81,35 @@ struct DatasetPages {
         let options: [HTML] = Verdict.allCases.filter { $0 != .listed && $0 != .skipped }.map {
             "<option value=\"\($0.name)\">\(PlainWords.verdict($0.name))</option>"
         }
+        let hasSenders: Bool = dataset.from != nil
+        let verdicts: HTML = """
+            <div\(asksDM ? "" : " hidden")><label for="only">\(hasSenders ? "Answer for a stranger" : "Answer")</label>\
+            <select id="only"><option value="">Any</option>\(options)</select></div>
+            """
+        let senderFilters: [HTML] = [("canWrite", "Answer"), ("why", "Reason")].map { id, label in
+            """
+            <div\(hasSenders ? "" : " hidden")><label for="\(id)">\(label)</label>\
+            <select id="\(id)"><option value="">Any</option></select></div>
+            """
+        }
         return """
             <section id="answers" class="card" aria-label="Answers" data-own data-path="/v1/datasets/\(dataset.name)">
             <form id="filter" role="search"><div class="fields">
             <div><label for="search">Search</label><input id="search" type="search" maxlength="200"></div>
-            <div\(asksDM ? "" : " hidden")><label for="only">Answer</label><select id="only"><option value="">Any</option>\(options)</select></div>
-            </div><details id="more-filters"><summary>More filters</summary><div class="fields" id="choices">
-            <div><label for="flag">Remark</label><select id="flag"></select></div></div>
-            <label class="check"\(asksDM ? "" : " hidden")><input id="changed" type="checkbox">Only answers that changed at the last check</label>
+            \(senderFilters)\(hasSenders ? "" : verdicts)</div>
+            <label class="check"\(asksDM ? "" : " hidden")><input id="worklist" type="checkbox">\
+            Only those I can write to and have not contacted</label>
+            <details id="more-filters"><summary>More filters</summary><div class="fields">
+            <div><label for="flag">Remark</label><select id="flag"></select></div>\(hasSenders ? verdicts : "")<div id="choices"></div></div>
+            <label class="check"\(asksDM ? "" : " hidden")><input id="changed" type="checkbox">\
+            Only \(hasSenders ? "settings" : "answers") that changed at the last check</label>
             </details></form>
             <div class="summary"><p id="found" role="status"></p><p class="links"><button id="clear" type="button" class="plain" hidden>Show all</button>
             <a data-format="xlsx" download="\(dataset.name)-answers.xlsx">Download for Excel</a>
             <a data-format="csv" download="\(dataset.name)-answers.csv">CSV</a></p></div>
             <div id="rows" class="wide" tabindex="0"></div>
             <div class="buttons"><button id="earlier" type="button" class="quiet">Previous</button>\
-            <button id="later" type="button" class="quiet">Next</button></div></section>
+            <button id="later" type="button" class="quiet">Next</button><p id="note-saved" role="status"></p></div></section>
             """
     }
 
@@ -144,10 +161,24 @@ struct DatasetPages {
             dataset.nextRecheckAt.map { " The next begins on \(HTML.time($0)) UTC, if dmcheck is running." } ?? ""
         return """
             <section id="changes" class="card"><h2>What changed at the last check</h2><p id="checks" class="none">\(last)\(next)</p>
+            <p class="note">\(progress.remarks)</p>\(group(of: dataset))
             <div id="changed-rows" data-own data-path="\(path)" data-name="\(dataset.name)"></div>
             <form id="schedule" class="fields" data-own data-path="\(path)"><div><label for="every">Check again by itself</label>\
             <select id="every">\(options)</select></div><div class="buttons"><button class="quiet">Save</button>\(progress.recheck)</div></form>
             <p class="note">\(progress.costOfRecheck)</p></section>
+            """
+    }
+
+    private static func group(of dataset: Dataset) -> HTML {
+        guard let source = dataset.source else { return "" }
+        let read: HTML = dataset.sourceReadAt.map { " It was last read on \(HTML.time($0)) UTC." } ?? ""
+        let stop: HTML = .button(
+            "Stop reading it", call: "PATCH /v1/datasets/\(dataset.name)", body: #"{"source":"none"}"#,
+            asking: "Later checks will not look for new members, or for those who have left. All rows stay.",
+            about: "the group")
+        return """
+            <p id="group" class="none">Each check reads <a href="\(source)" target="_blank" rel="noreferrer">the group</a> again, \
+            and marks who is new and who has left.\(read) \(stop)</p>
             """
     }
 

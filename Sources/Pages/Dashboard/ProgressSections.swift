@@ -14,6 +14,8 @@ struct ProgressSections {
     /// The answer in one sentence. Accounts without a verdict are not counted as if they had refused.
     var sentence: HTML {
         guard dataset.questions.contains(Question.dm.rawValue) else { return "" }
+        // Without an account on Bluesky, senders decide nothing.
+        if let counts = dataset.byCanWrite, accountsOnX < dataset.accounts { return sentence(for: counts) }
         let (open, known): (Int, Int) = (dataset.byVerdict["dm"] ?? 0, dataset.byVerdict.values.reduce(0, +))
         // The table shows such an answer with a remark.
         let isUnconfirmed: Bool = waits.waits.contains { $0.reason == DatasetWaits.Reason.unconfirmed.rawValue }
@@ -25,6 +27,21 @@ struct ProgressSections {
             : ""
         return
             "<p id=\"sentence\"><b>\(open) of \(known)</b> accept\(open == 1 ? "s" : "") messages from anybody.\(rest)</p>"
+    }
+
+    private func sentence(for counts: Dataset.ByCanWrite) -> HTML {
+        let known: Int = counts.yes + counts.no
+        let yet: String = dataset.waiting > 0 ? " yet" : ""
+        guard known > 0 else { return "<p id=\"sentence\">Whom you can write to is not known\(yet).</p>" }
+        let rest: HTML =
+            known < dataset.accounts ? " <span>For \(dataset.accounts - known) more it is not known\(yet).</span>" : ""
+        return "<p id=\"sentence\">You can write to <b>\(counts.yes) of \(known)</b>.\(rest)</p>"
+    }
+
+    /// Whether the dataset is finished, and this node will do its later checks too.
+    private var needsNoHelp: Bool {
+        setup.hasOwnVolunteer && dataset.waiting == 0
+            && !waits.waits.contains { $0.reason == DatasetWaits.Reason.noVouchedVolunteer.rawValue }
     }
 
     /// One bar for each question. The share is of answers, as on the page for volunteers.
@@ -46,6 +63,8 @@ struct ProgressSections {
         return """
             <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
             data-follows="\(String(dataset.coverage?.read ?? 0))" \
+            data-senders="\(String(dataset.from?.count ?? 0))" data-needs-no-help="\(String(needsNoHelp))" \
+            data-group-read="\(dataset.sourceReadAt.map { Timestamp($0).text } ?? "")" \
             data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)">\
             <div><p><b>\(dataset.shareAnswered)</b> answered</p><p id="time-left">\(left)</p></div>\(bars)</section>
             """
@@ -66,8 +85,8 @@ struct ProgressSections {
         }
     }
 
-    /// `progress.js` draws the curve.
-    var history: HTML {
+    /// What this check has not looked up.
+    var remarks: String {
         let notes: [String?] = [
             dataset.oldestReusedAt.map {
                 "Answers from earlier checks: \(HTML.number(dataset.reused ?? 0)). The oldest is from \(Timestamp($0).text.prefix(10))."
@@ -75,16 +94,20 @@ struct ProgressSections {
             dataset.invalid > 0 ? "Rows without an account: \(HTML.number(dataset.invalid))." : nil,
             dataset.blocked > 0 ? "Rows left out as blocked: \(HTML.number(dataset.blocked))." : nil,
         ]
-        return """
-            <section id="history" class="card half"><h2>Answers over time</h2><div id="plot" data-own data-path="\(path)">
-            <p id="no-curve" class="note">The curve begins with the first new answer.</p>
-            <div id="curve" role="img" hidden><div class="axis values"><span id="curve-top"></span><span id="curve-middle"></span><span>0</span></div>
-            <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="grid" d="M0 0H100M0 50H100M0 100H100"/>\
-            <polygon id="curve-area"/><polyline id="curve-line"/></svg>
-            <div class="axis times"><span id="curve-start"></span><span id="curve-end"></span></div></div>
-            <p id="estimate" class="note" hidden>The curve is estimated from a sample of the rows.</p></div>
-            <p class="note">\(notes.compactMap(\.self).joined(separator: " "))</p></section>
-            """
+        return notes.compactMap(\.self).joined(separator: " ")
+    }
+
+    /// `progress.js` draws the curve.
+    var history: HTML {
+        """
+        <section id="history" class="card half"><h2>Answers over time</h2><div id="plot" data-own data-path="\(path)">
+        <p id="no-curve" class="note">The curve begins with the first new answer.</p>
+        <div id="curve" role="img" hidden><div class="axis values"><span id="curve-top"></span><span id="curve-middle"></span><span>0</span></div>
+        <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="grid" d="M0 0H100M0 50H100M0 100H100"/>\
+        <polygon id="curve-area"/><polyline id="curve-line"/></svg>
+        <div class="axis times"><span id="curve-start"></span><span id="curve-end"></span></div></div>
+        <p id="estimate" class="note" hidden>The curve is estimated from a sample of the rows.</p></div></section>
+        """
     }
 
     // MARK: Advice
@@ -133,9 +156,27 @@ struct ProgressSections {
                 id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.",
                 platform == .bluesky ? inThisTab : "")
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
-        case .noVouchedVolunteer, .sender, .source: return Self.advice(id, wait.text ?? "")
+        case .noVouchedVolunteer where setup.hasOwnVolunteer:
+            return Self.advice(id, "This computer reads \(privateWork) in a moment, if it can reach Bluesky.")
+        case .noVouchedVolunteer:
+            return Self.advice(
+                id, "Only this tab, or a volunteer that you vouch for, may read \(privateWork). None is at work now.",
+                inThisTab)
+        case .sender:
+            // The rest of the node's text is advice for the command line.
+            let fault: Substring = (wait.text ?? "").split(separator: " Name other senders").first ?? ""
+            return Self.advice(
+                id, String(fault), #"<button type="button" data-changes-senders>Change who will write</button>"#)
+        case .source: return Self.advice(id, wait.text ?? "")
         case nil: return ""
         }
+    }
+
+    private var privateWork: String {
+        let parts: [String?] = [
+            dataset.from.map { _ in "who follows or blocks you" }, dataset.source.map { _ in "the group" },
+        ]
+        return parts.compactMap(\.self).joined(separator: " and ")
     }
 
     private var skippedLists: HTML {
@@ -197,9 +238,14 @@ extension Dataset {
     fileprivate var parts: [(question: String, part: QuestionProgress)] {
         questions.map { name in
             let whole: QuestionProgress = .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) }
+            // With senders, an account is not done without its ties, which the counts by question leave out.
+            if from != nil, questions.count == 1 { return (name, whole) }
             return (name, Question(rawValue: name).flatMap { byQuestion?[$0] } ?? whole)
         }
     }
 
-    var shareAnswered: String { HTML.percent(parts.reduce(0) { $0 + $1.part.done }, of: accounts * questions.count) }
+    var shareAnswered: String {
+        guard from == nil else { return HTML.percent(done, of: accounts) }
+        return HTML.percent(parts.reduce(0) { $0 + $1.part.done }, of: accounts * questions.count)
+    }
 }

@@ -22,10 +22,11 @@ struct StartForm {
             <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers and their \
             history, and new ones are checked.</p>
             """
+        let followers: HTML = #"<button id="followers" type="button">Check my followers</button>"#
         return """
             <section id="upload" class="card" data-own \(setup.attributes) data-replaces="\(replaced?.name ?? "")">\(heading)
-            <form id="upload-form"><div class="sources">
-            <label id="drop" for="file">Drop a spreadsheet here, or choose one.<input id="file" type="file">
+            <form id="upload-form">\(Self.senders(replaced?.from ?? [], followers))<div class="sources">
+            <label id="drop" for="file">Or drop a spreadsheet here, or choose one.<input id="file" type="file">
             <small>Excel (.xlsx), CSV, TSV or JSON. Only organisers see its columns.</small></label>
             <div><label for="pasted">Or paste names, or the link to a Bluesky list, starter pack, followers or follows</label>
             <textarea id="pasted" rows="3" spellcheck="false" placeholder="@alice.bsky.social @bob.example.com"></textarea>
@@ -44,6 +45,19 @@ struct StartForm {
             <label class="check"><input id="details" type="checkbox"\(replaced?.details == true ? " checked" : "")>Add names, bios and counts</label></fieldset>
             \(Self.costOfX)<div class="buttons"><button id="start">Start</button></div></div></form></section>
             """
+    }
+
+    /// The field for a dataset's senders, which `senders.js` reads.
+    static func senders(_ names: [String], _ button: HTML) -> HTML {
+        """
+        <div class="fields sender"><div><label for="senders">Who will write?</label>\
+        <input id="senders" type="text" value="\(names.joined(separator: ", "))" placeholder="you.bsky.social" \
+        maxlength="4000" spellcheck="false" autocapitalize="none" aria-describedby="about-senders"></div>\
+        <div class="buttons">\(button)</div></div>
+        <p id="about-senders" class="note">Your account on Bluesky, or up to \(CommonLimits.senders) with commas. Many people accept \
+        messages only from accounts that they follow. If this is empty, the answers are for a stranger. \
+        Only organisers, and volunteers that you vouch for, learn it.</p>
+        """
     }
 
     private static var costOfX: HTML {

@@ -49,6 +49,10 @@ step("a starter pack's short link becomes a dataset, which is checked");
 await paste("https://go.bsky.app/Pack", new RegExp(`${people.length} members read[\\s\\S]*1 more left out`));
 await tab.click("#start");
 await tab.shows("#sentence", new RegExp(`^${open.length} of ${people.length} accept messages from anybody\\.$`));
+assert.deepEqual(await tab.evaluate("[...document.querySelectorAll('#history, #checking')].map(card => card.checkVisibility())"), [
+  false,
+  false,
+]);
 
 step("a corrected file adds a column and a question");
 writeFileSync(`${folder}/corrected.csv`, `Bluesky,party\n${people.map(person => `${person.name},${partyOf(person)}`).join("\n")}`);
@@ -89,6 +93,10 @@ async function checkPicture(page) {
   await page.shows("#outside li", new RegExp(`${star.name}\\s+${people.length}`));
   await page.fill("#network-colour", "0");
   assert.ok((await texts("#network-legend li", page)).includes(`${hostile} (43)`));
+  const colours = await page.evaluate("[...document.querySelectorAll('#network-legend circle')].map(dot => dot.getAttribute('fill'))");
+  const parties = (await texts("#network-legend li", page)).map(label => label.replace(/ \(\d+\)$/, ""));
+  assert.equal(colours[parties.indexOf("Amber")], "#e69f00");
+  assert.equal(colours[parties.indexOf("Teal & Co")], "#009e73");
   assert.equal(await page.evaluate("document.querySelectorAll('main img').length"), 0);
 }
 await tab.reload();
@@ -108,9 +116,10 @@ await tab.click("#schedule [data-action=recheck]");
 await tab.click("dialog button");
 await tab.shows("#changed-rows", new RegExp(`^1 changed answer, 1 unfollow[\\s\\S]*${leaver.name}\\s+No longer follows ${left.name}`));
 leaver.follows.push(left);
-await tab.click("summary");
+await tab.click("#more-filters summary");
 await tab.click("#changed");
-await tab.shows("#rows tbody", new RegExp(`^${turned.name}\\s+Does not accept[^\\n]*\\n?$`));
+await tab.shows("#rows tbody", new RegExp(`^${turned.name}\\s+Does not accept`));
+assert.deepEqual(await texts("#rows .account a"), [turned.name]);
 await tab.fill("#every", "604800");
 await tab.click("#schedule button");
 await tab.shows("#checks", /The next begins on/);

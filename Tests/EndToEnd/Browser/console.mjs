@@ -205,9 +205,10 @@ changed.allowIncoming = "none";
 await tab.click("#schedule [data-action=recheck]");
 await tab.click("dialog button");
 await tab.shows("#notice", /wait for a new check/);
-await tab.click("summary");
+await tab.click("#more-filters summary");
 await tab.click("#changed");
-await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\sDoes not accept\\s[^\\n]*Accepts messages[^\\n]*\\n?$`));
+await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\s+Does not accept\\s[^]*Accepts messages`));
+await tab.shows("#found", /^1 of \d+ rows matches/);
 await volunteers.shows("#clients", /organiser\s*\d+\s+active vouched for/);
 await tab.click("#check");
 await volunteers.shows("#clients", /organiser\s*\d+\s+(active|unregistered)\s+–/);
@@ -216,7 +217,7 @@ step("a number keeps its digits");
 const upload = { method: "PUT", headers: { authorization: `Bearer ${token}` } };
 await fetch(`${bases[0]}/v1/datasets/numbers`, {
   ...upload,
-  body: '[{"handle":"@a1","xid":1234567890123456789,"price":1.50,"note":"\\" 7"}]',
+  body: '[{"handle":"@a1","ticket":1234567890123456789,"price":1.50,"note":"\\" 7"}]',
 });
 const numbers = await browser.open(`${bases[0]}/dashboard/datasets/numbers`);
 await numbers.shows("#rows", /1234567890123456789\s+1\.50\s+" 7/);

@@ -1,0 +1,142 @@
+// Whom the organiser can write to, found out by the console's tab alone, and compared with the truth. Scripts/test-browser runs this.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { until } from "./chromium.mjs";
+import { checkLayout, step, takePart } from "./rig.mjs";
+import { count, objects, reachOf, sentenceAbout, startWorld, texts } from "./world.mjs";
+
+const { base, browser, tab, steer, call } = await startWorld(7, 110);
+const table = async name => objects(await call("GET", `datasets/${name}/export?format=ndjson`));
+
+step("the tab reads every kind of answer about ties as the command line does");
+const samples = JSON.parse(readFileSync(new URL("../../Tools/StandIns/bluesky-ties.json", import.meta.url)));
+async function readSamples({ sender, lists, accounts }, knowsSender) {
+  const [{ Bluesky }, { TieReader }] = await Promise.all(["bluesky", "ties"].map(name => import(`/assets/${name}.js`)));
+  const realFetch = window.fetch;
+  window.fetch = async (address, options) => {
+    if (!String(address).startsWith("samples/")) return realFetch(address, options);
+    // These answers need no pace.
+    localStorage.setItem("dmcheck.nextRequestAt", "0");
+    const query = new URL(address, location).searchParams;
+    if (query.has("list")) return Response.json(lists[query.get("list")].body, { status: lists[query.get("list")].status });
+    if (query.has("actors")) return Response.json({ profiles: [] });
+    const asked = query.getAll("others").map(did => accounts.find(({ account }) => account === did) ?? { entry: { did } });
+    if (asked.some(({ failsBatch }) => failsBatch)) return Response.json({ error: "InternalServerError" }, { status: 500 });
+    return Response.json({ relationships: asked.flatMap(({ entry }) => (knowsSender ? (entry ?? []) : { notFound: true })) });
+  };
+  const lease = { senders: [sender], accounts: accounts.map(({ account }) => account), unknownSettings: [] };
+  const { ties, failed, failure } = await new TieReader(new Bluesky("samples", undefined, () => {})).read(lease);
+  window.fetch = realFetch;
+  const words = tie => ["follows", "followedBy", "blocked"].filter(kind => tie[kind].includes(0)).join(" ");
+  const found = Object.fromEntries([...ties.map(tie => [tie.accountID, words(tie)]), ...failed.map(account => [account, "failed"])]);
+  return { found, hasFailed: Boolean(failure) };
+}
+const read = knowsSender => tab.evaluate(`(${readSamples})(${JSON.stringify(samples)}, ${knowsSender})`);
+const expected = Object.fromEntries(samples.accounts.map(({ account, expected }) => [account, expected]));
+assert.deepEqual(await read(true), { found: expected, hasFailed: false });
+assert.deepEqual(await read(false), { found: {}, hasFailed: true });
+
+step("the sender is remembered, and its followers are checked without a file");
+await tab.click("#followers");
+await tab.shows("#reading", /enter your account/);
+await tab.fill("#senders", "@me.example");
+await tab.reload();
+await until("the sender is remembered", () => tab.evaluate("document.querySelector('#senders').value === '@me.example'"));
+await tab.click("#followers");
+const followers = (await steer("truth?from=me.example")).filter(({ isFollower }) => isFollower);
+await tab.shows("#findings", new RegExp(`^${followers.length} members read`));
+await checkLayout(tab, "followers");
+await tab.click("#start");
+await tab.shows("#sentence", sentenceAbout(followers));
+assert.deepEqual((await table("followers-of-me-example")).map(reachOf), followers.map(reachOf));
+await tab.click("#check");
+
+step("an ordinary volunteer checks the verdicts of a list, and learns no sender");
+const people = async senders => (await steer(`truth?from=${senders}`)).filter(({ handle }) => /^p\d/.test(handle));
+const written = await people("me.example");
+const renamed = written.find(({ isShown, isFollower }) => isShown && !isFollower);
+await steer(`set?actor=${renamed.accountID}&handle=p0.example`);
+const file = `account,did,team\n${written.map(({ handle, accountID }, index) => `${handle},${accountID},Team ${index % 2}`).join("\n")}`;
+await call("PUT", "datasets/people?from=me.example,friend.example", file);
+await call("PATCH", "settings", { publicPage: true, enrollment: "open" });
+const recorder = `window.heard = [];
+  const realFetch = fetch;
+  fetch = (address, options) => realFetch(address, options).then(async answer => (heard.push(address, await answer.clone().text()), answer));`;
+const volunteer = await takePart(await browser.open(`${base}/volunteer`, recorder, true), "ann");
+await tab.send("Page.navigate", { url: `${base}/dashboard/datasets/people` });
+await volunteer.shows("#status", /No Bluesky accounts are left|No accounts are free/);
+const heard = await volunteer.evaluate("heard.join()");
+assert.match(heard, /p0\.example/);
+assert.doesNotMatch(heard, /\b(me|friend)\.example|did(:|%3A)plc(:|%3A)(me|friend)|private-leases/);
+await volunteer.close();
+await tab.shows("#noVouchedVolunteer-bluesky", /Only this tab, or a volunteer that you vouch for/);
+
+step("the tab reads the ties with two senders, and one that cannot be read is not a no");
+const truth = await people("me.example,friend.example");
+const unlucky = truth.find(({ why }) => why === "followsYou");
+await steer(`fail?text=${encodeURIComponent(`others=${unlucky.accountID}&`)}`);
+await tab.click("#noVouchedVolunteer-bluesky button");
+await tab.shows("#failures", /^1 account could not be checked/);
+const withGap = truth.map(row => (row === unlucky ? {} : row));
+await tab.shows("#sentence", sentenceAbout(withGap));
+assert.deepEqual((await table("people")).map(reachOf), withGap.map(reachOf));
+await steer("fail");
+await tab.click("#failures button");
+await tab.shows("#sentence", sentenceAbout(truth));
+assert.deepEqual((await table("people")).map(reachOf), truth.map(reachOf));
+
+step("the answers are counted and filtered in plain words");
+const reasons = {
+  open: "Open to anybody",
+  followsYou: "Follows you",
+  notFollowing: "Only if they follow you",
+  closed: "Accepts no messages",
+  blocked: "Blocked, by you or by them",
+  gone: "The account is gone",
+  optedOut: "Hidden from logged-out visitors",
+};
+for (const [why, words] of Object.entries(reasons)) await tab.shows("#groups", new RegExp(`${words}\\s+${count(truth, "why", why)}\\s`));
+await checkLayout(tab, "senders");
+await tab.fill("#by", "team");
+const team = truth.filter((_, index) => index % 2 === 1);
+await tab.shows(
+  "#groups",
+  new RegExp(`Team 1\\s+${team.length}\\s+${count(team, "canWrite", "yes")} \\S+\\s+${count(team, "canWrite", "no")} `),
+);
+await tab.fill("#canWrite", "=no");
+await tab.shows("#found", new RegExp(`^${count(truth, "canWrite", "no")} of ${truth.length} rows match`));
+await tab.fill("#why", "=blocked");
+await tab.reload();
+await tab.shows("#rows .answer", /You cannot write\s+Blocked/);
+const blocked = written.filter((_, index) => truth[index].why === "blocked").map(({ handle }) => handle);
+assert.deepEqual(await texts(tab, "#rows .account a"), blocked);
+await tab.click("#clear");
+await tab.fill("#search", "p0.example");
+await tab.shows("#rows tbody", new RegExp(`^${renamed.handle}\\s+now p0\\.example`));
+
+step("a sender that does not exist is named, and can be corrected");
+await tab.click("#writer summary");
+await tab.fill("#senders", "nobody.example");
+await tab.click("#senders-form button");
+await tab.shows("#writer summary", /Writing as nobody\.example/);
+await tab.shows("#sender-bluesky", /the sender nobody\.example does not exist[^"]*Change who will write$/);
+await tab.click("#sender-bluesky button");
+await tab.fill("#senders", "https://bsky.app/profile/friend.example");
+await tab.click("#senders-form button");
+await tab.shows("#writer summary", /Writing as friend\.example/);
+await tab.shows("#sentence", sentenceAbout(await people("friend.example")));
+
+step("the network is coloured by the answer");
+const few = truth.slice(0, 8);
+await call("PUT", "datasets/few?from=me.example,friend.example&ask=followings", few.map(({ accountID }) => accountID).join("\n"));
+await tab.send("Page.navigate", { url: `${base}/dashboard/datasets/few` });
+await tab.shows("h1", /few/);
+await tab.click("#check");
+await tab.shows("#state", /100\.0%/);
+await tab.shows("#network-legend", new RegExp(`^You can write \\(${count(few, "canWrite", "yes")}\\)\\s+You cannot write`));
+assert.deepEqual(browser.errors, []);
+
+await browser.close();
+step("passed");
+process.exit(0);
