@@ -58,7 +58,9 @@ package final class AnsweredCopy {
         case .workbook(let outline):
             let archive = try Archive(file)
             source = try await archive.unpack(outline.path, in: folder)
-            let sheet = try SheetEditor(headings, outline: outline, shape: shape, newLines: newLines)
+            let sheet = try SheetEditor(
+                headings, outline: outline, shape: shape, accountColumn: ownColumns[layout.accountColumn],
+                newLines: newLines)
             let others: [Archive.Part] = try await sheet.ranges?.parts(of: archive, in: folder) ?? []
             packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder), others: others)
             editor = sheet

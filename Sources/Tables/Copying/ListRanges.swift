@@ -4,7 +4,8 @@ import Files
 /// stay where it is when the list is sorted, and show under every filter.
 struct ListRanges {
     let outline: SheetOutline
-    let headerLine: Int
+    /// The heading of the accounts. A range that does not begin with its row, or lacks its column, is another list's.
+    let heading: (line: Int, column: Int)
     let lastLine: Int
     /// Whether the sheet's filter is the list's. The workbook repeats its range as a defined name.
     let hasFilter: Bool
@@ -13,7 +14,7 @@ struct ListRanges {
     func parts(of archive: Archive, in folder: String) async throws -> [Archive.Part] {
         var parts: [Archive.Part] = []
         for path in (hasFilter ? [outline.listing.path] : []) + outline.tablePaths where archive.contains(path) {
-            let found = RangeSearch(sheet: outline.listing.index, headerLine: headerLine)
+            let found = RangeSearch(sheet: outline.listing.index, isOfList: isOfList)
             try await archive.parse(path, with: found)
             let old: ScratchFile = try await archive.unpack(path, in: folder)
             let edits: [Edit] = try edits(found, in: old)
@@ -25,6 +26,13 @@ struct ListRanges {
             parts.append((path, new))
         }
         return parts
+    }
+
+    private func isOfList(_ range: String) -> Bool {
+        guard let first = SheetOutline.corner(of: String(range.prefix { $0 != ":" })),
+            let last = SheetOutline.corner(of: range)
+        else { return false }
+        return first.row == heading.line && first.column <= heading.column && heading.column <= last.column
     }
 
     private func edits(_ found: RangeSearch, in part: ScratchFile) throws(TableError) -> [Edit] {
@@ -52,20 +60,20 @@ struct ListRanges {
 /// Finds the list's ranges in the part that lists the sheets, or in that of a table.
 private final class RangeSearch: XMLHandler {
     private let sheet: Int
-    private let headerLine: Int
+    private let isOfList: (String) -> Bool
     private var nameBeginning: Int?
     /// The text of the filter's defined name.
     private(set) var filterName: Range<Int>?
     /// The table and its filter, if it is the list's and does not end in a row of totals.
     private(set) var tableTags: [KeptTag] = []
 
-    init(sheet: Int, headerLine: Int) { (self.sheet, self.headerLine) = (sheet, headerLine) }
+    init(sheet: Int, isOfList: @escaping (String) -> Bool) { (self.sheet, self.isOfList) = (sheet, isOfList) }
 
     func start(_ tag: XMLTag) {
         if tag.isCalled("definedName"), tag["name"] == "_xlnm._FilterDatabase", tag["localSheetId"] == String(sheet) {
             nameBeginning = tag.span.upperBound
         } else if tag.isCalled("table"), tag["totalsRowCount"] ?? "0" == "0",
-            tag["ref"].flatMap(SheetOutline.firstRow) == headerLine
+            tag["ref"].map(isOfList) == true
         {
             tableTags = [tag.kept]
         } else if tag.isCalled("autoFilter"), !tableTags.isEmpty {

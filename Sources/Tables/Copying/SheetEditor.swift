@@ -25,7 +25,7 @@ struct SheetEditor: RowEditor {
 
     init(
         _ headings: [(column: AnswerColumn, heading: String)], outline: SheetOutline, shape: FileShape,
-        newLines: Range<Int>
+        accountColumn: Int, newLines: Range<Int>
     ) throws(TableError) {
         guard newLines.last ?? 0 <= TableLimits.sheetRows else {
             throw TableError("its sheet has no room for \(newLines.count) more rows; save it as CSV")
@@ -53,7 +53,7 @@ struct SheetEditor: RowEditor {
         }
         self.filter = filter
         ranges = newLines.last.map {
-            ListRanges(outline: outline, headerLine: header.line, lastLine: $0, hasFilter: filter != nil)
+            ListRanges(outline: outline, heading: (header.line, accountColumn), lastLine: $0, hasFilter: filter != nil)
         }
         emptyRows = Dictionary(outline.emptyRows.filter { newLines.contains($0.line) }.map { ($0.line, $0.span) }) {
             $1

@@ -35,6 +35,25 @@ package enum Packing {
         return file + directory + end.joined()
     }
 
+    /// The text of a small part of an archive; `nil` if it has none of that name.
+    package static func text(of name: String, in archive: [UInt8]) -> String? {
+        func number(at offset: Int, _ count: Int) -> Int {
+            archive[offset..<offset + count].reversed().reduce(0) { $0 << 8 | Int($1) }
+        }
+        // The first mention is that in the part's own header, whose fixed fields take 30 bytes.
+        guard let found = archive.firstRange(of: Array(name.utf8)) else { return nil }
+        let header: Int = found.lowerBound - 30
+        var packed = Array(
+            archive[(found.upperBound + number(at: header + 28, 2))...].prefix(number(at: header + 18, 4)))
+        guard number(at: header + 8, 2) != 0 else { return String(decoding: packed, as: UTF8.self) }
+        var text = [UInt8](repeating: 0, count: number(at: header + 22, 4))
+        // With the header of the zlib format. Only its checksum is then missed, after all bytes are written.
+        packed = [0x78, 0x9C] + packed
+        var size = uLongf(text.count)
+        uncompress(&text, &size, packed, uLong(packed.count))
+        return String(decoding: text, as: UTF8.self)
+    }
+
     private static func checksum(_ bytes: [UInt8]) -> [UInt8] { little(Int(crc32(0, bytes, uInt(bytes.count))), 4) }
 
     private static func little(_ value: Int, _ count: Int) -> [UInt8] {

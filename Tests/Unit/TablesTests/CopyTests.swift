@@ -1,4 +1,5 @@
 import Files
+import Packing
 import SeededRandom
 import Tables
 import Testing
@@ -152,6 +153,28 @@ struct CopyTests {
         let table = try await Table(Self.appending(to: Self.copy(file)))
         #expect(table.texts == [["Ann", "a.example"], ["", "new.example"]] && table.rows.map(\.line) == [2, 3])
         #expect(table.rows.last?.earlier?.flags == "new" && table.rows.last?.look?.isHidden != true)
+    }
+
+    @Test("the list's filter, its defined name and its table grow by an appended row, and a legend beside it does not")
+    func ranges() async throws {
+        let rows = WorkbookTests.rows(["handle"] + Self.usual + ["Code"], ["a.example", "", "", "", "", "", "x"])
+        func table(_ range: String) -> String { #"<table ref="\#(range)"><autoFilter ref="\#(range)"/></table>"# }
+        func listing(_ row: Int) -> String {
+            #"<workbook><sheet name="P" r:id="r"/><definedName name="_xlnm._FilterDatabase" localSheetId="0">"#
+                + "P!$A$1:$F$\(row)</definedName></workbook>"
+        }
+        let file = Packing.zip([
+            "xl/workbook.xml": listing(2), "xl/list.xml": table("A1:F2"), "xl/legend.xml": table("G1:G2"),
+            "xl/a.xml": #"<worksheet><sheetData>\#(rows)</sheetData><autoFilter ref="A1:F2"/></worksheet>"#,
+            "xl/_rels/workbook.xml.rels": #"<R><Relationship Id="r" Type="/worksheet" Target="a.xml"/></R>"#,
+            "xl/_rels/a.xml.rels": #"<R><Relationship Id="a" Type="/table" Target="list.xml"/>"#
+                + #"<Relationship Id="b" Type="/table" Target="legend.xml"/></R>"#,
+        ])
+        let result = try await Self.appending(to: file)
+        #expect(
+            ["workbook", "list", "legend"].map { Packing.text(of: "xl/\($0).xml", in: result) }
+                == [listing(3), table("A1:F3"), table("G1:G2")])
+        #expect(Packing.text(of: "xl/a.xml", in: result)?.contains(#"<autoFilter ref="A1:F3"/>"#) == true)
     }
 
     @Test("what cannot be kept is refused")
