@@ -234,7 +234,8 @@ assert.equal(await tab.evaluate("fetch('/v1/services/dmcheck').then(answer => an
 
 step("the dataset is deleted; a link signs in once; signing out ends the session");
 await tab.send("Page.navigate", { url: bases[0] });
-await tab.shows("main", /Members of parliament/);
+await tab.shows("#datasets", /Members of parliament/);
+await until("the styles are loaded", () => tab.evaluate("document.readyState === 'complete'"));
 await checkLayout(tab, "first-page");
 await tab.click('a[href$="members-of-parliament"]');
 await tab.click("[data-action=delete]");
