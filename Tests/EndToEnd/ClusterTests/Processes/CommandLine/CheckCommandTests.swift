@@ -201,6 +201,7 @@ extension RealNodes {
                 #expect(
                     said.replacing(desk.folder + "/", with: "") == """
                         1 of 3 accounts accepts direct messages; followings of 3 accounts: 1 of 1 entries read
+                        1 more accepts them from accounts that they follow; --from YOUR-HANDLE shows whom you can write to
                         others   2 non_dm; flags: 1 invalid (empty), 1 followingOnly
                         read     column 2 "Bluesky", UTF-8
                         answers  out.csv; graph: g.csv, with 1 follow
