@@ -26,7 +26,7 @@ extension RealNodes {
 
         @Test("2,000 followers take at most 90 requests, and the summary leads with the count")
         func ownFollowers() async throws {
-            try await RandomWorld.with(seed: 4, accounts: 2900) { world in
+            try await RandomWorld.with(seed: 4, accounts: 3100) { world in
                 let followers = try await world.truth(from: "did:plc:me").values.filter { $0["isFollower"] == true }
                 let (rows, _) = try await world.run("check --from me.example --json")
                 #expect(Set(rows.map { $0["accountID"] }) == Set(followers.map { $0["accountID"] }))
