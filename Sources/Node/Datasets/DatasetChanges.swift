@@ -70,9 +70,8 @@ struct DatasetChanges: Sendable {
         }
         if record.questions.contains(.dm) { try add("verdict", history.verdictChanges, within: times(for: [.dm])) }
         try add("name", history.nameChanges, within: times(for: record.questions))
-        // These have no check of their own. The dataset's last check causes them, or an earlier one of another dataset.
-        let firstCheck: Timestamp = history.firstCheck(in: times(for: record.questions)) ?? period.lastStart
-        for change in member.row.privateChanges where change.at >= min(firstCheck, period.lastStart) {
+        let start: Timestamp = startOfPrivateChanges(of: member.row, history, within: times(for: record.questions))
+        for change in member.row.privateChanges where change.at >= start {
             try changes.add(change.change, of: member.number, from: change.from, to: change.to, at: change.at)
         }
         for question in record.questions where question != .dm {
@@ -80,6 +79,17 @@ struct DatasetChanges: Sendable {
             try await addFollows(
                 found.filter { !$0.change.isListed || !history.explains($0.change) }, of: member, question, to: changes)
         }
+    }
+
+    /// They have no check of their own. The dataset's last check causes them, or an earlier one of another dataset.
+    private func startOfPrivateChanges(of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>)
+        -> Timestamp
+    {
+        // The dataset's earlier check may have looked a leaving member up twice. That second look-up is still its own.
+        let left: Timestamp? = row.privateChanges.last { $0.change == "left" && $0.at < period.lastStart }?.at
+        let first: Timestamp = max(times.lowerBound, Timestamp(milliseconds: (left?.milliseconds ?? 0) + 1))
+        let firstCheck: Timestamp? = first < times.upperBound ? history.firstCheck(in: first..<times.upperBound) : nil
+        return min(firstCheck ?? period.lastStart, period.lastStart)
     }
 
     /// Who has entered or left the member's list.
