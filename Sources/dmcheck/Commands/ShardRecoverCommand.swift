@@ -1,0 +1,61 @@
+import ArgumentParser
+import CheckClient
+import Foundation
+import Node
+
+struct ShardRecoverCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recover", abstract: "Recover from this node's replicas after the permanent loss of a majority.",
+        discussion: """
+            Stop the node first. Its replicas become the only voters of each group that has lost its majority. \
+            Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
+            Never start a lost member with its old folder again.
+            """)
+
+    @Flag(help: "Confirm that writes missing on this node are lost.")
+    var acceptDataLoss = false
+
+    @Option(help: ArgumentHelp("The data folder of the surviving node.", valueName: "dir"), completion: .directory)
+    var data: String
+
+    @Option(
+        help: ArgumentHelp(
+            "A permanently lost member; may be repeated (all other members).", valueName: "name"))
+    var gone: [String] = []
+
+    @Flag(help: "Print JSON.")
+    var json = false
+
+    func validate() throws {
+        guard acceptDataLoss else {
+            throw ValidationError(
+                "Recovery loses the writes that this node lacks. Confirm that with --accept-data-loss."
+            )
+        }
+    }
+
+    func run() throws {
+        let report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, at: Wording.time(Date()))
+        Terminal.output(json ? try report.line : Self.text(report))
+    }
+
+    private static func text(_ report: RecoveryReport) -> String {
+        var table = TextTable("GROUP", "OUTCOME", "WHAT MAY BE LOST")
+        let rows = report.groups.map { group in
+            guard group.outcome == .recovered else {
+                return [group.name, "left alone", "nothing: it has a majority, or another node should recover it"]
+            }
+            let kept = group.lastEntry - group.committedEntry
+            return [
+                group.name, "recovered",
+                "what others acknowledged after entry \(group.lastEntry)"
+                    + (kept > 0 ? "; the last \(kept) are kept, acknowledged or not" : ""),
+            ]
+        }
+        let removals = report.gone.map { "dmcheck node remove \($0)" }.joined(separator: "; ")
+        return table.lines(rows).joined(separator: "\n") + "\n" + """
+            \(report.node) recovered \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
+            next: start this node; then \(removals.isEmpty ? "add nodes" : removals), and add new nodes with empty folders
+            """
+    }
+}
