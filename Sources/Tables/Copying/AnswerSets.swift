@@ -1,0 +1,89 @@
+import Values
+
+/// The sets of answer columns that earlier checks have added to a file, and the column of accounts that each belongs to.
+///
+/// A set whose headings have a prefix, as in `Twitter_verdict`, belongs to the column with that heading. The set without
+/// a prefix belongs to the platform of its ids. A check replaces only the set of the column that it reads.
+struct AnswerSets {
+    /// The headings, made unique so that no two columns have the same prefix.
+    private let headings: [String]
+    private let rows: ArraySlice<Record>
+    private let unprefixed: AddedColumns?
+    private let byPrefix: [String: AddedColumns]
+    /// The columns of all sets. None of them is a column of accounts, or the owner's column of ids.
+    let all: Set<Int>
+
+    init(_ header: [String], rows: ArraySlice<Record>, idColumn: String?) {
+        let headings: [String] = TableWriter.keys(for: header)
+        let ending: String = AnswerColumn.checkedAt.rawValue
+        var byPrefix: [String: AddedColumns] = [:]
+        for heading in header where heading.hasSuffix("_" + ending) {
+            var prefix = String(heading.dropLast(ending.count))
+            while prefix.hasSuffix(AnswerColumn.prefix) { prefix.removeLast(AnswerColumn.prefix.count) }
+            guard headings.contains(where: { prefix == $0 + "_" || prefix.hasPrefix($0 + ".") }) else { continue }
+            byPrefix[prefix] = AddedColumns(
+                header.map { $0.heading(after: prefix) }, rows: rows,
+                idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) })
+        }
+        let unprefixed: AddedColumns? = AddedColumns(header, rows: rows, idColumn: idColumn)
+        self.headings = headings
+        self.rows = rows
+        self.byPrefix = byPrefix
+        self.unprefixed = unprefixed
+        all = Set(byPrefix.values.flatMap(\.all)).union(unprefixed?.all ?? [])
+    }
+
+    /// The earlier answers of a column of accounts, and the prefix for its new answers.
+    ///
+    /// - Parameters:
+    ///   - platform: the platform that the column's heading names.
+    ///   - path: the path to the accounts, if they are nested in the column's JSON values.
+    func answers(ofColumn column: Int, platform: Platform?, path: String?) -> (AddedColumns?, AnswerPrefix) {
+        let text: String = (path ?? headings.dropFirst(column).first ?? "column\(column + 1)") + "_"
+        if let own = byPrefix[text] { return (own, AnswerPrefix(text: text, isRequired: true)) }
+        if let unprefixed, !isOfOtherPlatform(unprefixed, than: column, named: platform, isNested: path != nil) {
+            return (unprefixed, AnswerPrefix(text: text, isRequired: false))
+        }
+        return (nil, AnswerPrefix(text: text, isRequired: !all.isEmpty))
+    }
+
+    private func isOfOtherPlatform(_ set: AddedColumns, than column: Int, named: Platform?, isNested: Bool) -> Bool {
+        func platform(in row: Record, at index: Int) -> Platform? {
+            let text: String = row.account(at: index)
+            let found: Platform? =
+                ScreenName(typed: text)?.platform ?? (AccountCell.certainID(in: text) ?? AccountID(text))?.platform
+            // Under a platform's heading, only a link can name an account on another platform.
+            return index == column && !text.contains("/") ? found.map { named ?? $0 } : found
+        }
+        let answered: [(row: Record, platform: Platform)] = rows.compactMap { row in
+            (set.accountID(in: row)?.platform ?? ScreenName(set.answer(in: row).currentName)?.platform).map {
+                (row, $0)
+            }
+        }
+        let withAccount: [Record] = rows.filter { platform(in: $0, at: column) != nil }
+        guard let first = answered.first else {
+            // The ids may come after the sampled rows. A check of this column would not have found its accounts invalid.
+            let invalid: Int = withAccount.count { set.answer(in: $0).flags == AnswerFlag.invalid.rawValue }
+            return invalid > 1 && invalid * 2 > withAccount.count
+        }
+        func matches(_ index: Int) -> Int { answered.count { platform(in: $0.row, at: index) == $0.platform } }
+        let ownMatches: Int = matches(column)
+        let onSamePlatform: Int = withAccount.count { platform(in: $0, at: column) == first.platform }
+        guard ownMatches * 2 < answered.count, onSamePlatform * 2 <= withAccount.count else { return false }
+        // If no other column can be the source of the answers, the cells were edited, or have lost their links.
+        return named != nil || isNested || headings.indices.contains { !all.contains($0) && matches($0) > ownMatches }
+    }
+}
+
+/// What the headings of a column's answers begin with, in a file that has answers for several columns.
+package struct AnswerPrefix: Sendable {
+    /// The column's heading and `_`.
+    package var text: String = ""
+    /// Whether the file already has answers with this prefix, or answers for another column.
+    package var isRequired: Bool = false
+}
+
+extension String {
+    /// This heading without the prefix of a set of answers; empty if it does not have that prefix.
+    package func heading(after prefix: String) -> String { hasPrefix(prefix) ? String(dropFirst(prefix.count)) : "" }
+}
