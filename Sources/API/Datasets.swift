@@ -12,6 +12,7 @@ package struct AddDataset: APIOperation {
     @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
     @QueryItem(.length(1...100), note: FileReading.encodingNote) package var encoding: String? = nil
     @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
+    @QueryItem(.length(1...10), note: FileReading.headerRowNote) package var headerRow: String? = nil
     @QueryItem(note: "normal if not given") package var priority: Lane? = nil
     @QueryItem(.length(0...200), note: "the name if not given") package var title: String? = nil
     @QueryItem(.length(0...2000)) package var about: String? = nil
@@ -75,6 +76,7 @@ package struct PreviewDataset: APIOperation {
     @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
     @QueryItem(.length(1...100), note: FileReading.encodingNote) package var encoding: String? = nil
     @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
+    @QueryItem(.length(1...10), note: FileReading.headerRowNote) package var headerRow: String? = nil
 }
 
 package struct ListDatasets: APIOperation {
@@ -334,6 +336,7 @@ package struct DatasetPreview: Model {
     package struct Row: Model {
         package var cells: [String] = []
         package var account: String?
+        package var doubtful: Bool?
 
         package static let schemaName: String = "DatasetPreviewRow"
         package static let schemaNote: String = "account: absent if the row is invalid"

@@ -1,6 +1,6 @@
 /// How a file was read. It shows its owner whether the right accounts are checked.
 public struct FileReading: Model {
-    /// A cell that is not empty, and names no account.
+    /// A cell that is not empty, and that is invalid or doubtful.
     public struct InvalidCell: Model {
         /// The line of a text, the row of a sheet, or the position in a JSON array, from 1.
         public var line: Int = 0
@@ -26,11 +26,18 @@ public struct FileReading: Model {
     public var invalidCells: Int = 0
     /// The first of those.
     public var firstInvalid: [InvalidCell] = []
+    /// Rows whose cell is unlike the rest of its column, and is read as an account all the same; `nil` if there are none.
+    public var doubtfulCells: Int?
+    /// The first of those.
+    public var firstDoubtful: [InvalidCell]?
+    /// Other sentences about how the file was read; `nil` if there are none.
+    public var hints: [String]?
 
     package static let schemaNote: String =
         "otherSheets: those with rows; emptyCells and invalidCells: the invalid rows; remarks: ids that are not used"
     static let columnNote: String = "the heading of the accounts, its number from 1, or a path into JSON: user.handle"
     static let idColumnNote: String = "the heading of the accounts' ids, its number from 1, or none; found if not given"
     static let encodingNote: String = "such as Windows-1251; detected if not given"
+    static let headerRowNote: String = "the row of the headings, from 1, or none; found if not given"
     package init() {}
 }

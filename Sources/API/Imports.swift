@@ -13,6 +13,7 @@ package struct AddUsers: APIOperation {
     @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
     @QueryItem(.length(1...100), note: "for a workbook: the name of the sheet; the first if not given")
     package var sheet: String? = nil
+    @QueryItem(.length(1...10), note: FileReading.headerRowNote) package var headerRow: String? = nil
     @QueryItem(note: "account ids that differ replace the stored ones") package var replaceAccountIDs = false
     @Field(.rows, note: "at most \(CommonLimits.usersPerRequest); a row that is wrong is an invalid row")
     package var users: [UserReference] = []
@@ -128,6 +129,8 @@ public struct ImportOutcome: Model {
     public var invalid: [InvalidRow] = []
     /// For a file: the heading of the column that the accounts were read from.
     public var accountColumn: String? = nil
+    /// For a file with doubtful cells or hints: how it was read.
+    public var reading: FileReading? = nil
 
     package static let schemaName = "Addition"
     package static let schemaNote =

@@ -37,15 +37,23 @@ package struct ReadingChoices: Sendable {
     package var idColumn: String?
     package var sheet: String?
     package var encoding: String?
+    /// The line of the headings, from 1, or `none`.
+    package var headerRow: String?
     /// The user has said that an earlier answer table is about this column, although another one has accounts too.
     package var areAnswersOwn: Bool = false
 
-    package init(column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil) {
+    package init(
+        column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil,
+        headerRow: String? = nil
+    ) {
         self.column = column
         self.idColumn = idColumn
         self.sheet = sheet
         self.encoding = encoding
+        self.headerRow = headerRow
     }
+
+    package var isHeaderRowValid: Bool { headerRow.map { $0 == Self.noColumn || Int($0) ?? 0 >= 1 } ?? true }
 }
 
 /// How a file is read.
@@ -148,6 +156,8 @@ package struct TableRow: Hashable, Sendable {
     package var earlier: EarlierAnswer?
     /// Why there is no ``user``.
     package var invalid: InvalidRow?
+    /// Whether its cell is unlike the rest of the column, so that ``user`` may be a stranger.
+    package var isDoubtful: Bool = false
     /// `nil` if a workbook shows it plainly, and for other files.
     package var look: RowLook?
     /// Whether the added columns of an earlier answer table have an answer in this row.

@@ -52,6 +52,8 @@ package struct FileShape: Sendable {
     var kind: Kind = .json(isLines: false)
     /// The line of the header, and its bytes in the decoded text or in the XML of the sheet.
     var header: (line: Int, span: Range<Int>)?
+    /// The columns to the left of the first heading: 1 for the row names that R writes without a heading.
+    var headerOffset: Int = 0
     /// Where the first row begins.
     var firstRow: Int = .max
     /// The most cells that a row has.

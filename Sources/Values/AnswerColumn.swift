@@ -33,7 +33,10 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
 
 /// A word in the column `flags`. The cases are in the order in which they are written.
 package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy {
-    case invalid, notChecked, failed, renamed
+    case invalid
+    /// The cell is unlike the rest of its column, so it may not be meant as an account. It is looked up all the same.
+    case doubtful
+    case notChecked, failed, renamed
     /// What a list's check found, if the question `dm` was not asked.
     case protected, suspended, nonexistent
     case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo

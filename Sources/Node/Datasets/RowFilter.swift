@@ -36,7 +36,14 @@ package struct RowFilter: Sendable {
 
     package init(only: Answers? = nil) { self.only = only }
 
-    package func keeps(_ row: AnswerRow) -> Bool {
+    package func keeps(_ row: AnswerRow) -> Bool { matches(row) && !dropsAsDoubtful(row) }
+
+    /// Whether `only` leaves out a row that has a wanted answer, because that answer may be about a stranger.
+    package func dropsAsDoubtful(_ row: AnswerRow) -> Bool {
+        only != nil && row.flags.contains(.doubtful) && matches(row)
+    }
+
+    private func matches(_ row: AnswerRow) -> Bool {
         if let only, !only.verdicts.contains(where: { $0 == row.answer?.verdict }),
             !(only.canWrite && row.reach.canWrite == true)
         {

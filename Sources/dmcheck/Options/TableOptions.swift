@@ -31,6 +31,9 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
     var sheet: String?
 
+    @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
+    var headerRow: String?
+
     @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
     var ask: String = Question.dm.rawValue
 
@@ -55,7 +58,8 @@ struct DatasetSource: ParsableArguments {
     var rows: RowSource { get throws { try RowSource(file, others) } }
     var name: String { file == "-" ? "standard input" : file }
     var choices: ReadingChoices {
-        var choices = ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, encoding: encoding)
+        var choices = ReadingChoices(
+            column: column, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: headerRow)
         choices.areAnswersOwn = areAnswersOwn
         return choices
     }
@@ -71,12 +75,13 @@ struct DatasetSource: ParsableArguments {
         try Self.requireSenders(in: from, isForDataset: false)
         if file.isEmpty { file = try ownFollowers() }
         guard limit ?? 1 >= 1 else { throw ValidationError("--limit is at least 1.") }
+        try choices.validate()
         _ = try rows
     }
 
     func requireFileForChoices() throws {
-        guard try rows.isFile || [column, idColumn, encoding, sheet].allSatisfy({ $0 == nil }) else {
-            throw ValidationError("--column, --id-column, --encoding and --sheet are for files.")
+        guard try rows.isFile || [column, idColumn, encoding, sheet, headerRow].allSatisfy({ $0 == nil }) else {
+            throw ValidationError("--column, --id-column, --header-row, --encoding and --sheet are for files.")
         }
     }
 
@@ -101,6 +106,12 @@ struct DatasetSource: ParsableArguments {
     static func requireQuestions(in ask: String) throws {
         guard Question.list(ask) == nil else { return }
         throw ValidationError("--ask takes some of dm, followings and followers, with commas; not '\(ask)'.")
+    }
+}
+
+extension ReadingChoices {
+    func validate() throws {
+        guard isHeaderRowValid else { throw ValidationError("--header-row takes a row's number from 1, or none.") }
     }
 }
 

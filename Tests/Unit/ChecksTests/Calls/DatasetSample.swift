@@ -85,7 +85,7 @@ enum DatasetSample {
 
     static var results: [DatasetResult] {
         var answer = AccountAnswer(
-            user: Sample.users[0], flags: Set(AnswerFlag.allCases).subtracting([.new, .left, .added]))
+            user: Sample.users[0], flags: Set(AnswerFlag.allCases).subtracting([.doubtful, .new, .left, .added]))
         (answer.verdict, answer.since, answer.previousVerdict) = (.dm, Sample.moment, .nonDM)
         (answer.followings, answer.checkedAt) = (0, Sample.moment)
         var progress = DatasetProgress()
