@@ -60,6 +60,9 @@ package struct FileShape: Sendable {
     var width: Int = 0
     /// The columns of an earlier answer table.
     var added: [AnswerColumn: Int] = [:]
+    package var answerPrefix = AnswerPrefix()
+    /// The keys of JSON objects, by column.
+    var keys: [String] = []
     /// Whether a text has a title, a byte order mark or another encoding than UTF-8.
     var hasExtras: Bool = false
     /// Why the answers cannot be added to the file.

@@ -26,6 +26,9 @@ struct ColumnPlan {
     let areOnlyIDsRounded: Bool
     private(set) var ids = IDColumn()
     let added: AddedColumns?
+    let answerPrefix: AnswerPrefix
+    /// The columns of all earlier answers, including those for another column of accounts.
+    let answerColumns: Set<Int>
     /// Whether the added columns are surely about these names. An answer table does not say which column was checked.
     let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
@@ -76,18 +79,22 @@ struct ColumnPlan {
         let choices: ReadingChoices = options.choices
         let nested: NestedColumn? = header.flatMap { NestedColumn(choices, header: $0) }
         let rows: ArraySlice<Record> = nested.map { rows.map($0.opened)[...] } ?? rows
-        let added: AddedColumns? = header.flatMap { AddedColumns($0, rows: rows, idColumn: choices.idColumn) }
-        let own = (0..<count).filter { added?.all.contains($0) != true }
+        let sets = AnswerSets(header ?? [], rows: rows, idColumn: choices.idColumn)
+        let own = (0..<count).filter { !sets.all.contains($0) }
         let choice = ColumnChoice(headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
         self.origin = origin
         self.header = header
         self.count = count
-        self.added = added
         self.nested = nested
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
         platform = choice.platform(of: names)
+        let (added, prefix) = sets.answers(
+            ofColumn: names, platform: platform, path: nested == nil ? nil : choices.column)
+        self.added = added
+        answerPrefix = prefix
+        answerColumns = sets.all
         fillers = Fillers(rows, column: names, purpose: options.purpose)
-        areAnswersOwn = added != nil && (choices.areAnswersOwn || !choice.hasRival(of: names))
+        areAnswersOwn = added != nil && (prefix.isRequired || choices.areAnswersOwn || !choice.hasRival(of: names))
         hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)

@@ -40,7 +40,7 @@ struct RowJudge {
         let heading = Heading(text)
         if heading.meaning == .screenName { otherNames.append(column) }
         let takesIDs: Bool = options.choices.idColumn == nil && !plan.ids.doubted.contains(column)
-        if takesIDs, Heading.accountIDs.contains(heading.folded), plan.added?.all.contains(column) != true {
+        if takesIDs, Heading.accountIDs.contains(heading.folded), !plan.answerColumns.contains(column) {
             otherIDs.append(column)
         }
     }

@@ -36,6 +36,8 @@ struct JSONRecords {
         var isTooLong: Bool = false
         /// It is an element of an array or of a page, so it need not be an object.
         var isElement: Bool = false
+        /// The bytes of its line in the decoded text.
+        var span: Range<Int> = 0..<0
     }
 
     private let shape: Shape
@@ -97,7 +99,8 @@ struct JSONRecords {
         // Files that were joined have a byte-order mark at the start of each part.
         let text = line.bytes.dropFirst(line.bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop { $0 <= .space }
         guard let last = text.lastIndex(where: { $0 > .space && $0 != .comma }) else { return }
-        waiting.append(Value(bytes: text[...last], line: line.number, isTooLong: line.isTooLong))
+        waiting.append(
+            Value(bytes: text[...last], line: line.number, isTooLong: line.isTooLong, span: line.start..<line.end))
     }
 
     /// Reads one value; `false` if none is waiting.
@@ -155,7 +158,7 @@ struct JSONRecords {
             return try refuse(value, line: line, .malformedRow)
         }
         count += 1
-        try collector.add(Record(line: line, cells: row))
+        try collector.add(Record(line: line, cells: row, span: value.span))
     }
 
     /// Puts each cell into the column of its key; `nil` if a key appears twice.

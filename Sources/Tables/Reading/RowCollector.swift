@@ -44,11 +44,13 @@ final class RowCollector {
         (notes.idColumn, notes.remarks) = (plan.idHeading, plan.ids.remarks)
         (shape.header, shape.hasExtras) = (plan.headerRow.map { ($0.line, $0.span) }, plan.hasTitles)
         (shape.width, shape.added) = (plan.headerRow?.cells.count ?? 0, plan.added?.positions ?? [:])
+        shape.answerPrefix = plan.answerPrefix
     }
 
     func addKey(_ key: String) throws(TableError) {
         try judge?.addHeading(key, at: keys.count)
         keys.append(key)
+        shape.keys.append(key)
     }
 
     /// Notes that rows are missing before the next one.

@@ -16,10 +16,11 @@ struct DatasetSource: ParsableArguments {
     var others: [String] = []
 
     @Option(
+        name: .customLong("column"),
         help: ArgumentHelp(
-            "The column of accounts, if the file leaves a doubt. user.handle reaches into JSON.",
+            "The column of accounts; check takes one for each platform. user.handle reaches into JSON.",
             valueName: "heading|number"))
-    var column: String?
+    var columns: [String] = []
 
     @Option(
         help: ArgumentHelp("The column of the accounts' ids, which win over names.", valueName: "heading|number|none"))
@@ -55,6 +56,10 @@ struct DatasetSource: ParsableArguments {
     /// See ``ReadingChoices/areAnswersOwn``. It is no option.
     var areAnswersOwn: Bool = false
 
+    var column: String? {
+        get { columns.last }
+        set { columns = newValue.map { [$0] } ?? [] }
+    }
     var rows: RowSource { get throws { try RowSource(file, others) } }
     var name: String { file == "-" ? "standard input" : file }
     var choices: ReadingChoices {
