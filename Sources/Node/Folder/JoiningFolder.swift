@@ -9,6 +9,25 @@ import Values
 /// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
 /// cluster, which is authenticated by the fingerprint in the join token.
 package enum JoiningFolder {
+    /// Joins the cluster at the `--join` addresses.
+    ///
+    /// - Returns: `false` if there is no cluster, and this node must found it.
+    static func join(
+        _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
+    ) async throws -> Bool {
+        guard !configuration.join.isEmpty else { return false }
+        guard let secret = configuration.clusterSecret, configuration.joinToken == nil else {
+            try await found(configuration, folder, log, logger: logger)
+            return true
+        }
+        let assembly = Assembly(
+            configuration: configuration, secret: secret, node: NodeID(rawValue: .random(in: 1 ... .max)),
+            key: try NodeCertificate.newKey(), logger: logger)
+        guard case .admitted(let welcome) = try await assembly.run(in: folder) else { return false }
+        try store(welcome, node: assembly.node, key: assembly.key, folder, log)
+        return true
+    }
+
     static func found(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
     ) async throws {
