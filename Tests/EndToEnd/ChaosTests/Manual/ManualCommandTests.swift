@@ -111,17 +111,20 @@ struct ManualCommandTests {
             try reader.expect(
                 "changes.csv", has: [["account": "nature.com", "change": "verdict", "from": "non_dm", "to": "dm"]])
 
-            try await reader.next("maxDepth=1")
-            try await eventually("the crawl has ended") { try await reader.isIdle("followings-bluesky") }
-            try await reader.next("--what follows")
-            let crawled = SampleWorld.handles + ["bsky.app", "near.example"]
-            #expect(try reader.edges("crawl.graphml") == reader.world.follows(of: crawled))
-
             try await reader.next("users delete")
             let remaining = try reader.world.rows().filter { $0["Bluesky"] != "@esa.int" }
             try reader.expect("remaining.csv", has: remaining)
             #expect(try await !reader.run("dmcheck dataset graph people").contains("esa.int"))
 
+            try reader.turn(to: "Crawling.md")
+            try await reader.next("maxDepth=1")
+            try await eventually("the crawl has ended") { try await reader.isIdle("followings-bluesky") }
+            try await reader.next("--what follows")
+            let crawled = SampleWorld.handles + ["bsky.app", "near.example"]
+            let follows = reader.world.follows(of: crawled).filter { !$0.contains("esa.int") }
+            #expect(try reader.edges("crawl.graphml") == follows)
+
+            try reader.turn(to: "Trust.md")
             try await reader.next("trust=sampled")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
             #expect(try await reader.next("users origin").contains(client))

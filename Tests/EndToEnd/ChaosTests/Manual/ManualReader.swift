@@ -12,19 +12,29 @@ final class ManualReader {
         "dmcheck login x ",  // needs a browser and an account at X
     ]
 
-    let page: ManualPage
+    private(set) var page: ManualPage
     let folder = FileManager.default.temporaryDirectory.appending(path: "dmcheck-manual-\(UUID().uuidString)")
     private(set) var world = SampleWorld()
-    private var blocks: [String]
-    private var environment: [String]
+    private var blocks: [String] = []
+    private var environment: [String] = []
     private var running: [ChildProcess] = []
     private var terminals = 0
 
     private init(_ name: String) throws {
         page = try ManualPage(name)
+        loadBlocks()
+    }
+
+    /// Goes on with another page, in the same folder and with the same programs running.
+    func turn(to name: String) throws {
+        #expect(blocks.isEmpty, "blocks of \(page.name) that the test does not run")
+        page = try ManualPage(name)
+        loadBlocks()
+    }
+
+    private func loadBlocks() {
         #expect(page.languages.isSubset(of: ["sh", "python", "json"]), "a shell block begins with ```sh")
         blocks = page.blocks("sh").filter { !Self.impossible.contains(where: $0.hasPrefix) }
-        environment = []
     }
 
     /// Lets `body` go through a page, and checks that it has left no block out.
@@ -33,7 +43,7 @@ final class ManualReader {
         defer { reader.cleanUp() }
         try await reader.prepare()
         try await body(reader)
-        #expect(reader.blocks.isEmpty, "blocks of \(name) that the test does not run")
+        #expect(reader.blocks.isEmpty, "blocks of \(reader.page.name) that the test does not run")
     }
 
     private func prepare() async throws {
