@@ -75,7 +75,7 @@ jobs:
         with:
           # The previous version is built from its commit.
           fetch-depth: 0
-      - run: git config --global --add safe.directory "$PWD" && Scripts/test-upgrade
+      - run: git config --global --add safe.directory "$PWD" && Scripts/dev/test-upgrade
       - if: failure()
         run: tail -n 50 .cluster-upgrade/n*/log
   browser:
@@ -85,7 +85,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - run: Scripts/test-browser --screenshots .build/screenshots
+      - run: Scripts/dev/test-browser --screenshots .build/screenshots
       - uses: actions/upload-artifact@v4
         if: always()
         with:
@@ -100,7 +100,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: Scripts/test-bluesky
+      - run: Scripts/dev/test-bluesky
   packages:
     runs-on: ubuntu-latest
     container:
@@ -110,25 +110,25 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-      # Scripts/test-hosts gets Kubernetes with it.
+      # Scripts/dev/test-hosts gets Kubernetes with it.
       - run: apt-get update -q && apt-get install -y -q bzip2 curl
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: Scripts/package --dir packages --fast --image
-      - run: Scripts/test-package packages/*.deb packages/*.tar.gz
-      - run: Scripts/test-image packages/*.image.tgz
-      - run: Scripts/test-hosts
+      - run: Scripts/dev/test-package packages/*.deb packages/*.tar.gz
+      - run: Scripts/dev/test-image packages/*.image.tgz
+      - run: Scripts/dev/test-hosts
   checks:
     strategy:
       fail-fast: false
       matrix:
         command:
-          - Scripts/sanitize thread
-          - Scripts/sanitize address
-          - Scripts/fuzz --seconds 300
-          - Scripts/planted-faults
+          - Scripts/dev/sanitize thread
+          - Scripts/dev/sanitize address
+          - Scripts/dev/fuzz --seconds 300
+          - Scripts/dev/planted-faults
           - DMCHECK_YEARS=100 Scripts/test YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018

@@ -46,10 +46,10 @@ jobs:
           fi
       - name: install, upgrade and remove
         run: |
-          Scripts/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
-          Scripts/test-package packages/*.deb packages/*.tar.gz --suite trixie
+          Scripts/dev/test-package packages/*.deb packages/*.tar.gz --previous previous/*.deb
+          Scripts/dev/test-package packages/*.deb packages/*.tar.gz --suite trixie
       - name: run the image
-        run: Scripts/test-image packages/*.image.tgz
+        run: Scripts/dev/test-image packages/*.image.tgz
       - uses: actions/upload-artifact@v4
         with:
           name: packages-${{ matrix.architecture }}

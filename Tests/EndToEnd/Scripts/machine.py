@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-BASICS = "bash basename cat chmod cp date dirname env grep head ln mkdir mktemp rm sed sleep tail tee timeout xargs".split()
+BASICS = "bash basename cat chmod cp date dirname env grep head ln mkdir mktemp realpath rm sed sleep tail tee timeout xargs".split()
 
 
 class MachineTest(unittest.TestCase):
@@ -18,7 +18,7 @@ class MachineTest(unittest.TestCase):
         self.clone = Path(tempfile.mkdtemp(prefix="dmcheck scripts "))
         self.addCleanup(shutil.rmtree, self.clone)
         for name in ("Scripts", "cluster", ".ci"):
-            shutil.copytree(ROOT / name, self.clone / name)
+            shutil.copytree(ROOT / name, self.clone / name, symlinks=True)
         for name in ("Sources", "Tests"):
             (self.clone / name).symlink_to(ROOT / name)
         self.bin = self.clone / "bin"

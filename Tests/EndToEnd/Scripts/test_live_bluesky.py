@@ -1,4 +1,4 @@
-"""Scripts/test-bluesky, with a stand-in on loopback in the place of the real Bluesky."""
+"""Scripts/dev/test-bluesky, with a stand-in on loopback in the place of the real Bluesky."""
 
 import json
 import os
@@ -56,7 +56,7 @@ class LiveBluesky(unittest.TestCase):
             url = f"http://127.0.0.1:{server.server_port}"
             variables = {"DMCHECK_BIN": program or built_program(), "DMCHECK_BLUESKY_URL": url, "DMCHECK_X_URL": url}
             with compare.stand_in("bluesky.py", Path(folder, "accounts.json")) as server.stand_in:
-                run = subprocess.run([ROOT / "Scripts/test-bluesky"], env=os.environ | variables, capture_output=True, text=True)
+                run = subprocess.run([ROOT / "Scripts/dev/test-bluesky"], env=os.environ | variables, capture_output=True, text=True)
             server.shutdown()
         self.assertEqual(run.returncode, status, run.stdout + run.stderr)
         return run.stdout + run.stderr

@@ -5,7 +5,7 @@ import shutil
 
 from machine import ROOT, MachineTest
 
-INSTALL = "source Scripts/lib.sh; install_missing"
+INSTALL = "source Scripts/lib/common.sh; install_missing"
 OPENSSL_3 = '#define OPENSSL_VERSION_MAJOR 3\n#define OPENSSL_VERSION_TEXT "OpenSSL 3.0.0"\n'
 
 
@@ -88,7 +88,7 @@ class Tools(MachineTest):
         return set(re.findall(r"^(biome|tsc|ruff|shellcheck) ", self.calls(), re.M))
 
     def test_a_bare_machine_names_every_check_that_it_leaves_out(self):
-        self.shell("Scripts/lint", DMCHECK_LEFT_OUT=str(self.clone / "left-out"))
+        self.shell("Scripts/dev/lint", DMCHECK_LEFT_OUT=str(self.clone / "left-out"))
         named = re.findall(r"^left out: .* \((\w+)\);", (self.clone / "left-out").read_text(), re.M)
         self.assertEqual(named, ["shellcheck", "biome", "ruff", "tsc"])
 
@@ -102,7 +102,7 @@ class Tools(MachineTest):
         self.add("shellcheck")
         self.add_installer("conda", "conda/bin", "biome", "tsc", "ruff")
         for _ in range(2):
-            self.shell("Scripts/lint", CI="true")
+            self.shell("Scripts/dev/lint", CI="true")
         self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
         self.assertEqual(self.calls().count("conda create"), 1)
 
@@ -111,14 +111,14 @@ class Tools(MachineTest):
         self.add("micromamba", "exit 1")
         self.add_installer("npm", "npm/node_modules/.bin", "biome", "tsc")
         self.add_installer("python3", "python/bin", "ruff")
-        self.shell("Scripts/lint", CI="true")
+        self.shell("Scripts/dev/lint", CI="true")
         self.assertEqual(self.linters_run(), {"biome", "tsc", "ruff", "shellcheck"})
 
     def test_each_tool_still_fails_the_lint_while_the_others_are_left_out(self):
         for tool, status in (("shellcheck", 1), ("biome", 1), ("ruff", 1), ("tsc", 2)):
             with self.subTest(tool):
                 self.add(tool, f"echo 'new.js: a finding'; exit {status}")
-                self.assertIn("a finding", self.shell("Scripts/lint", status=1))
+                self.assertIn("a finding", self.shell("Scripts/dev/lint", status=1))
                 (self.bin / tool).unlink()
 
 
@@ -132,7 +132,7 @@ class Journeys(MachineTest):
         self.add("node")
 
     def journeys(self, options, status=0):
-        self.shell(f"Scripts/test-browser {options}", status, DMCHECK_BIN=str(self.bin / "node"), AXE="axe.js")
+        self.shell(f"Scripts/dev/test-browser {options}", status, DMCHECK_BIN=str(self.bin / "node"), AXE="axe.js")
         return set(re.findall(r"(\w+)\.mjs", self.calls()))
 
     def test_a_new_file_runs_for_every_change(self):
@@ -165,7 +165,7 @@ class Summary(MachineTest):
         for name in ("dmcheck", "dmcheckPackageTests.xctest"):
             (self.clone / ".build/release" / name).symlink_to(self.bin / "tests")
         (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
-        (self.clone / "Scripts/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
+        (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
 
     def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
         summary = self.shell("Scripts/test").partition("== summary")[2]
@@ -180,7 +180,7 @@ class Summary(MachineTest):
 
 class BuildProgress(MachineTest):
     def show(self, build):
-        return self.shell(f'source Scripts/lib.sh; build_estimate="10 to 20 minutes"; {{ {build}; }} | show_build dmcheck log')
+        return self.shell(f'source Scripts/lib/common.sh; build_estimate="10 to 20 minutes"; {{ {build}; }} | show_build dmcheck log')
 
     def test_it_shows_the_time_and_no_count_of_steps(self):
         output = self.show("echo '[478/531] Compiling Node'")
@@ -192,12 +192,21 @@ class BuildProgress(MachineTest):
         self.assertEqual((self.clone / "log").read_text(), "first\na.swift: error: no such module\n")
 
 
+class ReleasedNames(MachineTest):
+    def test_a_tool_that_has_moved_runs_under_its_released_name(self):
+        tools = "check-configuration format fuzz lint planted-faults sanitize test-browser test-hosts test-image test-package test-upgrade"
+        for name in tools.split():
+            self.assertIn(f"Usage: Scripts/dev/{name}", self.shell(f"Scripts/{name} --help"))
+        for name in ("generate-sample-users", "update-requirements"):
+            self.assertTrue((ROOT / "Scripts" / name).samefile(ROOT / "Scripts/dev" / name))
+
+
 class Workflows(MachineTest):
     def test_a_tag_that_is_not_the_version_is_refused(self):
         self.assertIn("the tag is v0.0.0, but the program's version is", self.shell("Scripts/package --tag v0.0.0", status=1))
 
     def test_the_nightly_workflow_runs_every_testing_script(self):
         workflow = (ROOT / ".github/workflows/long.yml").read_text()
-        commands = re.findall(r"^[^#\n]*Scripts/([\w-]+)", workflow, re.M)
-        scripts = {script.name for script in ROOT.glob("Scripts/test-*")} | {"chaos", "fuzz", "planted-faults", "sanitize"}
+        commands = re.findall(r"^[^#\n]*Scripts/(?:dev/)?([\w-]+)", workflow, re.M)
+        scripts = {script.name for script in ROOT.glob("Scripts/dev/test-*")} | {"chaos", "fuzz", "planted-faults", "sanitize"}
         self.assertEqual(scripts - set(commands), set())

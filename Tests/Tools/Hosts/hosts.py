@@ -1,4 +1,4 @@
-"""The parts of Scripts/test-hosts: hosts.py ssh|kubernetes|compose"""
+"""The parts of Scripts/dev/test-hosts: hosts.py ssh|kubernetes|compose"""
 
 import json
 import os

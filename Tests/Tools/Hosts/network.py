@@ -1,4 +1,4 @@
-"""Hosts in network namespaces, and an operator's desk with a bridge to them. Scripts/test-hosts gives it namespaces of its own."""
+"""Hosts in network namespaces, and an operator's desk with a bridge to them. Scripts/dev/test-hosts gives it namespaces of its own."""
 
 import csv
 import json

@@ -1,4 +1,4 @@
-"""Compares a Bluesky with the stand-ins, for Scripts/test-bluesky: compare.py PROGRAM LIST URL
+"""Compares a Bluesky with the stand-ins, for Scripts/dev/test-bluesky: compare.py PROGRAM LIST URL
 
 The shape of an answer is the set of its fields, each with its type. Bluesky may give further fields. But each field that a
 stand-in gives must occur in one of Bluesky's answers to that method, and never with another type.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # root is set by lib.sh
-# The part of lib.sh that finds and installs the system's packages. The scripts call them by Debian's names.
+# shellcheck disable=SC2154  # root is set by common.sh
+# The part of common.sh that finds and installs the system's packages. The scripts call them by Debian's names.
 
 # The program uses the system's SQLite, libcrypto and zlib, and for people's files libzip, expat and uchardet. The scripts
 # ask nodes with curl.

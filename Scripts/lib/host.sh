@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # add-node and remove-node for another machine. The functions named host_* run there, as root.
 
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
 host='' name='' package='' advertise='' zone='' ssh_options=() access=() removal=()
 

@@ -1,13 +1,13 @@
 # shellcheck shell=bash
-# Shared by all scripts: messages and the build. lib-packages.sh installs packages, and lib-cluster.sh adds local clusters.
+# Shared by all scripts: messages and the build. packages.sh installs packages, and cluster.sh adds local clusters.
 
 set -euo pipefail
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 # shellcheck disable=SC2034  # the scripts' own
 default_dir=.cluster
 
-source "$(dirname "${BASH_SOURCE[0]}")/lib-packages.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
 
 # The nodes of the scripts are on this machine, which no proxy reaches.
 export no_proxy="127.0.0.1,localhost,${no_proxy:-${NO_PROXY:-}}"
@@ -76,7 +76,7 @@ swift_build() {
     libraries=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/swift".*|\1|p')
     mkdir -p "$toolchain/bin"
     ln -sfn "$libraries" "$toolchain/lib"
-    cmp -s "$root/Scripts/lib-swiftc" "$toolchain/bin/swiftc" || cp "$root/Scripts/lib-swiftc" "$toolchain/bin/swiftc"
+    cmp -s "$root/Scripts/lib/swiftc" "$toolchain/bin/swiftc" || cp "$root/Scripts/lib/swiftc" "$toolchain/bin/swiftc"
     # A plan that is kept from a build with `--product` would build every product of every dependency.
     SWIFT_EXEC=$toolchain/bin/swiftc SWIFT_EXEC_MANIFEST=$(command -v swiftc) DMCHECK_SOURCES=$root/Sources \
         timeout --foreground "${DMCHECK_BUILD_LIMIT:-0}" \
@@ -167,7 +167,7 @@ absolute() {
     esac
 }
 
-# Groups of tests that Scripts/test and Scripts/sanitize run separately.
+# Groups of tests that Scripts/test and Scripts/dev/sanitize run separately.
 #
 # Suites that occupy all threads for a minute. Network tests beside them would time out.
 # shellcheck disable=SC2034  # the scripts' own

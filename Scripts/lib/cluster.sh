@@ -2,7 +2,7 @@
 # Connects the scripts to `dmcheck local` (Sources/LocalCluster), which manages a cluster on this machine.
 # Arguments are checked here, so that help and usage errors need no build.
 
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 binary=''
 
 # Sets `dir`, `numbers` (2 for n2) and `flag`: read_arguments none|one|many 'FLAG ...' "$@". The first says how many nodes.
