@@ -62,20 +62,8 @@ enum Founding {
                     "node.db of \(folder.path) has no identity but node.json has",
                     remedy: "restore node.db from a backup of this folder, or start with an empty one")
             }
-            if configuration.join.isEmpty {
-                try found(configuration, folder, log)
-            } else if let secret = configuration.clusterSecret, configuration.joinToken == nil {
-                let assembly = Assembly(
-                    configuration: configuration, secret: secret, node: NodeID(rawValue: .random(in: 1 ... .max)),
-                    key: try NodeCertificate.newKey(), logger: logger)
-                switch try await assembly.run(in: folder) {
-                case .found: try found(configuration, folder, log)
-                case .admitted(let welcome):
-                    try JoiningFolder.store(welcome, node: assembly.node, key: assembly.key, folder, log)
-                }
-            } else {
-                try await JoiningFolder.found(configuration, folder, log, logger: logger)
-            }
+            let hasJoined = try await JoiningFolder.join(configuration, folder, log, logger: logger)
+            if !hasJoined { try found(configuration, folder, log) }
         }
         return try read(configuration, folder, log, known: known)
     }

@@ -141,7 +141,8 @@ struct RestoreCommand: ParsableCommand {
         discussion: """
             The folder must be empty. Users, results, services, settings, clients and live leases come from the \
             backup. The authority, the certificates and the operator token are new. Start the node with dmcheck \
-            start --data DIR, then add nodes as usual.
+            start --data DIR, then add nodes as usual. If that first start has --operator-token-file, its token \
+            replaces the new one.
             """)
 
     @Argument(

@@ -63,6 +63,11 @@ package struct ClusterReport: Sendable {
         if !cluster.healthy {
             lines.append(orphans.isEmpty ? "not healthy" : "not healthy: no leader for \(Wording.shards(orphans))")
         }
+        if cluster.minority == true || !orphans.isEmpty && members.count(where: { $0.health == "dead" }) > 1 {
+            lines.append(
+                "if the missing nodes have lost their disks, recover with dmcheck shard recover: "
+                    + "see \"A majority is lost\" in Runbooks.md")
+        }
         for member in members where member.health != "alive" {
             let reason: String = member.diskStalled == true ? ": its disk does not answer" : ""
             lines.append("\(member.name) is \(member.health)" + (member.state == "lost" ? ", and replaced" : reason))
