@@ -76,6 +76,8 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     /// The name in the file, if the row's user is stored under another key. Only the row's shard sets and keeps it.
     var writtenName: ScreenName?
     var binding: RowBinding = .bound
+    /// When a later file or the dataset's group added the account. `nil` if it came with the first upload, or before state version 9.
+    var addedAt: Timestamp?
     /// The user that the node has found for the row. The row is stored in that user's shard.
     package var knownUser: UserAddress?
     /// The owner's cells. A shard does not look into them.

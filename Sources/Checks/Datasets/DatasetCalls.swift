@@ -88,6 +88,7 @@ struct DatasetCalls: ShardPart {
         let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
         var (page, profileBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
         for row in rows {
+            if let asOf, let addedAt = row.addedAt, asOf < addedAt { continue }
             guard profileBytes < Limits.datasetBytesPerStep else {
                 return AnsweredPage(rows: page.rows, next: row.number)
             }

@@ -93,11 +93,14 @@ struct DatasetMarking: ShardPart {
         var user: UserRow = user
         try tables.addMember(user.uid, row: row, of: part.id)
         part.progress.rows += 1
+        if isNew, let time = try timeOfAdding(user, to: part) {
+            try tables.updateRow(row, of: part.id) { $0.addedAt = time }
+        }
         guard try tables.firstRow(of: user.uid, in: part.id, otherID: otherID) == nil else {
             if user.marks.contains(.unboundRows) { _ = try ask(about: &user, for: part, lane: lane) }
             return
         }
-        if part.state != .whole, let old = part.terms?.predecessor {
+        if part.state != .whole, part.terms?.senders != nil, let old = part.terms?.predecessor {
             try datasets.reach.copyTies(of: user.uid, from: old, to: part.id)
         }
         try GroupMembers(stores: stores).noteAdoption(of: user.uid, into: part)
@@ -114,6 +117,15 @@ struct DatasetMarking: ShardPart {
         guard context.hasJobs || user.marks.contains(.aliases) else { return }
         datasets.save(part)
         datasets.noteChange(ofUser: user.uid)
+    }
+
+    /// The ``DatasetRow/addedAt`` of a new row. An account keeps the time that it had in the replaced version of the dataset.
+    private func timeOfAdding(_ user: UserRow, to part: DatasetPart) throws -> Timestamp? {
+        guard part.state != .whole else { return context.now }
+        guard let old = part.terms?.predecessor else { return nil }
+        if let row = try tables.firstRow(of: user.uid, in: old) { return try tables.rowUser(row, of: old)?.addedAt }
+        // The row of an alias may be in another shard, so its time is unknown.
+        return try identities.aliases(of: user).contains { $0.state.datasets.contains(old) } ? nil : context.now
     }
 
     // MARK: Whose row it is

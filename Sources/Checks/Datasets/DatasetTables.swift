@@ -86,11 +86,13 @@ struct RowUser: PackedRecord {
     var user: UserReference?
     var writtenName: ScreenName?
     var binding: RowBinding = .bound
+    /// See ``DatasetRow/addedAt``.
+    var addedAt: Timestamp?
 
-    /// 0 for `unbound`, or the uid. A bound row stores nothing, as before state version 8.
+    /// 0 for `unbound`, or the uid. A bound row stores nothing, as before state version 8, or -1 if `addedAt` follows.
     private var storedBinding: Int64? {
         switch binding {
-        case .bound: nil
+        case .bound: addedAt == nil ? nil : -1
         case .unbound: 0
         case .known(let uid): uid
         }
@@ -99,10 +101,13 @@ struct RowUser: PackedRecord {
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         let user: UserReference? = try coder.next(\.user)
         let written: ScreenName? = try coder.trailing {
-            $0.writtenName ?? ($0.binding == .bound ? nil : $0.user?.screenName)
+            $0.writtenName ?? ($0.storedBinding == nil ? nil : $0.user?.screenName)
         }
-        let binding: RowBinding? = try coder.trailing(\.storedBinding).map { $0 == 0 ? .unbound : .known(uid: $0) }
-        return Self(user: user, writtenName: written == user?.screenName ? nil : written, binding: binding ?? .bound)
+        let stored: Int64 = try coder.trailing(\.storedBinding) ?? -1
+        return try Self(
+            user: user, writtenName: written == user?.screenName ? nil : written,
+            binding: stored < 0 ? .bound : stored == 0 ? .unbound : .known(uid: stored),
+            addedAt: coder.trailing(\.addedAt))
     }
 }
 
@@ -175,7 +180,9 @@ struct DatasetTables {
             }
             let stored: RowUser = try found.record(1)
             var row = try DatasetRow(number: number, user: stored.user, cells: found[2])
-            (row.writtenName, row.binding) = (stored.writtenName, stored.binding)
+            row.writtenName = stored.writtenName
+            row.binding = stored.binding
+            row.addedAt = stored.addedAt
             rows.append(row)
             bytes += row.size
             return nil
@@ -189,11 +196,17 @@ struct DatasetTables {
         if let uid { try removeMember(uid, row: number, of: id) }
     }
 
-    func rowUser(_ number: Int, of id: DatasetID) throws -> RowUser? { try storedUser(Self.key(id, number)) }
+    func rowUser(_ number: Int, of id: DatasetID) throws -> RowUser? {
+        try sql.first("SELECT user FROM dataset_rows WHERE key = ?", Self.key(id, number)) { try $0.record(0) }
+    }
 
     func bindRow(_ number: Int, of id: DatasetID, _ binding: RowBinding) throws {
+        try updateRow(number, of: id) { $0.binding = binding }
+    }
+
+    func updateRow(_ number: Int, of id: DatasetID, _ change: (inout RowUser) -> Void) throws {
         guard var stored = try rowUser(number, of: id) else { return }
-        stored.binding = binding
+        change(&stored)
         try sql.run("UPDATE dataset_rows SET user = ? WHERE key = ?", stored.encoded(), Self.key(id, number))
     }
 
@@ -202,18 +215,13 @@ struct DatasetTables {
         return try rows(ofUser: user.uid).filter { try rowUser($1, of: $0)?.binding == .unbound }
     }
 
-    private func storedUser(_ row: Int) throws -> RowUser? {
-        try sql.first("SELECT user FROM dataset_rows WHERE key = ?", row) { try $0.record(0) }
-    }
-
     /// Makes a row stand for the user with another key.
     func moveRow(_ number: Int, of id: DatasetID, to key: ScreenName) throws {
-        let row: Int = Self.key(id, number)
-        guard var stored = try storedUser(row) else { return }
-        let written: ScreenName? = stored.writtenName ?? stored.user?.screenName
-        stored.user?.screenName = key
-        stored.writtenName = written == key ? nil : written
-        try sql.run("UPDATE dataset_rows SET user = ? WHERE key = ?", stored.encoded(), row)
+        try updateRow(number, of: id) { stored in
+            let written: ScreenName? = stored.writtenName ?? stored.user?.screenName
+            stored.user?.screenName = key
+            stored.writtenName = written == key ? nil : written
+        }
     }
 
     func moveRows(ofUser uid: Int64, to key: ScreenName) throws {

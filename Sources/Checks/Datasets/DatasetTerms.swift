@@ -54,7 +54,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     package private(set) var recheckedAt: Timestamp?
     package internal(set) var senders: Senders?
     package internal(set) var group: DatasetGroup?
-    /// The version of the dataset that this one has replaced, if that had senders.
+    /// The version of the dataset that this one has replaced. It is kept from state version 9 on.
     private(set) var predecessor: DatasetID?
     package internal(set) var timeline: DatasetTimeline?
 
@@ -107,7 +107,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// The terms of the dataset's next version. It has its own questions, details and group. It keeps the limits, the
     /// schedule and the senders that it does not set.
     ///
-    /// - Parameter id: the version that is replaced.
+    /// - Parameter id: the version that is replaced; `nil` before state version 9.
     package func replaced(by change: DatasetChange, of id: DatasetID? = nil, at now: Timestamp) -> DatasetTerms {
         var change: DatasetChange = change
         change.senders = change.senders ?? senders.map { Senders($0.all) }
@@ -116,7 +116,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         (terms.settings.questions, terms.askedAt, terms.settings.details) = ([], [], nil)
         terms.group = nil
         terms.apply(change, at: now, isReplacement: true)
-        terms.predecessor = senders != nil && terms.senders != nil ? id : nil
+        terms.predecessor = id
         return terms
     }
 

@@ -35,14 +35,16 @@ package struct DatasetUpload: Sendable {
     where Chunks.Element == [UInt8] {
         // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
-        let hasJobs: Bool = try await access.hasJobs(patiently: false)
+        let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
+        let hasJobs: Bool = stateVersion >= StateVersion.jobs
         // A cluster that has old nodes refuses this, before the file is read.
         if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
         let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
+        let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
         let now: Timestamp = access.environment.now()
         let terms: DatasetTerms? =
             hasJobs || !isUsual
-            ? old?.terms?.replaced(by: settings, of: old?.id, at: now) ?? DatasetTerms(settings, at: now) : nil
+            ? old?.terms?.replaced(by: settings, of: predecessor, at: now) ?? DatasetTerms(settings, at: now) : nil
         var owners: RowOwners?
         if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {

@@ -21,13 +21,13 @@ def shown(size):
     return (n for n in range(size) if n % 10 != 9 and n % 7 != 6)
 
 
-def check(size, *arguments):
+def check(size, *arguments, output="-o"):
     """Returns the number of requests and the most memory, in MB."""
     before, address = len(LOG.read_text().splitlines()), f"http://127.0.0.1:{PORT}"
     environment = {key: value for key, value in os.environ.items() if not key.startswith("DMCHECK_")}
     environment.update(DMCHECK_BLUESKY_URL=address, DMCHECK_BLUESKY_LINK_URL=address, DMCHECK_X_URL=address)
     environment.update(DMCHECK_BLUESKY_RATE="10000", XDG_STATE_HOME=str(FOLDER))
-    command = [PROGRAM, "check", *arguments, "-o", TABLE]
+    command = [PROGRAM, "check", *arguments, output, TABLE]
     _, status, usage = os.wait4(subprocess.Popen(command, env=environment, stderr=subprocess.DEVNULL).pid, 0)
     if status:
         sys.exit(f"dmcheck check {arguments[0]} has failed")
@@ -48,7 +48,11 @@ def measure():
     people = FOLDER / "people.csv"
     people.write_text("did\n" + "".join(f"did:plc:m{n}\n" for n in shown(10_000)))
     yield "a file with --details: further requests", check(10_000, people, "--details")[0] - check(10_000, people)[0], "", 0
-    yield "500,000 followers: memory", check(500_000, "https://bsky.app/profile/size500000.example/followers")[1], "MB", 200
+    requests, memory = check(500_000, "https://bsky.app/profile/size500000.example/followers")
+    yield "500,000 followers: memory", memory, "MB", 200
+    update = check(501_000, "https://bsky.app/profile/size501000.example/followers", output="--update")
+    yield "their --update, with 1,000 new: memory", update[1], "MB", round(1.1 * memory)
+    yield "the same: requests", update[0], "", requests + 10
 
 
 with open(LOG, "w", encoding="utf-8") as log:

@@ -187,6 +187,27 @@ struct SharedAccountTests {
         }
     }
 
+    @Test("an earlier graph stays the same when later files add accounts whose lists another dataset had read")
+    func laterRows() async throws {
+        try await run { office, sky in
+            try await office.add("theirs?ask=followings", ["h2.example", "h3.example", "h4.example"])
+            try await office.work(in: &sky)
+            var rows: [String] = []
+            var times: [String] = []
+            for name in ["h2.example", "h3.example", "h4.example"] {
+                office.pass(days: 1)
+                rows.insert(name, at: 0)
+                try await office.add("mine?ask=followings&replace=true", rows)
+                try await office.work(in: &sky)
+                times.append(office.now)
+            }
+            for (count, time) in zip(1..., times) {
+                let graph = try await office.graph("mine", "?asOf=\(time)")
+                #expect(graph.edges == Set((1...count).map { [sky.people[$0].id, sky.people[0].id] }))
+            }
+        }
+    }
+
     @Test("an earlier graph has no name that an account only had later")
     func earlierNames() async throws {
         try await run { office, sky in

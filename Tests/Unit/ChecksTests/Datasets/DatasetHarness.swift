@@ -52,11 +52,11 @@ extension Shards {
         return requeued
     }
 
-    func table(_ id: DatasetID, width: Int = 700) throws -> [AnsweredRow] {
+    func table(_ id: DatasetID, width: Int = 700, asOf: Timestamp? = nil) throws -> [AnsweredRow] {
         var (rows, next): ([AnsweredRow], Int?) = ([], 0)
         while let first = next {
             let pages = try ids.map { shard in
-                let result = try query(.dataset(.rows(id, from: first, count: width, asOf: nil)), of: shard)
+                let result = try query(.dataset(.rows(id, from: first, count: width, asOf: asOf)), of: shard)
                 guard case .dataset(.rows(let page)) = result else { throw CheckRefusal.unknownDataset }
                 return page
             }

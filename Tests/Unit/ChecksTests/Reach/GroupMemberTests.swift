@@ -29,6 +29,20 @@ struct GroupMemberTests {
         #expect(try world.events() == [[], [.left, .joined], [.left], [.joined]])
     }
 
+    @Test("the rows of an earlier time lack a member that joined later, also after the dataset is replaced")
+    func earlierRows() throws {
+        let world = try world()
+        let before = world.shards.now
+        _ = try month(world, ["dan", "amy", "ben", "cleo"])
+        let after = world.shards.now
+        for _ in 0..<2 {
+            #expect(try world.shards.table(world.id, asOf: before).count == 3)
+            #expect(try world.shards.table(world.id, asOf: after).count == 4)
+            world.shards.advance(seconds: 60)
+            try world.add(from: nil)
+        }
+    }
+
     @Test("an account that is gone or has opted out has not left, even if that happened after its recheck")
     func absent() throws {
         let world = try world()
