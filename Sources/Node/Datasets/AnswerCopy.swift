@@ -93,13 +93,15 @@ actor AnswerCopy {
 
     private func rows(from first: Int, _ conditions: Conditions) throws -> [Row] {
         let verdicts: Int = conditions.only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? -1
+        let hidesDoubtful: Bool = conditions.only != nil && !conditions.flags.contains(.doubtful)
         return try sql.all(
             """
             SELECT number, verdict, cells, canWrite FROM answers WHERE number >= ?1 AND number < ?2
-                AND ((1 << verdict) & ?3 OR ?7 AND canWrite)
+                AND ((1 << verdict) & ?3 OR ?7 AND canWrite) AND flags & ?8 = 0
                 AND flags & ?4 = ?4 AND (?5 IS NULL OR changed >= ?5) AND (?6 IS NULL OR instr(words, ?6))
             """, first, first + Self.rowsAtOnce, verdicts, Self.mask(of: conditions.flags),
-            conditions.changedSince?.milliseconds, conditions.text, conditions.only?.canWrite == true
+            conditions.changedSince?.milliseconds, conditions.text, conditions.only?.canWrite == true,
+            Self.mask(of: hidesDoubtful ? [.doubtful] : [])
         ) {
             try Row(
                 number: $0[0], verdict: Values.Verdict(rawValue: UInt8($0[1] as Int)), canWrite: $0[3],
