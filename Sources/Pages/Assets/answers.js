@@ -159,7 +159,7 @@ class AnswerTable {
     // The reading that is under way may have begun before the change, so this one is to be repeated.
     if (this.#asked > 0) throw new DOMException("", "AbortError");
     if (!this.#shown.has("rows") && Number(part("state").dataset.rows) > manyRows) {
-      this.say("Going through the rows…");
+      this.say(`Going through ${counted(Number(part("state").dataset.rows), "row")}…`);
       if (this.#address.size === 0) this.#showRows(await call("GET", `${this.#path}/view?glimpse=true`, { signal: this.#request.signal }));
     }
     await this.#read();
