@@ -37,10 +37,11 @@ package enum CommonLimits {
 
     package static let shardCounts: ClosedRange<Int> = 1...Limits.shards
     package static let replicaCounts: ClosedRange<Int> = 1...Limits.replicas
-    /// A node's share of the shards, relative to others.
     /// The memory that a node aims to stay within, in MiB.
     package static let memoryBudgets: ClosedRange<Int> = 144...1_048_576
-    package static let usualMemoryBudget: Int = 256
+    /// Just under 200 MB.
+    package static let usualMemoryBudget: Int = 184
+    /// A node's share of the shards, relative to others.
     package static let weights: ClosedRange<Int> = Limits.weights
 
     /// The longest list that a dataset reads by default where that is free. Few accounts have more followers.

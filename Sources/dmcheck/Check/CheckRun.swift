@@ -80,6 +80,8 @@ struct CheckRun: Sendable {
             dataFolder: kept.nodeFolder, name: "check", http: anyPort, peer: anyPort, shards: 1, replicas: 1,
             insecureHTTP: true)
         configuration.isPrivate = true
+        // Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
+        configuration.memory = CommonLimits.memoryBudgets.lowerBound
         do {
             // A fault of the node ends the check, and is reported then.
             return try await RunningNode.start(

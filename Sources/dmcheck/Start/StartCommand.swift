@@ -61,7 +61,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: "Its share of the shards, relative to other nodes' (1).")
     var weight: Int?
 
-    @Option(help: ArgumentHelp("The memory to stay within; more makes large shards faster (256).", valueName: "MiB"))
+    @Option(help: ArgumentHelp("The memory to stay within; more makes large shards faster (184).", valueName: "MiB"))
     var memory: Int?
 
     @Option(

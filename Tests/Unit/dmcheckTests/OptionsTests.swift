@@ -105,8 +105,9 @@ struct OptionsTests {
             try await StartSettings(flags: [:], environment: environment, file: nil, hostName: "host")
         }
         let (usual, large) = try await (settings([:]), settings(["DMCHECK_MEMORY": "1024"]))
-        #expect(usual.memory == 256 && large.memory == 1024)
-        #expect(try (100...128).contains(usual.configuration().cacheKiB(ofEach: 16) * 16 / 1024))
+        #expect(usual.memory == 184)
+        #expect(large.memory == 1024)
+        #expect(try (44...56).contains(usual.configuration().cacheKiB(ofEach: 16) * 16 / 1024))
         #expect(try (800...896).contains(large.configuration().cacheKiB(ofEach: 1) / 1024))
         await #expect(throws: (any Error).self) { try await settings(["DMCHECK_MEMORY": "64"]) }
     }
