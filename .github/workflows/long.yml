@@ -120,6 +120,23 @@ jobs:
       - run: Scripts/dev/test-package packages/*.deb packages/*.tar.gz
       - run: Scripts/dev/test-image packages/*.image.tgz
       - run: Scripts/dev/test-hosts
+  figures:
+    runs-on: ubuntu-latest
+    container: swift:6.3
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update -q && apt-get install -y -q python3 valgrind
+      - name: memory, instructions and requests meet their goals
+        shell: bash
+        run: |
+          status=0
+          Scripts/bench --strict || status=1
+          Scripts/bench --strict --check --users 1000000 || status=1
+          for option in --instructions --check --dataset --graph --groups --answers; do
+            Scripts/bench --strict "$option" || status=1
+          done
+          exit "$status"
   checks:
     strategy:
       fail-fast: false

@@ -76,9 +76,7 @@ struct Bench: AsyncParsableCommand {
             throw ValidationError(
                 "--quick goes only with the default measurement, --cluster, --relations, --check and --dataset")
         }
-        if check || graph, users != nil {
-            throw ValidationError("--check and --graph have fixed sizes; leave --users out")
-        }
+        if graph, users != nil { throw ValidationError("--graph has a fixed size; leave --users out") }
         let minimum = relations ? 5000 : 50_000
         if let users, users < minimum {
             throw ValidationError("this measurement needs at least \(minimum) users")
@@ -116,7 +114,8 @@ struct Bench: AsyncParsableCommand {
         } else if instructions {
             try show(await InstructionsRun(run: run).measure(), .success(()))
         } else if check {
-            try show(await CheckRun(run: run, quick: quick).measure(), .success(()))
+            let rows: Int = self.users ?? (quick ? Limits.quickRows : Limits.checkedRows)
+            try show(await CheckRun(run: run, rows: rows).measure(), .success(()))
         } else if dataset {
             try show(await DatasetRun(run: run).measure(), .success(()))
         } else if graph {

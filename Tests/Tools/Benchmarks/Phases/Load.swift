@@ -58,7 +58,7 @@ extension Run {
         if let redis {
             figures += [
                 Figure("redis", redis, "users/s", "the same job in Redis, appendfsync always, no TLS"),
-                Figure("redisShare", 100 * rate / redis, "%", "the node, as a share of Redis"),
+                Figure("redisShare", 100 * rate / redis, "%", goal: .atLeast(80), "the node, as a share of Redis"),
             ]
         }
         figures += [

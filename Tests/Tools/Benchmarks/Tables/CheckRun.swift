@@ -4,12 +4,13 @@ import NIOCore
 /// one. Both answer tables must say what the stand-in knows.
 struct CheckRun {
     let run: Run
-    let quick: Bool
+    /// The size of the large file.
+    let rows: Int
     private let bluesky = BlueskyStandIn()
 
-    init(run: Run, quick: Bool) {
+    init(run: Run, rows: Int) {
         self.run = run
-        self.quick = quick
+        self.rows = rows
     }
 
     func measure() async throws -> [Figure] {
@@ -18,7 +19,8 @@ struct CheckRun {
             let small = try await check(rows: handles, columns: 3, at: address)
             let requests = Double(bluesky.requests)
             let waiting = requests * Double(Limits.roundTrip.nanoseconds) / 1e9
-            let (rows, columns) = (quick ? Limits.quickRows : Limits.checkedRows, Limits.checkedColumns)
+            let columns: Int = Limits.checkedColumns
+            let memoryGoal: Goal = .atMost(rows > Limits.checkedRows ? 130 : 100)
             let large = try await check(rows: rows, columns: columns, at: address)
             let largeRequests = Double(bluesky.requests) - requests
             let same = try await check(rows: rows, columns: columns, at: address, options: ["--like-input"])
@@ -29,13 +31,15 @@ struct CheckRun {
                     "checkExtraTime", small.seconds - waiting, "s", goal: .atMost(2),
                     "the same, less the round trips of its requests"),
                 Figure(
-                    "checkPeakMemory", large.peakMegabytes, "MB", goal: .atMost(200),
+                    "checkPeakMemory", large.peakMegabytes, "MB", goal: memoryGoal,
                     "peak memory with \(rows) rows of \(columns) columns"),
                 Figure(
-                    "checkLikeInputMemory", same.peakMegabytes, "MB", goal: .atMost(200), "the same with --like-input"),
+                    "checkLikeInputMemory", same.peakMegabytes, "MB", goal: memoryGoal, "the same with --like-input"),
                 Figure("checkLargeRequests", largeRequests, "", "requests for these rows"),
                 Figure("checkLargeTime", large.seconds, "s", "time for these rows"),
-                Figure("checkLargeProcessor", large.processorSeconds, "s", "processor time for these rows"),
+                Figure(
+                    "checkLargeProcessor", large.processorSeconds, "s", goal: .atMost(0.000_225 * Double(rows)),
+                    "processor time for these rows"),
             ]
         }
     }
