@@ -75,14 +75,6 @@ struct XLoginCommand: AsyncParsableCommand {
     private static func show(_ address: String, json: Bool) throws {
         guard !json else { return Terminal.output(try JSONValue.object(["url": .string(address)]).line) }
         Terminal.output("Open this address in a browser on this machine, and authorize the app:\n\(address)")
-        guard Terminal.isWatched else { return }
-        let opener = Process()
-        opener.executableURL = URL(fileURLWithPath: "/usr/bin/xdg-open")
-        opener.arguments = [address]
-        opener.standardInput = FileHandle.nullDevice
-        opener.standardOutput = FileHandle.nullDevice
-        opener.standardError = FileHandle.nullDevice
-        // Without a desktop, the printed address is enough.
-        try? opener.run()
+        if Terminal.isWatched { Browser.open(address) }
     }
 }

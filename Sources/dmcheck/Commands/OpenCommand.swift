@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import LocalCluster
 
 struct OpenCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -23,14 +24,12 @@ struct OpenCommand: AsyncParsableCommand {
 }
 
 enum Browser {
-    /// Opens a link that is on the screen too, so a machine without a browser needs no message.
+    /// Opens a link with `BROWSER` or `xdg-open`. A failure is not reported, because callers also print the link.
     static func open(_ link: String) {
         guard link.hasPrefix("http") else { return }
         let chosen: Substring? = ProcessInfo.processInfo.environment["BROWSER"]?.split(separator: ":").first
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = [String(chosen ?? "xdg-open"), link]
-        (process.standardInput, process.standardError) = (FileHandle.nullDevice, FileHandle.nullDevice)
-        try? process.run()
+        // A detached browser survives a Ctrl-C that stops this program.
+        guard let browser = try? ChildProcess([String(chosen ?? "xdg-open"), link], detached: true) else { return }
+        Thread.detachNewThread { browser.wait() }
     }
 }
