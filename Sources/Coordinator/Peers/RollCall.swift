@@ -1,16 +1,22 @@
 /// Decides when a node with an empty folder founds a cluster. It does no I/O.
 ///
 /// All expected nodes have the same list of addresses, and only the one at the first address may found. It needs a moment at
-/// which every one of them was empty. Answers come at different times, so it asks twice: if each node gives the same `spell`
+/// which every one of them was empty. Answers come at different times, so it asks twice: if each node gives the same `nonce`
 /// before and after some moment, each was empty at that moment. No cluster existed then, and nobody else can found one.
 package struct RollCall: Sendable {
     /// What a node answers.
     package enum Standing: Hashable, Sendable, Codable {
-        /// It has no data, and is not asking a cluster to take it in. `spell` changes when it has asked, and with each start.
-        case empty(name: String, spell: UInt64)
-        /// It may be a member by now.
+        /// The node has no data and no join request in flight. `nonce` changes with each start and after each join request.
+        case empty(name: String, nonce: UInt64)
+        /// The node has sent a join request, so it may already be a member.
         case joining
         case member
+
+        /// Released nodes send the nonce under this key.
+        private enum EmptyCodingKeys: String, CodingKey {
+            case name
+            case nonce = "spell"
+        }
     }
 
     package enum Step: Hashable, Sendable {
@@ -19,14 +25,14 @@ package struct RollCall: Sendable {
         /// Ask again at once.
         case confirm
         case found
-        /// Ask the members at these places of the list to be taken in.
+        /// Send a join request to one of the members at these indexes of the address list.
         case join([Int])
     }
 
     private let own: Standing
     /// The latest answer from each address.
     private var answers: [Standing?]
-    /// The places that have repeated their answer since all were empty; `nil` until then.
+    /// The indexes of the addresses that have repeated their answer since all nodes were empty; `nil` until then.
     private var confirmed: Set<Int>?
 
     package init(addresses: Int, own: Standing) {
@@ -51,7 +57,7 @@ package struct RollCall: Sendable {
         return confirmed.count == answers.count ? .found : .wait
     }
 
-    /// The names of the empty nodes. One that comes twice prevents the founding, since one node would replace the other.
+    /// The names of the empty nodes. A duplicate name prevents the founding, since one node would replace the other.
     package var names: [String] {
         answers.compactMap { if case .empty(let name, _) = $0 { name } else { nil } }
     }

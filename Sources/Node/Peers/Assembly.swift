@@ -81,7 +81,7 @@ struct Assembly {
                 case .success(let welcome): return .admitted(welcome)
                 case .failure(let refusal): reasons.insert("\(address) cannot admit it yet: \(refusal)", at: 0)
                 }
-                lobby.beginSpell()
+                lobby.renewNonce()
                 roll = RollCall(addresses: addresses.count, own: lobby.standing)
             case .wait, .found:
                 if Set(roll.names).count < roll.names.count {
@@ -169,7 +169,7 @@ private final class Lobby: PeerEvents {
 
     init(secret: ClusterSecret, key: [UInt8], name: String, expected: [String]) {
         (self.secret, self.key, self.name, self.expected) = (secret, key, name, expected)
-        beginSpell()
+        renewNonce()
     }
 
     var standing: RollCall.Standing {
@@ -179,7 +179,7 @@ private final class Lobby: PeerEvents {
 
     var answer: SecretAnswer { SecretAnswer(standing: standing, expected: expected) }
 
-    func beginSpell() { standing = .empty(name: name, spell: .random(in: .min ... .max)) }
+    func renewNonce() { standing = .empty(name: name, nonce: .random(in: .min ... .max)) }
 
     func join(_ request: [UInt8], key client: [UInt8]?) async -> [UInt8] {
         await secret.answer(request, from: client, at: key) { _ in answer }

@@ -1,4 +1,5 @@
 import Coordinator
+import Foundation
 import SeededRandom
 import Testing
 
@@ -58,7 +59,7 @@ private struct Gathering {
     }
 
     private mutating func ask(_ node: Int, _ roll: RollCall? = nil, as known: RollCall.Standing? = nil) {
-        let own = known ?? .empty(name: "n\(node)", spell: random.next())
+        let own = known ?? .empty(name: "n\(node)", nonce: random.next())
         states[node] = .asking(
             roll ?? RollCall(addresses: states.count, own: own), own: own, round: states.map { _ in nil },
             unasked: states.indices.shuffled(using: &random))
@@ -119,11 +120,17 @@ struct RollCallTests {
         #expect(seed != nil)
     }
 
+    @Test("the answer of a released node is understood")
+    func releasedAnswer() throws {
+        let sent = Data(#"{"empty":{"name":"a","spell":7}}"#.utf8)
+        #expect(try JSONDecoder().decode(RollCall.Standing.self, from: sent) == .empty(name: "a", nonce: 7))
+    }
+
     @Test("nothing is founded while a node is missing, a name comes twice, or by another than the first")
     func waits() {
-        let (one, two) = (RollCall.Standing.empty(name: "a", spell: 1), RollCall.Standing.empty(name: "b", spell: 2))
+        let (one, two) = (RollCall.Standing.empty(name: "a", nonce: 1), RollCall.Standing.empty(name: "b", nonce: 2))
         let cases: [(own: RollCall.Standing, round: [RollCall.Standing?])] = [
-            (one, [one, nil]), (one, [one, .joining]), (one, [one, one]), (one, [one, .empty(name: "a", spell: 3)]),
+            (one, [one, nil]), (one, [one, .joining]), (one, [one, one]), (one, [one, .empty(name: "a", nonce: 3)]),
             (two, [one, two]),
         ]
         for (own, round) in cases {
