@@ -51,7 +51,7 @@ package enum Recovery {
                 RecoveryReport.Group(
                     name: replica.name, outcome: chosen.contains { $0.key == replica.key } ? .recovered : .leftAlone,
                     lastEntry: replica.last, committedEntry: min(replica.stored.hardState.commit, replica.last))
-            })
+            }, hasClusterSecret: registry.members.contains { !$0.secretDigest.isEmpty })
         try note(report, in: folder)
         return report
     }
@@ -258,6 +258,8 @@ package struct RecoveryReport: Codable, Hashable, Sendable {
     package var gone: [String]
     /// The groups, starting with the registry.
     package var groups: [Group]
+    /// Whether nodes can join with a cluster secret. Such a node replaces the lost member of its name by itself.
+    package var hasClusterSecret: Bool
 
     /// How many groups were changed.
     package var recovered: Int { groups.count { $0.outcome == .recovered } }

@@ -37,9 +37,9 @@ package struct JoinHandler: Sendable {
         let image: [UInt8]
         switch try await join(newcomer) {
         case .success(let registry): image = registry
-        // The member that it is to replace may not count as dead yet.
+        // The member that this node replaces may not have been declared dead yet.
         case .failure(.conflict(let reason)) where secret != nil: throw JoinRefusal(reason, isTemporary: true)
-        case .failure(let refusal): throw JoinRefusal(refusal)
+        case .failure(let refusal): throw await explained(JoinRefusal(refusal))
         }
         let registry = try Registry(encoded: image)
         let authority = try CertificateAuthority(
@@ -48,6 +48,15 @@ package struct JoinHandler: Sendable {
         return JoinAnswer(
             cluster: registry.cluster, certificate: Base64URL.encode(certificate.der),
             registry: Base64URL.encode(image))
+    }
+
+    /// Names the cause of a temporary refusal if it is a missing majority, because waiting may never end that.
+    private func explained(_ refusal: JoinRefusal) async -> JoinRefusal {
+        guard refusal.isTemporary, let view = try? await performer?.run(ClusterCall(), for: .node), view.isMinority
+        else { return refusal }
+        return JoinRefusal(
+            "that member reaches no majority. If the other members have lost their disks, stop it and run dmcheck "
+                + "shard recover there (see \"A majority is lost\" in Runbooks.md)", isTemporary: true)
     }
 
     private func join(_ newcomer: JoiningNode) async throws -> Result<[UInt8], Refusal> {

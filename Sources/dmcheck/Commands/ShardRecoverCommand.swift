@@ -52,10 +52,21 @@ struct ShardRecoverCommand: ParsableCommand {
                     + (kept > 0 ? "; the last \(kept) are kept, acknowledged or not" : ""),
             ]
         }
-        let removals = report.gone.map { "dmcheck node remove \($0)" }.joined(separator: "; ")
         return table.lines(rows).joined(separator: "\n") + "\n" + """
             \(report.node) recovered \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
-            next: start this node; then \(removals.isEmpty ? "add nodes" : removals), and add new nodes with empty folders
+            next: \(nextSteps(after: report))
             """
+    }
+
+    private static func nextSteps(after report: RecoveryReport) -> String {
+        guard !report.gone.isEmpty else { return "start this node; then add new nodes with empty folders" }
+        // Advise no removal by name here: soon after the start, the name belongs to the healthy replacement.
+        guard !report.hasClusterSecret else {
+            return "start this node, and start \(report.gone.joined(separator: ", ")) with empty folders and the "
+                + "cluster secret. They replace the lost members by themselves. Remove a member only if its machine "
+                + "will not return."
+        }
+        let removals: String = report.gone.map { "dmcheck node remove \($0) --wait" }.joined(separator: "; ")
+        return "start this node; then \(removals); then add new nodes with empty folders"
     }
 }
