@@ -68,6 +68,30 @@ package enum Restore {
         }
     }
 
+    /// Makes the token of `--operator-token-file` the first operator's token, as it is in a newly founded cluster.
+    ///
+    /// This acts only before the first start of a restored folder. No other replica of the registry exists then, so the
+    /// stored image can be changed directly. A later start must not bring a revoked token back.
+    static func adoptOperatorToken(_ token: String, in folder: DataFolder) throws {
+        let names: [String] = PrivateFile.names(in: folder.path)
+        guard names.contains("node.db"), !names.contains("node.json") else { return }
+        let log = try NodeLog(path: folder.log)
+        guard let stored = try log.registryState(), stored.applied == registryIndex else { return }
+        let restored = try Registry(stored, in: folder)
+        guard restored.members.map(\.name) == [placeholderName], var first = Registry.Operator(token: token, node: nil)
+        else { return }
+        first.createdAt = SystemClock().now().wall
+        let registry: Registry = restored.founded(
+            as: restored.cluster, by: restored.members[0], operator: first, secrets: restored.secrets)
+        let state = LogWrite.RegistryState(applied: registryIndex, bytes: registry.encoded())
+        try log.write([LogWrite(group: LogCodec.group(.registry), registryState: state)])
+        // Commands with `--data`, such as the scheduled backup, read this file.
+        try PrivateFile.write(Array((token + "\n").utf8), to: folder.operatorToken)
+    }
+
+    /// The name of a restored node until its first start.
+    private static let placeholderName: String = "restored"
+
     private static func fill(
         _ folder: DataFolder, from backup: BackupReader, _ old: Registry
     ) throws -> RestoreReport {
@@ -88,7 +112,7 @@ package enum Restore {
         secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: .secret(count: 32))]
         // The addresses are placeholders. The node updates them when it starts.
         let founder = Registry.Member(
-            restored: node, key: certificates.node.key.publicKey.fingerprint, name: "restored",
+            restored: node, key: certificates.node.key.publicKey.fingerprint, name: placeholderName,
             http: "127.0.0.1:7480", peer: "127.0.0.1:7481")
         let first = Registry.Operator(
             name: Founding.operatorName, secret: token.hash, createdAt: SystemClock().now().wall, node: node)

@@ -32,11 +32,11 @@ package struct NodeConfiguration: Sendable {
     package var join: [HostPort]
     /// The join token. Needed to join, and to reconnect a member that knows none of the current members.
     package var joinToken: String?
-    /// Admits nodes that have it too. An empty folder without a join token joins by it.
+    /// The shared secret with which nodes join. A node uses its join token only if the secret does not admit it.
     package var clusterSecret: ClusterSecret?
     /// How many nodes found a cluster together (`--expect`); `nil` if this one only joins.
     package var expected: Int?
-    /// The first operator's token in a cluster that this node founds; `nil`: it makes one.
+    /// The first operator's token in a cluster that is founded or restored on this node; `nil` for a random token.
     package var operatorToken: String?
     /// The operator's own certificate for clients (`--http-certificate`, `--http-key`).
     package var publicCertificate: PublicCertificate.Files?
@@ -103,10 +103,17 @@ extension NodeConfiguration {
     /// Whether a node has run in the data folder before.
     package var hasDataFolder: Bool { (try? IdentityFile.read(DataFolder(path: dataFolder).identity)) != nil }
 
+    /// Whether the folder already belongs to a cluster, so that its node need not join. A restored folder has shards but
+    /// no `node.json`.
+    package static func belongsToCluster(folder path: String) -> Bool {
+        let folder = DataFolder(path: path)
+        return PrivateFile.names(in: folder.path).contains("node.json") || !PrivateFile.names(in: folder.shards).isEmpty
+    }
+
     /// Whether `text` is an operator's token.
     package static func isOperatorToken(_ text: String) -> Bool { Registry.Operator(token: text, node: nil) != nil }
 
-    /// Whether its options keep other machines from reaching it.
+    /// Whether the listen address or the advertised address is unreachable from other machines.
     var isLocalOnly: Bool { peer.isLoopback || advertisedPeer.isLoopback || ["0.0.0.0", "::"].contains(advertise) }
 
     func outOfReach(from member: String) -> StartError {

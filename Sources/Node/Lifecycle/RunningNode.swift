@@ -64,6 +64,7 @@ package final class RunningNode: Sendable {
         try ListeningPort.check(configuration.http, option: "--http")
         try ListeningPort.check(configuration.peer, option: "--peer")
         try firstRelease?.convert(logger: logger)
+        if let token = configuration.operatorToken { try Restore.adoptOperatorToken(token, in: folder) }
         let found = try await StopSignal.exitingAtOnce(if: handlesSignals && wanted.clusterSecret != nil) {
             try await Founding.open(wanted, in: folder, logger: logger)
         }
@@ -77,7 +78,8 @@ package final class RunningNode: Sendable {
             try configuration.insecureHTTP
             ? nil : ServedCertificate(certificates.node.forClients(), publicCertificate: publicCertificate)
         let metrics = PrometheusRegistry()
-        var (httpLimits, peerLimits) = (HTTPLimits(), PeerLimits())
+        var httpLimits = HTTPLimits()
+        var peerLimits = PeerLimits()
         if let process {
             let shards = found.identity.shards
             (httpLimits.connections, peerLimits.unidentified) = process.connections(shards: shards)
@@ -105,9 +107,11 @@ package final class RunningNode: Sendable {
             certificate: certificate, limits: httpLimits)
         listen.proxies = configuration.trustedProxies
         listen.protectsPages = configuration.protectPages || configuration.publicURL != nil
-        var (environment, routes) = (services.environment, services.routes)
+        var environment = services.environment
+        var routes = services.routes
         if configuration.isPrivate {
-            (listen.socket, environment.anonymous) = (socket.path, .node)
+            listen.socket = socket.path
+            environment.anonymous = .node
             routes = RouteTable(routes.routes.filter { $0.path.text.hasPrefix("/v1/") })
         }
         let ownerAccess = OwnerAccess(folder: folder, node: configuration.name, environment: services.environment)
@@ -175,8 +179,8 @@ package final class RunningNode: Sendable {
         )
     }
 
-    /// Waits until nothing is being written, and returns the number of entries that the node has applied. Whoever moves
-    /// its clock can tell by it when the work that was due is done.
+    /// Waits until nothing is being written, and returns the number of entries that the node has applied. A test that
+    /// advances the node's clock uses this number to see when the resulting work is complete.
     package func rest() async throws -> UInt64 {
         while true {
             if let entries = await host.appliedEntries() { return entries }

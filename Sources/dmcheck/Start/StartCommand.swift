@@ -83,7 +83,9 @@ struct StartCommand: AsyncParsableCommand {
         completion: .file())
     var clusterSecretFile: String?
 
-    @Option(help: ArgumentHelp("The first operator's token of a new cluster.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("The first operator's token of a new or restored cluster.", valueName: "file"),
+        completion: .file())
     var operatorTokenFile: String?
 
     @Option(
@@ -144,7 +146,7 @@ struct StartCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        // Under a cluster secret, a host alone is enough.
+        // With a cluster secret, an address in --join needs no port.
         let members: [String] = StartSettings.addresses(in: join).filter {
             clusterSecretFile == nil || $0.contains(":")
         }

@@ -184,7 +184,7 @@ extension StartSettings {
         lists.flatMap { $0.split(separator: ",") }.map { $0.trimmingCharacters(in: .whitespaces) }
     }
 
-    /// A host alone has `port`.
+    /// Parses a peer address. `port` is used if the text has none.
     static func member(_ text: String, port: Int) throws -> HostPort {
         try HostPort(text) ?? address(text.contains(":") ? text : "\(text):\(port)", "join")
     }
@@ -255,14 +255,14 @@ extension StartSettings {
                     "--expect \(expect) needs the addresses of all \(expect) nodes in --join, its own too")
             }
         }
-        guard clusterSecretFile == nil || !join.isEmpty || configuration.hasDataFolder else {
+        guard clusterSecretFile == nil || !join.isEmpty || NodeConfiguration.belongsToCluster(folder: data) else {
             throw ValidationError(
                 "with a cluster secret, an empty folder needs --join, or it would found a second cluster; for a new "
                     + "cluster, also give --expect")
         }
         configuration.expected = expect
         configuration.clusterSecret = try clusterSecretFile.map(ClusterSecret.read)
-        // Only a founding needs it, so it may be deleted afterwards.
+        // Only the first start needs the token, so its file may be deleted afterwards.
         guard let operatorTokenFile,
             !configuration.hasDataFolder || FileManager.default.fileExists(atPath: operatorTokenFile)
         else { return }
@@ -295,7 +295,7 @@ extension StartSettings {
     /// Reads the join token. An existing node needs it only to find the members again, so a missing file is not an
     /// error. A service definition can then keep its options after the file is deleted.
     private func joinToken() throws -> String? {
-        guard !FileManager.default.fileExists(atPath: data + "/node.json") else {
+        guard !NodeConfiguration.belongsToCluster(folder: data) else {
             return joinTokenFile.flatMap { FileManager.default.contents(atPath: $0) }
                 .map { String(decoding: $0, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines) }
         }
@@ -315,7 +315,9 @@ extension StartSettings {
             throw CommandFailure("cannot read the join token from \(joinTokenFile); \(remedy)")
         }
         let text = String(decoding: contents, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
-        guard !text.isEmpty else { throw CommandFailure("\(joinTokenFile) is empty; \(remedy)") }
+        guard !text.isEmpty || clusterSecretFile != nil else {
+            throw CommandFailure("\(joinTokenFile) is empty; \(remedy)")
+        }
         return text
     }
 }

@@ -16,12 +16,15 @@ struct FolderNode: Sendable {
     static let shards = 2
 
     /// Runs `body` against the node of `folder`, which may have served before.
-    static func run<Value: Sendable>(in folder: String, _ body: (FolderNode) async throws -> Value) async throws
+    static func run<Value: Sendable>(
+        in folder: String, operatorToken: String? = nil, _ body: (FolderNode) async throws -> Value
+    ) async throws
         -> Value
     {
         let loopback = HostPort(host: "127.0.0.1", port: 0)
-        let configuration = NodeConfiguration(
+        var configuration = NodeConfiguration(
             dataFolder: folder, name: "n1", http: loopback, peer: loopback, shards: shards, insecureHTTP: true)
+        configuration.operatorToken = operatorToken
         let node = try await RunningNode.start(
             configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let outcome: Result<Value, any Error>
