@@ -68,7 +68,7 @@ package struct AuthorityUpdate: Sendable {
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
 
-    /// Members' addresses say nothing about plain HTTP.
+    /// Adds the members' addresses to an HTTPS client. An address does not say whether its node serves plain HTTP.
     private func learn(_ members: [MemberKey], for client: ClusterClient) {
         guard client.nodes.allSatisfy({ $0.description.hasPrefix("https:") }) else { return }
         client.learn(members.compactMap(\.address))
@@ -79,7 +79,8 @@ package struct AuthorityUpdate: Sendable {
     ///
     /// - Returns: the error that ended the checks, if any.
     package func follow(_ client: ClusterClient) async -> ClientError? {
-        var (checked, asked) = (ContinuousClock.now, ContinuousClock.now)
+        var checked = ContinuousClock.now
+        var asked = checked
         while (try? await Task.sleep(for: .seconds(Limits.authorityRetrySeconds))) != nil {
             if checked.duration(to: .now) >= .seconds(Limits.authorityCheckSeconds) {
                 checked = .now
@@ -206,22 +207,23 @@ extension MemberKey {
 }
 
 extension ClusterClient {
-    /// Whether one of the other `members` says that `member` is none any more. It sends them no credential.
-    package func isGone(_ member: MemberKey, accordingTo members: [MemberKey]) async -> Bool {
+    /// Asks each member for the authority and the member list, without a credential. Returns the answers that arrive.
+    package func authorities(accordingTo members: [MemberKey]) async -> [Authority] {
         let isPlain: Bool = nodes.allSatisfy { $0.description.hasPrefix("http:") && $0.isLoopback }
-        for other in members where other != member {
-            var answer: Authority? = await AuthorityUpdate.ask(other, proxies: proxies)
-            if answer == nil, isPlain, let node = try? NodeAddress("http://\(other.http)"), node.isLoopback {
+        var answers: [Authority] = []
+        for member in members {
+            var answer: Authority? = await AuthorityUpdate.ask(member, proxies: proxies)
+            if answer == nil, isPlain, let node = try? NodeAddress("http://\(member.http)"), node.isLoopback {
                 answer = try? await AuthorityUpdate.fetch(from: node, proxies: proxies)
             }
-            if answer?.members.contains(where: { $0.key == member.key }) == false { return true }
+            if let answer { answers.append(answer) }
         }
-        return false
+        return answers
     }
 }
 
 extension Authority {
-    /// The present certificate, if the authority with this fingerprint is it, or has signed its way to it.
+    /// The current certificate, if it has this fingerprint or a chain of cross-certificates leads to it from one that has.
     package func certificate(following fingerprint: String?) -> Certificate? {
         guard let present = try? Certificate.all(inPEM: certificate).first else { return nil }
         let chain: [Certificate] = (try? Certificate.all(inPEM: succession ?? "")) ?? []

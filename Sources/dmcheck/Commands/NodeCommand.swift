@@ -98,13 +98,13 @@ struct NodeCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Drain a node and remove it from the cluster. Also works for a dead node.",
             discussion: """
-                A removed node ends. It can only join again with an empty folder and a new token. Removing the founding node \
+                A removed node exits. It can only join again with an empty folder and a new token. Removing the founding node \
                 also revokes the operator whose token is in its folder. The command is refused if data would be lost \
                 or no operator would be left.
 
                 The cluster gets a new authority. The old certs/ca.pem works for one more day, so hand out the new \
                 one. With --compromised it stops working at once, because the removed disk could be used to \
-                impersonate a node. So do the invites and the cluster secret.
+                impersonate a node. The invites and the cluster secret then stop working too.
                 """)
 
         @Argument(help: "The node's name.")
@@ -117,14 +117,7 @@ struct NodeCommand: AsyncParsableCommand {
         @OptionGroup var cluster: ClusterOptions
 
         func run() async throws {
-            try await waiting.perform(
-                .removeNode(name, isCompromised: compromised), cluster,
-                begun: "\(name) is being removed; for the progress see \(cluster.advice("node list"))",
-                done: "\(name) is removed", leaving: name
-            ) { [name] answer in
-                guard answer.members.contains(where: { $0.name == name }) else { return nil }
-                return ClusterReport(answer).holdings(of: name) ?? "\(name) is still a member"
-            }
+            try await waiting.remove(name, isCompromised: compromised, cluster)
             guard compromised else { return }
             Terminal.printError(
                 "dmcheck: warning: revoke each operator whose token was on that machine, such as that of "

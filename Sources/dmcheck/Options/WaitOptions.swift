@@ -11,66 +11,50 @@ struct WaitOptions: ParsableArguments {
 
     /// Makes a call. With `--wait`, polls the cluster and shows progress until `remaining` returns `nil`.
     ///
-    /// - Parameter leaving: The node that the operation removes. The caller's token or its only address may go with it.
     /// - Throws: ``CommandFailure`` with the remaining work, on timeout.
     func perform(
         _ call: Call<Done>, _ cluster: ClusterOptions, begun: String, done: String,
-        leaving: String? = nil,
         until remaining: @escaping @Sendable (Cluster) -> String?
     ) async throws {
-        func begin(with client: ClusterClient) async throws -> JSONValue {
-            let answer: JSONValue = try await client.send(call.verbatim).json
-            if case .object(let fields) = answer, case .string(let warning)? = fields["warning"] {
-                Terminal.printError("dmcheck: warning: \(warning)")
-            }
-            return answer
-        }
-        guard wait else {
-            let answer: JSONValue = try await cluster.connected(begin)
-            return Terminal.output(cluster.json ? try answer.line : begun)
-        }
+        guard wait else { return try await start(call, cluster, saying: begun) }
         try await cluster.connected { client in
-            let departure: Departure? = if let leaving { try await Departure(of: leaving, from: client) } else { nil }
-            _ = try await begin(with: client)
-            do {
-                _ = try await client.poll(within: timeout, statusCommand: cluster.advice("shard list"), until: { $0 }) {
-                    () throws(ClientError) -> String? in
-                    do throws(ClientError) {
-                        let view: Cluster = try await client.view().value
-                        let isDone: Bool = view.minority == true ? await departure?.isOver(client) == true : false
-                        return isDone ? nil : remaining(view)
-                    } catch {
-                        guard error.isTransient, await departure?.isOver(client) == true else { throw error }
-                        return nil
-                    }
-                }
-            } catch let error as ClientError where departure?.endsCaller == true && error.kind == .unauthenticated {
-                // The token was revoked, so the operation is complete.
-            }
+            _ = try await send(call, with: client)
+            _ = try await client.cluster(within: timeout, statusCommand: cluster.advice("shard list"), until: remaining)
         }
         Terminal.output(cluster.json ? "{}" : done)
     }
-}
 
-/// How the end of a removal shows to a command that can no longer ask for it.
-private struct Departure {
-    /// Whether the removal revokes the caller's own token.
-    private(set) var endsCaller: Bool = false
-    private let members: [MemberKey]
-    private let member: MemberKey?
-
-    init(of name: String, from client: ClusterClient) async throws {
-        let view: Cluster = try await client.view().value
-        members = (try? await client.send(.authority).members) ?? []
-        // Both lists are in the order of the members' ids. A dead member's address may be another's by now.
-        member = zip(view.members, members).first { $0.name == name && $0.http == $1.http }?.1
-        for try await found in client.items(of: Call<Page<Operator>>.operators) where found.node == name {
-            endsCaller = client.credential?.id == "op-\(found.name)"
+    /// Removes a node. Waiting for that is special, because the removal may revoke the caller's token, or stop the only
+    /// node whose address the caller has.
+    func remove(_ name: String, isCompromised: Bool, _ cluster: ClusterOptions) async throws {
+        let call: Call<Done> = .removeNode(name, isCompromised: isCompromised)
+        guard wait else {
+            let begun: String = "\(name) is being removed; for the progress see \(cluster.advice("node list"))"
+            return try await start(call, cluster, saying: begun)
         }
+        try await cluster.connected { client in
+            var removal = try await NodeRemoval(of: name, asking: client)
+            _ = try await send(call, with: client)
+            // A node that was behind has caught up before it accepted the call.
+            if !removal.knowsMember { removal = try await NodeRemoval(of: name, asking: client) }
+            _ = try await client.poll(within: timeout, statusCommand: cluster.advice("shard list"), until: { $0 }) {
+                () throws(ClientError) -> String? in try await removal.remainingWork(asking: client)
+            }
+        }
+        Terminal.output(cluster.json ? "{}" : "\(name) is removed")
     }
 
-    func isOver(_ client: ClusterClient) async -> Bool {
-        if let member { await client.isGone(member, accordingTo: members) } else { false }
+    private func start(_ call: Call<Done>, _ cluster: ClusterOptions, saying begun: String) async throws {
+        let answer: JSONValue = try await cluster.connected { try await send(call, with: $0) }
+        Terminal.output(cluster.json ? try answer.line : begun)
+    }
+
+    private func send(_ call: Call<Done>, with client: ClusterClient) async throws -> JSONValue {
+        let answer: JSONValue = try await client.send(call.verbatim).json
+        if case .object(let fields) = answer, case .string(let warning)? = fields["warning"] {
+            Terminal.printError("dmcheck: warning: \(warning)")
+        }
+        return answer
     }
 }
 
