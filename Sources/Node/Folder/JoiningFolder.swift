@@ -7,7 +7,7 @@ import ShardStore
 import Values
 
 /// Initializes an empty folder for a new member. The identity is generated here. Everything else comes from the
-/// cluster, which is authenticated by the fingerprint in the join token.
+/// cluster, which is authenticated by the cluster secret or by the fingerprint in the join token.
 package enum JoiningFolder {
     /// Joins the cluster at the `--join` addresses.
     ///
@@ -16,7 +16,7 @@ package enum JoiningFolder {
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
     ) async throws -> Bool {
         guard !configuration.join.isEmpty else { return false }
-        guard let secret = configuration.clusterSecret, configuration.joinToken == nil else {
+        guard let secret = configuration.clusterSecret else {
             try await found(configuration, folder, log, logger: logger)
             return true
         }

@@ -18,14 +18,15 @@ struct Assembly {
     }
 
     static let otherSecret: String = "does not have this cluster secret"
-    /// A node that hangs must not hold up the others' answers for long.
+    /// Short timeouts for status requests, so that a node that hangs does not delay a round for long.
     static var inquiry: PeerLimits {
         var limits = PeerLimits()
-        (limits.introduction, limits.joinAnswer) = (.seconds(2), .seconds(3))
+        limits.introduction = .seconds(2)
+        limits.joinAnswer = .seconds(3)
         return limits
     }
-    /// How often it says again what it waits for.
-    private static let reminder: Duration = .seconds(30)
+    /// How often an unchanged reason for waiting is logged again.
+    private static let logInterval: Duration = .seconds(30)
 
     let configuration: NodeConfiguration
     let secret: ClusterSecret
@@ -37,7 +38,7 @@ struct Assembly {
     private var addresses: [HostPort] { Set(configuration.join).sorted { $0.description < $1.description } }
 
     func run(in folder: DataFolder) async throws -> Outcome {
-        // The peer port needs a certificate. Nobody trusts this one.
+        // TLS needs a certificate, so make a temporary one. Peers are authenticated by the secret instead.
         let authority: CertificateAuthority = try .found(cluster: node.description, now: Date())
         let certificate = NodeCertificate(
             certificate: try authority.issue(for: key.publicKey, node: node.description, hosts: [], now: Date()),
@@ -65,45 +66,57 @@ struct Assembly {
 
     private func wait(in lobby: Lobby, showing certificate: NodeCertificate) async throws -> Outcome {
         var roll = RollCall(addresses: addresses.count, own: lobby.standing)
-        var said: (text: String, at: ContinuousClock.Instant)?
+        var lastLogged: (text: String, at: ContinuousClock.Instant)?
+        var tokenRefusals: [HostPort: String] = [:]
         var rounds: Int = 0
         while true {
-            var (round, reasons) = try await call(lobby, showing: certificate)
-            switch roll.next(after: round) {
+            var round: Round = try await askAll(lobby, showing: certificate)
+            // A node without this secret may belong to a cluster that accepts the join token.
+            var candidates: [HostPort] =
+                configuration.joinToken == nil ? [] : round.withoutSecret.filter { tokenRefusals[$0] == nil }
+            switch roll.next(after: round.standings) {
             case .confirm: continue
             case .found where configuration.expected != nil:
                 logger.notice("founding the cluster", metadata: ["nodes": "\(roll.names.joined(separator: ", "))"])
                 return .found
-            case .join(let places):
+            case .join(let places): candidates = places.map { addresses[$0] }
+            case .wait, .found:
+                if Set(roll.names).count < roll.names.count {
+                    round.reasons.append("two addresses lead to one name: give each node its own --name")
+                }
+            }
+            if !candidates.isEmpty {
                 lobby.standing = .joining
-                let address: HostPort = addresses[places[rounds % places.count]]
-                switch try await join(at: address, showing: certificate) {
+                let address: HostPort = candidates[rounds % candidates.count]
+                switch try await join(at: address, showing: certificate, &tokenRefusals) {
                 case .success(let welcome): return .admitted(welcome)
-                case .failure(let refusal): reasons.insert("\(address) cannot admit it yet: \(refusal)", at: 0)
+                case .failure(let refusal): round.reasons.insert("\(address) cannot admit it yet: \(refusal)", at: 0)
                 }
                 lobby.renewNonce()
                 roll = RollCall(addresses: addresses.count, own: lobby.standing)
-            case .wait, .found:
-                if Set(roll.names).count < roll.names.count {
-                    reasons.append("two addresses lead to one name: give each node its own --name")
-                }
             }
             let rest: String = configuration.expected == nil ? "no node has a cluster" : "\(addresses[0]) founds it"
-            let text: String = reasons.isEmpty ? rest : reasons.joined(separator: "; ")
-            if text != said?.text || said.map({ .now - $0.at >= Self.reminder }) == true {
+            let text: String = round.reasons.isEmpty ? rest : round.reasons.joined(separator: "; ")
+            if text != lastLogged?.text || lastLogged.map({ .now - $0.at >= Self.logInterval }) == true {
                 logger.notice("waiting for the cluster", metadata: ["for": "\(text)"])
-                said = (text, .now)
+                lastLogged = (text, .now)
             }
             rounds += 1
-            // A node takes a request a second from one machine, and all nodes may be on one.
+            // A node accepts one request a second from each machine, and all nodes may run on the same machine.
             try await Task.sleep(for: rounds < 8 ? .milliseconds(500) : .seconds(addresses.count))
         }
     }
 
-    /// Asks every address once. Returns the answers that count, and why the others do not.
-    private func call(_ lobby: Lobby, showing certificate: NodeCertificate) async throws -> (
-        [RollCall.Standing?], [String]
-    ) {
+    /// The result of asking every address once.
+    private struct Round {
+        /// The valid answers, in the order of the addresses.
+        var standings: [RollCall.Standing?]
+        /// Why the other addresses gave no valid answer.
+        var reasons: [String] = []
+        var withoutSecret: [HostPort] = []
+    }
+
+    private func askAll(_ lobby: Lobby, showing certificate: NodeCertificate) async throws -> Round {
         let results: [(Int, Result<SecretAnswer?, JoinError>)] = await withTaskGroup(
             of: (Int, Result<SecretAnswer?, JoinError>).self
         ) { group in
@@ -115,34 +128,60 @@ struct Assembly {
             }
             return await group.reduce(into: []) { $0.append($1) }
         }
-        var (round, reasons): ([RollCall.Standing?], [String]) = (addresses.map { _ in nil }, [])
+        var round = Round(standings: addresses.map { _ in nil })
         for (place, result) in results.sorted(by: { $0.0 < $1.0 }) {
             switch result {
             case .failure(.otherMachine): throw configuration.outOfReach(from: addresses[place].description)
-            case .failure(let error): reasons.append(error.reason(at: addresses[place]))
-            case .success(nil): reasons.append("\(addresses[place]) \(Self.otherSecret)")
+            case .failure(let error): round.reasons.append(error.reason(at: addresses[place]))
+            case .success(nil):
+                round.withoutSecret.append(addresses[place])
+                round.reasons.append("\(addresses[place]) \(Self.otherSecret)")
             case .success(let answer?) where answer.standing != .member && answer.expected != lobby.expected:
-                reasons.append("\(addresses[place]) has another --join or --expect")
-            case .success(let answer?): round[place] = answer.standing
+                round.reasons.append("\(addresses[place]) has another --join or --expect")
+            case .success(let answer?): round.standings[place] = answer.standing
             }
         }
-        return (round, reasons)
+        return round
     }
 
-    /// - Throws: a refusal that is final.
-    private func join(at address: HostPort, showing certificate: NodeCertificate) async throws -> Result<
-        JoinAnswer.Welcome, JoinRefusal
-    > {
+    /// Tries the secret, and then the join token. All nodes may share one token file, so the token is often used up, or meant
+    /// for another node.
+    ///
+    /// - Parameter tokenRefusals: the addresses that have permanently refused the token, and why. They are not asked again.
+    /// - Throws: if both are refused permanently.
+    private func join(
+        at address: HostPort, showing certificate: NodeCertificate, _ tokenRefusals: inout [HostPort: String]
+    ) async throws -> Result<JoinAnswer.Welcome, JoinRefusal> {
         let request = SecretRequest(join: JoinRequest(configuration, node: node, token: nil))
-        guard case .success(let reply) = await ask(request, at: address, showing: certificate, PeerLimits()),
-            let answer = reply?.join
-        else { return .failure(JoinRefusal("it gave no answer")) }
-        if let welcome = try answer.welcome() { return .success(welcome) }
-        let reason: String = answer.refusal ?? "no reason given"
-        guard answer.isTemporary == true else {
-            throw StartError("the cluster refused this node", remedy: reason)
+        guard case .success(let reply) = await ask(request, at: address, showing: certificate, PeerLimits()) else {
+            return .failure(JoinRefusal("it gave no answer"))
         }
+        let answer: JoinAnswer = reply?.join ?? JoinAnswer(refusal: "it did not accept the secret", isTemporary: true)
+        if let welcome = try answer.welcome() { return .success(welcome) }
+        var reason: String = answer.refusal ?? "no reason given"
+        if let token = configuration.joinToken, tokenRefusals[address] == nil {
+            let second: JoinAnswer = await join(at: address, withToken: token, showing: certificate)
+            if let welcome = try second.welcome() { return .success(welcome) }
+            guard second.isTemporary != true else { return .failure(JoinRefusal(reason)) }
+            tokenRefusals[address] = second.refusal ?? "no reason given"
+        }
+        if let refusal = tokenRefusals[address] { reason += " (its join token was refused too: \(refusal))" }
+        guard answer.isTemporary == true else { throw StartError("the cluster refused this node", remedy: reason) }
         return .failure(JoinRefusal(reason))
+    }
+
+    private func join(at address: HostPort, withToken text: String, showing certificate: NodeCertificate) async
+        -> JoinAnswer
+    {
+        guard let token = JoinToken(text) else { return JoinAnswer(refusal: "the file holds no join token") }
+        do {
+            let bytes: [UInt8] = try await Joining.ask(
+                addresses: [address], authorityFingerprint: token.authorityFingerprint, certificate: certificate,
+                request: try JoinRequest(configuration, node: node, token: token).encoded())
+            return JoinAnswer(encoded: bytes) ?? JoinAnswer(refusal: "the answer cannot be read")
+        } catch {
+            return JoinAnswer(refusal: "\(error)", isTemporary: error as? JoinError != .otherAuthority)
+        }
     }
 
     private func ask(
@@ -159,7 +198,7 @@ struct Assembly {
     }
 }
 
-/// The peer port of a node that has no cluster. It only says how the node stands.
+/// The peer port of a node that has no cluster. It answers only status requests.
 private final class Lobby: PeerEvents {
     let expected: [String]
     private let secret: ClusterSecret
@@ -168,7 +207,10 @@ private final class Lobby: PeerEvents {
     private let present: Mutex<RollCall.Standing> = Mutex(.joining)
 
     init(secret: ClusterSecret, key: [UInt8], name: String, expected: [String]) {
-        (self.secret, self.key, self.name, self.expected) = (secret, key, name, expected)
+        self.secret = secret
+        self.key = key
+        self.name = name
+        self.expected = expected
         renewNonce()
     }
 

@@ -33,7 +33,7 @@ extension RealNodes {
             return found
         }
 
-        @Test("they found one cluster, a wiped node returns, and a removed one ends and stays away")
+        @Test("they found one cluster, a wiped node returns, and a removed one ends and returns only with a token")
         func life() async throws {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
             let base = try Ports.freeBase(for: 3)
@@ -45,7 +45,7 @@ extension RealNodes {
             let join = "--join \(nodes.map(\.peer).joined(separator: ",")) --cluster-secret-file \(folder)/"
             func launch(_ node: NodeProcess, secret: String = "secret") throws {
                 let options = "--shards 2 --expect 3 --operator-token-file \(folder)/token \(join)\(secret)"
-                try node.launch(options.components(separatedBy: " "))
+                try node.launch(options.components(separatedBy: " ") + ["--join-token-file", "\(folder)/join"])
             }
             let create = "cluster-secret create --out \(folder)/"
             #expect(try await run("\(create)secret --operator-token-out \(folder)/token").status == 0)
@@ -69,7 +69,8 @@ extension RealNodes {
             #expect(try await run("users add --user ann --mark", at: nodes).status == 0)
             let link = try await run("invite create", at: nodes).output.trimmingCharacters(in: .newlines)
 
-            // The first node is the one that founds.
+            // The first node is the one that founds. A join token cannot admit it, because its name is taken.
+            #expect(try await run("join-token create --out \(folder)/join", at: nodes).status == 0)
             nodes[0].kill()
             try nodes[0].wipe()
             try launch(nodes[0])
@@ -85,6 +86,10 @@ extension RealNodes {
             try launch(nodes[2])
             #expect(await nodes[2].child?.ended(within: 30) == 1)
             #expect(nodes[2].logTail.contains("returns only with a join token"))
+            try FileManager.default.removeItem(atPath: "\(folder)/join")
+            #expect(try await run("join-token create --out \(folder)/join", at: nodes).status == 0)
+            try launch(nodes[2])
+            #expect(try await members(nodes)["n3"] != before["n3"])
 
             let volunteer = try CommandRun.Started(
                 ["work", link, "--checker", "builtin:demo"], scratch: folder,
