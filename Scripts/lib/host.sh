@@ -115,9 +115,10 @@ host_configure() {
     cat >/etc/dmcheck/join.token
 }
 
-# Returns when the node has joined. The token is deleted in any case.
+# Returns when the node has joined. There is no time limit: a node that cannot join exits, and one that runs may be slow.
+# The token is deleted in any case.
 host_start() {
-    local log=(tail -n 5 /var/log/dmcheck.log) end=$((SECONDS + 60)) idle=0
+    local log=(tail -n 5 /var/log/dmcheck.log) waited=0 idle=0 process=''
     trap 'rm -f /etc/dmcheck/join.token' EXIT
     if host_has_systemd; then
         log=(journalctl --unit dmcheck --lines 8 --no-pager)
@@ -127,11 +128,13 @@ host_start() {
         echo "no systemd runs there: the node logs to /var/log/dmcheck.log, and does not start again after a reboot" >&2
         setsid setpriv --reuid dmcheck --regid dmcheck --clear-groups dmcheck start --config /etc/dmcheck/node.json \
             >>/var/log/dmcheck.log 2>&1 </dev/null &
+        process=$!
     fi
-    # The first second is left to the node, which takes the lock that host_runs tries.
-    while sleep 1; do
-        if ! host_runs; then idle=$((idle + 1)); elif [[ -f /var/lib/dmcheck/node.json ]]; then return 0; fi
-        ((SECONDS < end && idle < 10)) || break
+    # The node writes node.json when it has joined. host_runs takes the node's lock for a moment, so it is not called earlier.
+    while sleep 1 && ((idle < 10)); do
+        if [[ -f /var/lib/dmcheck/node.json ]] && host_runs; then return 0; fi
+        if [[ -n $process ]]; then kill -0 "$process"; else systemctl is-active --quiet dmcheck; fi 2>/dev/null || idle=$((idle + 1))
+        ((++waited % 30)) || echo "the node is still starting; its log: ${log[*]}" >&2
     done
     "${log[@]}" >&2 || true
     host_stop
@@ -169,7 +172,7 @@ join_host() {
         say "the data of the removed node is now in /var/lib/dmcheck.removed-$node; delete it when you like"
     fi
     peers=$(members | awk -v name="$name" '$1 != name { printf "%s\"%s\"", comma, $3; comma = ", " }')
-    token=$(operate join-token create --expires 10m)
+    token=$(operate join-token create --expires 1h)
     local any=0.0.0.0
     [[ $advertise != *:* ]] || any='[::]'
     printf '%s\n' "$token" | there host_configure "{
@@ -200,13 +203,13 @@ add_host() {
     fi
     there host_start </dev/null || fail "the node on $host does not start, or cannot join; mend that and run this again"
     say "$name runs; its share moves to it"
-    local end=$((SECONDS + 60))
+    local end=$((SECONDS + 600))
     until nodes=$(operate node list) && members | grep -q "^$name \(active\|draining\) "; do
-        ((SECONDS < end)) || fail "$name does not become active:"$'\n'"$nodes"
+        ((SECONDS < end)) || fail "$name has joined and keeps running, but is not active yet:"$'\n'"$nodes"
         sleep 1
     done
     operate node wait "$name" >&2
-    # What is slower than this waits for another node, and the list says which.
+    # A move that takes longer is blocked by another node, which the list names.
     end=$((SECONDS + 60))
     until nodes=$(operate node list) && [[ $nodes == *'healthy, balanced' ]] || ((SECONDS >= end)); do sleep 1; done
     say "$nodes"
