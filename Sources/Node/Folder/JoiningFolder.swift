@@ -17,18 +17,18 @@ package enum JoiningFolder {
     ) async throws -> Bool {
         guard !configuration.join.isEmpty else { return false }
         guard let secret = configuration.clusterSecret else {
-            try await found(configuration, folder, log, logger: logger)
+            try await joinWithToken(configuration, folder, log, logger: logger)
             return true
         }
-        let assembly = Assembly(
+        let bootstrap = ClusterBootstrap(
             configuration: configuration, secret: secret, node: NodeID(rawValue: .random(in: 1 ... .max)),
             key: try NodeCertificate.newKey(), logger: logger)
-        guard case .admitted(let welcome) = try await assembly.run(in: folder) else { return false }
-        try store(welcome, node: assembly.node, key: assembly.key, folder, log)
+        guard case .admitted(let welcome) = try await bootstrap.run(in: folder) else { return false }
+        try store(welcome, node: bootstrap.node, key: bootstrap.key, folder, log)
         return true
     }
 
-    static func found(
+    private static func joinWithToken(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, logger: Logger
     ) async throws {
         guard let text = configuration.joinToken,

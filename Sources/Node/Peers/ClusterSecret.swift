@@ -17,13 +17,13 @@ package struct ClusterSecret: Sendable, CustomStringConvertible {
         package init(client: [UInt8], server: [UInt8]) { (self.client, self.server) = (client, server) }
     }
 
-    /// Any server gets a proof, and could try guesses against it.
+    /// The minimum length. Any server that a node contacts receives an HMAC, and could brute-force a short secret offline.
     package static let shortestText: Int = 32
     /// The first byte of a sealed message. A request with a join token is JSON.
     private static let mark: UInt8 = 1
 
     private let key: AuthenticationKey
-    /// What the registry knows the secret by.
+    /// Identifies the secret in the registry, which never stores the secret itself.
     let digest: [UInt8]
 
     /// `nil` if the text is too short. White space around it does not count.
@@ -66,9 +66,9 @@ package struct ClusterSecret: Sendable, CustomStringConvertible {
     }
 }
 
-/// A request under the cluster secret. Without `join` it only asks how the node stands.
+/// A request that is authenticated by the cluster secret. Without `join` it only asks for the node's status.
 struct SecretRequest: Codable, Sendable {
-    /// Keeps an earlier answer from being played again.
+    /// Prevents the replay of an earlier answer.
     var nonce: UInt64 = .random(in: .min ... .max)
     var join: JoinRequest?
 }
@@ -96,7 +96,7 @@ extension ClusterSecret {
         return open(answer, between: Ends(client: own, server: server), answering: sealed)
     }
 
-    /// Answers one request. A stranger gets a single byte.
+    /// Answers one request. A caller without the secret gets only a single byte.
     ///
     /// - Parameters:
     ///   - client: the key of the TLS handshake, as `SubjectPublicKeyInfo`.
@@ -116,12 +116,13 @@ extension ClusterSecret {
         var reasons: [String] = []
         for address in addresses {
             let connection = JoinConnection(
-                address: address, authority: nil, certificate: certificate, isLocalOnly: false, limits: Assembly.inquiry
+                address: address, authority: nil, certificate: certificate, isLocalOnly: false,
+                limits: ClusterBootstrap.statusLimits
             )
             do throws(JoinError) {
                 let answer: SecretAnswer? = try await ask(SecretRequest(), over: connection)
                 if let authority = answer?.authority { return authority }
-                reasons.append("\(address) \(answer == nil ? Assembly.otherSecret : "has no cluster yet")")
+                reasons.append("\(address) \(answer == nil ? ClusterBootstrap.otherSecret : "has no cluster yet")")
             } catch {
                 reasons.append(error.reason(at: address))
             }

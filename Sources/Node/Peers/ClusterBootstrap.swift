@@ -11,7 +11,7 @@ import Values
 
 /// How a node with an empty folder and the cluster secret finds its cluster. It asks the `--join` addresses until one is
 /// a member, or until ``RollCall`` lets it found the cluster. Meanwhile it answers the same question on its peer port.
-struct Assembly {
+struct ClusterBootstrap {
     enum Outcome {
         case found
         case admitted(JoinAnswer.Welcome)
@@ -19,7 +19,7 @@ struct Assembly {
 
     static let otherSecret: String = "does not have this cluster secret"
     /// Short timeouts for status requests, so that a node that hangs does not delay a round for long.
-    static var inquiry: PeerLimits {
+    static var statusLimits: PeerLimits {
         var limits = PeerLimits()
         limits.introduction = .seconds(2)
         limits.joinAnswer = .seconds(3)
@@ -48,11 +48,11 @@ struct Assembly {
             certificates: try PeerCertificates(authority: authority.certificate, node: certificate),
             inbox: folder.transfers, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: logger,
             metrics: PrometheusRegistry())
-        let lobby = Lobby(
+        let responder = StatusResponder(
             secret: secret, key: key.publicKey.fingerprint, name: configuration.name,
             expected: configuration.expected == nil ? [] : addresses.map(\.description))
         do {
-            _ = try await port.start(lobby)
+            _ = try await port.start(responder)
         } catch {
             throw StartError.listening(on: configuration.peer, option: "--peer", error)
         }
@@ -60,17 +60,17 @@ struct Assembly {
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await port.run() }
             defer { group.cancelAll() }
-            return try await wait(in: lobby, showing: certificate)
+            return try await wait(with: responder, showing: certificate)
         }
     }
 
-    private func wait(in lobby: Lobby, showing certificate: NodeCertificate) async throws -> Outcome {
-        var roll = RollCall(addresses: addresses.count, own: lobby.standing)
+    private func wait(with responder: StatusResponder, showing certificate: NodeCertificate) async throws -> Outcome {
+        var roll = RollCall(addresses: addresses.count, own: responder.standing)
         var lastLogged: (text: String, at: ContinuousClock.Instant)?
         var tokenRefusals: [HostPort: String] = [:]
         var rounds: Int = 0
         while true {
-            var round: Round = try await askAll(lobby, showing: certificate)
+            var round: Round = try await askAll(responder, showing: certificate)
             // A node without this secret may belong to a cluster that accepts the join token.
             var candidates: [HostPort] =
                 configuration.joinToken == nil ? [] : round.withoutSecret.filter { tokenRefusals[$0] == nil }
@@ -86,14 +86,14 @@ struct Assembly {
                 }
             }
             if !candidates.isEmpty {
-                lobby.standing = .joining
+                responder.standing = .joining
                 let address: HostPort = candidates[rounds % candidates.count]
                 switch try await join(at: address, showing: certificate, &tokenRefusals) {
                 case .success(let welcome): return .admitted(welcome)
                 case .failure(let refusal): round.reasons.insert("\(address) cannot admit it yet: \(refusal)", at: 0)
                 }
-                lobby.renewNonce()
-                roll = RollCall(addresses: addresses.count, own: lobby.standing)
+                responder.renewNonce()
+                roll = RollCall(addresses: addresses.count, own: responder.standing)
             }
             let rest: String = configuration.expected == nil ? "no node has a cluster" : "\(addresses[0]) founds it"
             let text: String = round.reasons.isEmpty ? rest : round.reasons.joined(separator: "; ")
@@ -116,14 +116,14 @@ struct Assembly {
         var withoutSecret: [HostPort] = []
     }
 
-    private func askAll(_ lobby: Lobby, showing certificate: NodeCertificate) async throws -> Round {
+    private func askAll(_ responder: StatusResponder, showing certificate: NodeCertificate) async throws -> Round {
         let results: [(Int, Result<SecretAnswer?, JoinError>)] = await withTaskGroup(
             of: (Int, Result<SecretAnswer?, JoinError>).self
         ) { group in
             for (place, address) in addresses.enumerated() {
                 group.addTask { () -> (Int, Result<SecretAnswer?, JoinError>) in
-                    guard address != configuration.advertisedPeer else { return (place, .success(lobby.answer)) }
-                    return (place, await ask(SecretRequest(), at: address, showing: certificate, Self.inquiry))
+                    guard address != configuration.advertisedPeer else { return (place, .success(responder.answer)) }
+                    return (place, await ask(SecretRequest(), at: address, showing: certificate, Self.statusLimits))
                 }
             }
             return await group.reduce(into: []) { $0.append($1) }
@@ -136,7 +136,7 @@ struct Assembly {
             case .success(nil):
                 round.withoutSecret.append(addresses[place])
                 round.reasons.append("\(addresses[place]) \(Self.otherSecret)")
-            case .success(let answer?) where answer.standing != .member && answer.expected != lobby.expected:
+            case .success(let answer?) where answer.standing != .member && answer.expected != responder.expected:
                 round.reasons.append("\(addresses[place]) has another --join or --expect")
             case .success(let answer?): round.standings[place] = answer.standing
             }
@@ -199,7 +199,7 @@ struct Assembly {
 }
 
 /// The peer port of a node that has no cluster. It answers only status requests.
-private final class Lobby: PeerEvents {
+private final class StatusResponder: PeerEvents {
     let expected: [String]
     private let secret: ClusterSecret
     private let key: [UInt8]
