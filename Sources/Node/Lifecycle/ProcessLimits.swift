@@ -20,8 +20,8 @@ package struct ProcessLimits: Sendable {
     private static let usefulFiles = 65_536
     /// Descriptors reserved for logs, certificates, event loops, snapshots and links to a few dozen members.
     private static let ownFiles = 96
-    /// A shard's database, its write-ahead log and index, and one more while a copy of it is made.
-    private static let filesPerShard = 4
+    /// A shard's database, its write-ahead log, its index and its checksums, and two more while it is copied.
+    private static let filesPerShard = 6
     /// The minimum number of connections for a usable node.
     private static let fewestConnections = 16
 
