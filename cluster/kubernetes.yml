@@ -7,6 +7,7 @@
 #
 # To grow, raise "replicas" and add the new pods to DMCHECK_JOIN. To shrink, run "dmcheck node remove" for the last pod first,
 # and then delete its volume claim. That name returns only while the secret has a join.token (dmcheck join-token create).
+# To recover, to restore or to fetch a backup, see "On Kubernetes" in Runbooks.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -81,6 +82,8 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # Otherwise a tainted control plane counts as a machine with no pod, and no other machine may take a second one.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app: dmcheck}
       containers:

@@ -85,7 +85,7 @@ jobs:
           tags=(--tag "$image:$version")
           [[ $version == *-* ]] || tags+=(--tag "$image:latest")
           docker buildx imagetools create "${tags[@]}" "$image:$version"-{x86_64,aarch64}
-          for file in compose.yml compose-three.yml kubernetes.yml; do
+          for file in compose.yml compose-three.yml kubernetes.yml kubernetes-rescue.yml; do
             sed "s|localhost/dmcheck:latest|$image:$version|" "source/cluster/$file" >"$file"
           done
           cp source/cluster/Caddyfile .
@@ -97,7 +97,7 @@ jobs:
           # GitHub does not allow ~ in file names.
           shopt -s nullglob
           for file in *~*; do mv "$file" "${file//\~/.}"; done
-          files=(dmcheck* compose.yml compose-three.yml kubernetes.yml Caddyfile)
+          files=(dmcheck* compose.yml compose-three.yml kubernetes.yml kubernetes-rescue.yml Caddyfile)
           sha256sum "${files[@]}" >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
             --prerelease=${{ contains(github.ref_name, '-') }} "${files[@]}" SHA256SUMS
