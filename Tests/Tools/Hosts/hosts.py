@@ -1,4 +1,4 @@
-"""The parts of Scripts/dev/test-hosts: hosts.py ssh|kubernetes|compose"""
+"""The parts of Scripts/dev/test-hosts: hosts.py ssh|kubernetes|rescue|compose|runbooks"""
 
 import json
 import os
@@ -8,7 +8,9 @@ import sys
 import threading
 from pathlib import Path
 
-from network import PROGRAM, ROOT, People, connect, dmcheck, expect, firewall, log, members, publish, run, start, use
+from containers import compose, kubernetes, rescue
+from network import PROGRAM, ROOT, People, connect, dmcheck, expect, firewall, members, publish, run, start, use
+from runbooks import runbooks
 
 
 def ssh():
@@ -106,142 +108,4 @@ def ssh():
     expect("a dead host is removed", lambda: sorted(members()) == ["a", "b"], 60)
 
 
-class Container:
-    """A container's command line in a host's namespace, with folders in place of its mounts."""
-
-    def __init__(self, host, arguments, environment, mounts):
-        image = re.search(r"^ENV (.*)", (ROOT / "cluster/package/Containerfile").read_text(), re.MULTILINE)[1]
-        environment = {**dict(pair.split("=") for pair in image.split() if pair.startswith("DMCHECK")), **environment}
-
-        def place(text):
-            text = re.sub(r"\$\((\w+)\)", lambda found: environment[found[1]], text)
-            for path, folder in mounts.items():
-                os.makedirs(folder, exist_ok=True)
-                text = re.sub(rf"(^|=){path}(?=/|$)", rf"\1{folder}", text)
-            return text
-
-        self.host, self.arguments = host, list(map(place, arguments))
-        self.environment = {name: value for name, value in os.environ.items() if not re.match("DMCHECK_(URL|CA|TOKEN)", name)}
-        self.environment.update({name: place(value) for name, value in environment.items()})
-
-    def start(self):
-        return start(self.host, "ip", "netns", "exec", self.host, PROGRAM, *self.arguments, env=self.environment)
-
-    def run(self, *arguments, **more):
-        return run("ip", "netns", "exec", self.host, PROGRAM, *(arguments or self.arguments), env=self.environment, **more)
-
-
-def make_secrets():
-    os.mkdir("secrets")
-    dmcheck("cluster-secret", "create", "--out", "secrets/cluster.secret", "--operator-token-out", "secrets/operator.token")
-
-
-def dry_run():
-    """The manifest's objects by kind and name, as the API server would store them."""
-    run("openssl", "genrsa", "-out", "accounts.key")
-    Path("tokens.csv").write_text("secret,admin,admin,system:masters\n")
-    servers = [
-        start("etcd", "etcd", "--data-dir", "etcd"),
-        start(
-            "api", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", "--cert-dir=api",
-            "--advertise-address=10.77.0.1", "--token-auth-file=tokens.csv", "--service-account-issuer=test",
-            "--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
-            "--service-cluster-ip-range=10.78.0.0/24",
-        ),
-    ]
-    kubectl = ["kubectl", "--server=https://127.0.0.1:6443", "--token=secret", "--insecure-skip-tls-verify", "--cache-dir=cache"]
-    strict = [*kubectl, "label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted"]
-    expect("the API server runs", lambda: run(*strict, check=False).returncode == 0, 120)
-    options = ["--dry-run=server", "--validate=strict", "--warnings-as-errors", "-o=json"]
-    items = json.loads(run(*kubectl, "apply", *options, "-f", ROOT / "cluster/kubernetes.yml").stdout)["items"]
-    expect("it takes all objects, under the restricted policy for pods", lambda: len(items) == 7)
-    for server in servers:
-        server.kill()
-    return {(item["kind"], item["metadata"]["name"]): item for item in items}
-
-
-def kubernetes():
-    pods = [f"dmcheck-{number}" for number in range(3)]
-    addresses = connect([*pods, "job"])
-    objects = dry_run()
-    make_secrets()
-
-    def container(host, described):
-        folders = {mount["mountPath"]: f"{host}-{mount['name']}" for mount in described["volumeMounts"]}
-        variables = {**objects["ConfigMap", "dmcheck"]["data"], **{entry["name"]: host for entry in described.get("env", [])}}
-        return Container(host, described["args"], variables, {**folders, "/etc/dmcheck": "secrets"})
-
-    stateful = objects["StatefulSet", "dmcheck"]["spec"]
-    described = stateful["template"]["spec"]["containers"][0]
-    nodes = {pod: container(pod, described) for pod in pods}
-    names = [f"{pod}.{stateful['serviceName']}" for pod in pods]
-    processes = {pod: nodes[pod].start() for pod in reversed(pods)}
-    expect("nodes say which names do not resolve", lambda: f"{names[2]}:7481: there is no host" in log(pods[0]), 40)
-    for pod, name in zip(pods, names):
-        publish(addresses[pod], name)
-    authority = ["cluster-secret", "authority", "--out", "ca.pem"]
-    expect("they found a cluster", lambda: nodes[pods[1]].run(*authority, check=False).returncode == 0, 60)
-    use(names, "secrets/operator.token")
-    expect("of three", lambda: sorted(members()) == pods, 90)
-    expect("a command in a pod needs no options", lambda: "healthy" in nodes[pods[2]].run("node", "list").stdout)
-    for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-        run("curl", "-fsk", f"https://{addresses[pods[1]]}:7480{described[probe]['httpGet']['path']}")
-
-    people = People(400)
-    link = dmcheck("invite", "create").stdout.strip()
-    start("volunteer", PROGRAM, "work", link, "--profile", "early.json")
-    people.add(100)
-    firewall(pods[0], "iif eth0 ip saddr != 10.77.0.1")
-    alone = ["node", "list", "--url", f"https://{names[0]}:7480"]
-    expect("a node that is cut off says so", lambda: "in a minority" in dmcheck(*alone).stdout, 30)
-    expect("node list asks another", lambda: dmcheck("node", "list").stdout.splitlines()[-1].startswith("healthy"), 30)
-    people.add(100)
-    expect("and so does dataset add", people.are_answered, 150)
-    firewall(pods[0])
-    firewall(pods[1], "meta l4proto udp")
-    expect("blocked UDP is named", lambda: f"{pods[1]} gets no UDP" in dmcheck("node", "list").stdout, 60)
-    firewall(pods[1])
-    expect("until it is open", lambda: "UDP" not in dmcheck("node", "list").stdout and members(), 90)
-
-    for pod in pods:
-        before = members()
-        processes[pod].kill()
-        processes[pod].wait()
-        shutil.rmtree(f"{pod}-data/node")
-        processes[pod] = nodes[pod].start()
-        expect(f"{pod} returns with an empty disk", lambda: members().get(pod) not in (None, before[pod]) and len(members()) == 3, 120)
-    people.add(100)
-    expect("no answer is lost, and the volunteer goes on", people.are_answered, 150)
-
-    job = objects["CronJob", "dmcheck-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-    for _ in range(8):
-        for step in job["initContainers"] + job["containers"]:
-            container("job", step).run()
-    expect("the CronJob keeps seven backups", lambda: len(os.listdir("job-backups")) == 7)
-
-    dmcheck("node", "remove", pods[2], "--compromised", "--wait", "--timeout", "2m")
-    expect("the removed node ends with 0", lambda: processes[pods[2]].poll() == 0, 20)
-    newcomer = container("job", described).run(check=False)
-    expect("--compromised ends the secret", lambda: newcomer.returncode == 1 and "secret ended" in newcomer.stderr)
-    late = dmcheck("work", link, "--profile", "late.json", check=False)
-    expect("and the invite links", lambda: late.returncode == 1 and "out of date" in late.stderr)
-
-
-def compose():
-    services = json.loads(run("docker-compose", "-f", ROOT / "cluster/compose-three.yml", "config", "--format=json").stdout)["services"]
-    make_secrets()
-    nodes = []
-    for host, address in connect(services).items():
-        publish(address, host)
-        mounts = {"/data": f"{host}-data", "/run/secrets": "secrets"}
-        nodes.append(Container(host, services[host]["command"], services[host]["environment"], mounts))
-        nodes[-1].start()
-
-    def is_formed():
-        table = nodes[0].run("node", "list", check=False).stdout
-        return table.count(" active ") == 3 and table.endswith("healthy, balanced\n")
-
-    expect("the compose file's nodes form a cluster", is_formed, 90)
-
-
-{"ssh": ssh, "kubernetes": kubernetes, "compose": compose}[sys.argv[1]]()
+{"ssh": ssh, "kubernetes": kubernetes, "rescue": rescue, "compose": compose, "runbooks": runbooks}[sys.argv[1]](*sys.argv[2:])

@@ -14,6 +14,10 @@ for variable in [name for name in os.environ if name.startswith(("DMCHECK_", "AW
     del os.environ[variable]
 STAND_IN = "http://127.0.0.1:25900"
 os.environ.update(DMCHECK_BIN=PROGRAM, DMCHECK_BLUESKY_URL=STAND_IN, DMCHECK_X_URL=STAND_IN, XDG_STATE_HOME=os.getcwd())
+# The manual's commands call the program by its name.
+os.mkdir("bin")
+os.symlink(PROGRAM, "bin/dmcheck")
+os.environ["PATH"] = f"{os.getcwd()}/bin:{os.environ['PATH']}"
 
 
 def run(*command, check=True, **more):
@@ -75,6 +79,11 @@ def firewall(host, rule=None):
 
 def dmcheck(*arguments, **more):
     return run(PROGRAM, *arguments, **more)
+
+
+def make_secrets() -> None:
+    os.mkdir("secrets")
+    dmcheck("cluster-secret", "create", "--out", "secrets/cluster.secret", "--operator-token-out", "secrets/operator.token")
 
 
 def use(names, token):
