@@ -3,11 +3,11 @@ import Cryptography
 import struct Values.AccountGroup
 import struct Values.PlatformTerms
 
-/// Where the reading of a group stands. With the checksums of the members so far, it is all that a restart needs.
+/// How far a group has been read. With the checksums of the members so far, it is all that a restart needs.
 package struct GroupProgress: Codable, Hashable, Sendable {
     package enum Ending: Codable, Hashable, Sendable {
         case lastPage
-        /// The platform's pages go on without bringing anybody new.
+        /// The platform keeps sending pages without new members.
         case circle
         /// The platform has refused a later page, for this reason.
         case refused(String)
@@ -18,7 +18,7 @@ package struct GroupProgress: Codable, Hashable, Sendable {
     package fileprivate(set) var members: Int = 0
     /// Members that are left out because they have opted out.
     package fileprivate(set) var hidden: Int = 0
-    /// Pages in a row without anybody new.
+    /// Consecutive pages without a new member.
     fileprivate var fruitlessPages: Int = 0
     package fileprivate(set) var ending: Ending?
 
@@ -51,7 +51,9 @@ package struct GroupReading {
     private let onWait: @Sendable (Double) -> Void
     /// The accounts that may still be paid for.
     package var allowance: Int?
-    /// A checksum of each entry so far. It does not name those that have opted out.
+    /// Members that came without a verdict. The allowance must also pay for looking them up.
+    private var pendingLookups: Int = 0
+    /// A hash of each member's id so far. Hashes do not name the members that have opted out.
     package var seen: Set<UInt64> = []
 
     /// - Parameters:
@@ -61,7 +63,10 @@ package struct GroupReading {
         from source: any GroupSource, terms: PlatformTerms, limit: Int?,
         clock: PersistentChecker.Stopwatch = PersistentChecker.Stopwatch(), onWait: @escaping @Sendable (Double) -> Void
     ) {
-        (self.source, self.terms, self.clock, self.onWait) = (source, terms, clock, onWait)
+        self.source = source
+        self.terms = terms
+        self.clock = clock
+        self.onWait = onWait
         allowance = terms.centsPerUser > 0 ? limit : nil
     }
 
@@ -73,7 +78,7 @@ package struct GroupReading {
 
     /// Reads the next page; `nil` at the end of the group, and when the limit is reached.
     package mutating func next(_ progress: inout GroupProgress, withVerdicts: Bool) async throws -> Step? {
-        guard progress.ending == nil, allowance ?? 1 > 0 else { return nil }
+        guard progress.ending == nil, allowance ?? .max > pendingLookups else { return nil }
         let page: GroupPage
         do {
             page = try await persist(size: progress.group.pageSize) { [source, progress] size in
@@ -92,6 +97,7 @@ package struct GroupReading {
             step.checksums.append(checksum)
             if member.hasOptedOut { progress.hidden += 1 } else { step.members.append(member) }
         }
+        if withVerdicts { pendingLookups += step.members.count { $0.result == nil } }
         progress.members += step.members.count
         progress.fruitlessPages = step.checksums.isEmpty ? progress.fruitlessPages + 1 : 0
         if page.next == nil {
@@ -105,22 +111,27 @@ package struct GroupReading {
 
     /// Repeats a request for at most `size` accounts until it succeeds. One that may have been charged counts as read.
     private mutating func persist<Answer>(size: Int, _ request: (Int) async throws -> Answer) async throws -> Answer {
-        var (failingSince, failures, costly, waits): (Duration, Int, Int, Int) = (clock.now(), 0, 0, 0)
+        var failingSince: Duration = clock.now()
+        var failures: Int = 0
+        var costly: Int = 0
+        var waits: Int = 0
         var waited: Double = 0
         while true {
             try Task.checkCancellation()
-            let asked: Int = min(size, allowance ?? size)
+            let asked: Int = max(1, min(size, (allowance ?? .max) - pendingLookups))
             do { return try await request(asked) } catch let failure as PlatformFailure {
                 try Task.checkCancellation()
                 if failure.mayBeCharged, terms.centsPerUser > 0 {
-                    (allowance, costly) = (allowance.map { $0 - asked }, costly + 1)
+                    allowance = allowance.map { $0 - asked }
+                    costly += 1
                 }
                 switch failure {
                 case .wait(let seconds) where waits < Self.waits || waited <= Double(terms.windowSeconds):
                     waited += max(1, seconds)
                     onWait(seconds)
                     try await clock.sleep(.seconds(seconds))
-                    (failingSince, waits) = (clock.now(), waits + 1)
+                    failingSince = clock.now()
+                    waits += 1
                 case .temporary
                 where clock.now() - failingSince < Self.patience && costly < Self.costlyRepeats && allowance ?? 1 > 0:
                     try await clock.sleep(.milliseconds(250) * (1 << min(failures, 4)))

@@ -100,9 +100,23 @@ package struct XGroups: GroupSource {
         {
             results[result.accountID] = result
         }
+        if withVerdicts, accounts.count > 1, accounts.allSatisfy({ $0.account.receivesYourDM == nil }) {
+            try await requireVerdicts(about: Array(users.prefix(2)))
+        }
         return GroupPage(
             members: accounts.map { GroupMember(id: $0, name: $1.name, result: results[$0], profile: $1.profile) },
             next: next)
+    }
+
+    /// A page without verdicts is only useful if its members can be looked up. This tries that before the next page is
+    /// paid for. It is free, because X charges for an account once a day.
+    private func requireVerdicts(about members: [UserReference]) async throws {
+        do { try await checker.check(members) { _ in } } catch let failure as PlatformFailure {
+            switch failure {
+            case .permanent, .listsRefused: throw PlatformFailure.permanent(failure.description, mayBeCharged: true)
+            case .wait, .temporary: throw PlatformFailure.temporary(failure.description, mayBeCharged: true)
+            }
+        }
     }
 
     private static func state(_ outcome: Verdict) -> String {

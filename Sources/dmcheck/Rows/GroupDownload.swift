@@ -9,7 +9,7 @@ import enum Values.Verdict
 
 /// Reads a group from its platform into an answer table. After an interruption it goes on with the next page.
 struct GroupDownload: Sendable {
-    /// A log gets a line this often.
+    /// The time between progress lines, if the output is not a terminal.
     private static let logInterval: Duration = .seconds(10)
 
     private let group: AccountGroup
@@ -17,7 +17,7 @@ struct GroupDownload: Sendable {
     private let kept: KeptWork
     private let path: String
     private let withAnswers: Bool
-    /// Set if the pages tell whom they can write to, as those of X do.
+    /// Set if the pages say whom the senders can write to. Only X's pages do.
     private let senders: Senders?
     private let isQuiet: Bool
 
@@ -26,29 +26,44 @@ struct GroupDownload: Sendable {
         senders: Senders?, isQuiet: Bool
     ) {
         self.senders = group.platform == .x && source.hasSender(on: .x) ? senders : nil
-        (self.group, self.source, self.kept, self.path) = (group, source, kept, path)
-        (self.withAnswers, self.isQuiet) = (withAnswers, isQuiet)
+        self.group = group
+        self.source = source
+        self.kept = kept
+        self.path = path
+        self.withAnswers = withAnswers
+        self.isQuiet = isQuiet
     }
 
     private var platform: Platform { group.platform }
 
+    /// X also charges for reading the token's own account: once for the verdicts, and once to confirm a sender.
+    private var ownAccountReads: Int { (withAnswers ? 1 : 0) + (senders == nil ? 0 : 1) }
+
     /// - Returns: also what is left of `--limit`.
-    /// - Throws: if no member was read, or the platform has failed.
+    /// - Throws: if no member was read, or the platform has failed before any answer was paid for.
     func run() async throws -> (report: GroupReport, limit: Int?) {
-        let groups: any GroupSource = try connect()
+        let pages = try GroupPages(at: path)
+        if pages.wasDamaged { tell("the saved pages in \(path) are damaged, so the group is read from its beginning") }
+        let groups: any GroupSource = try connect(having: pages)
         defer { Terminal.endProgress() }
+        var reading = GroupReading(
+            from: groups, terms: platform.definition.terms, limit: source.limit.map { $0 - ownAccountReads }
+        ) { seconds in
+            let time: String = Wording.duration(seconds: seconds)
+            tell("\(platform.definition.title): the rate limit is used up; going on in \(time)")
+        }
         do {
-            let (progress, allowance) = try await read(from: groups)
-            let report = GroupReport(progress)
+            let report: GroupReport = try await self.report(of: &reading, into: pages)
             if report.members == 0, !report.isAtLimit, let fault = report.fault { throw GroupRefusal(fault) }
             if report.members == 0 {
                 throw CommandFailure("--limit is reached before the first member; give a higher one")
             }
             await groups.close()
-            return (report, source.limit.map { allowance ?? $0 })
+            // Later look-ups read the token's own account once more.
+            return (report, source.limit.map { limit in reading.allowance.map { max(0, $0 - 1) } ?? limit })
         } catch {
             await groups.close()
-            if error is GroupRefusal || !FileManager.default.fileExists(atPath: path) { kept.remove() }
+            if error is GroupRefusal || pages.progress == nil { kept.remove() }
             switch error {
             case let refusal as GroupRefusal: throw CommandFailure("\(group.label): \(refusal)")
             case let failure as PlatformFailure:
@@ -58,10 +73,10 @@ struct GroupDownload: Sendable {
         }
     }
 
-    private func connect() throws -> any GroupSource {
+    private func connect(having pages: GroupPages) throws -> any GroupSource {
         if platform.definition.terms.needsToken {
             guard let file = source.checkerTokenFile else {
-                kept.remove()
+                if pages.progress == nil { kept.remove() }
                 throw CommandFailure(platform.tokenAdvice)
             }
             _ = try XTokenFile(path: file).read()
@@ -75,23 +90,27 @@ struct GroupDownload: Sendable {
             links: addresses.connectToLinks)
     }
 
-    private func read(from groups: any GroupSource) async throws -> (GroupProgress, allowance: Int?) {
-        var reading = GroupReading(from: groups, terms: platform.definition.terms, limit: source.limit) { seconds in
-            tell(
-                "\(platform.definition.title): the rate limit is used up; going on in \(Wording.duration(seconds: seconds))"
-            )
+    private func report(of reading: inout GroupReading, into pages: GroupPages) async throws -> GroupReport {
+        do { return GroupReport(try await read(&reading, into: pages)) } catch let failure as PlatformFailure {
+            // Answers that were paid for are written, also if the credit ends before the group does.
+            guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
+            else { throw failure }
+            return GroupReport(paid, interruptedBy: failure)
         }
-        // Also for kept work, since the group may have gone or become private.
+    }
+
+    private func read(_ reading: inout GroupReading, into pages: GroupPages) async throws -> GroupProgress {
+        // Look the group up even if pages are saved, since it may have been deleted or made private.
         let beginning: GroupProgress = try await reading.begin(group.kind)
-        let saved: GroupPages.Mark? = GroupPages.mark(at: path, of: beginning.group)
-        let start: GroupProgress = saved?.progress ?? beginning
+        if pages.progress?.group.source != beginning.group.source { try pages.discard() }
+        let start: GroupProgress = pages.progress ?? beginning
         if start.members > 0 { tell("going on: \(start.members) members are read already") }
         if start.ending == nil, let agreed = try confirmCost(of: start, in: beginning.group) {
             reading.allowance = agreed
         }
-        let pages = try GroupPages(at: path, from: saved)
-        reading.seen = try pages.checksums()
-        var (progress, logged): (GroupProgress, ContinuousClock.Instant) = (start, .now)
+        reading.seen = try pages.memberHashes()
+        var progress: GroupProgress = start
+        var logged: ContinuousClock.Instant = .now
         let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
         defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
         while let (members, checksums) = try await reading.next(&progress, withVerdicts: withAnswers) {
@@ -103,7 +122,7 @@ struct GroupDownload: Sendable {
             logged = .now
             tell(line)
         }
-        return (progress, reading.allowance)
+        return progress
     }
 
     private func tell(_ line: String) {
@@ -116,7 +135,8 @@ struct GroupDownload: Sendable {
         guard platform.definition.terms.centsPerUser > 0 else { return nil }
         // A group can have more members than it counts.
         let left: Int? = group.size.map { $0 > progress.members ? $0 - progress.members : group.pageSize }
-        let reads: Int? = source.limit.map { min($0, (left ?? $0) + group.lookups) } ?? left.map { $0 + group.lookups }
+        let needed: Int? = left.map { $0 + group.lookups + ownAccountReads }
+        let reads: Int? = [source.limit, needed].compactMap(\.self).min()
         guard let reads else {
             throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
         }
@@ -134,8 +154,8 @@ struct GroupDownload: Sendable {
     /// Without `--details`, the name and the bio are the table's own columns.
     private var ownColumns: [AnswerColumn] { withAnswers && !source.details ? [.displayName, .bio] : [] }
 
-    /// Brings a member's row in line with its look-up. Without one, the page's verdict stands. If the account has gone or
-    /// opted out since, its name and bio go.
+    /// Combines a member's look-up with its page entry, whose verdict is the fallback. If the account has gone or
+    /// opted out since, its name and bio are removed.
     static func completed(_ row: AnswerRow, by page: TableRow, asksDM: Bool) -> AnswerRow {
         guard var answer = row.answer, let earlier = page.earlier else { return row }
         if answer.checkedAt != nil, !answer.showsProfile {
@@ -143,7 +163,8 @@ struct GroupDownload: Sendable {
                 ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
         }
         guard asksDM, answer.verdict == nil, let verdict = Verdict(name: earlier.verdict) else { return row }
-        (answer.verdict, answer.checkedAt) = (verdict, Timestamp(earlier.checkedAt))
+        answer.verdict = verdict
+        answer.checkedAt = Timestamp(earlier.checkedAt)
         answer.flags.formUnion(page.earlierFlags)
         return AnswerRow(ownCells: row.ownCells, answer: answer, profile: row.profile ?? KeptAnswers.profile(of: page))
     }
@@ -171,7 +192,9 @@ struct GroupDownload: Sendable {
         guard let key = name ?? id.map({ ScreenName(id: $0) }) else { return nil }
         var answer = AccountAnswer(user: NamedAccount(screenName: key, accountID: id))
         guard withAnswers, let result = member.result else { return answer }
-        (answer.currentName, answer.verdict, answer.checkedAt) = (name, Verdict(name: result.verdict.rawValue), now)
+        answer.currentName = name
+        answer.verdict = Verdict(name: result.verdict.rawValue)
+        answer.checkedAt = now
         answer.flags = Set(result.flags.compactMap(AnswerFlag.init(rawValue:)))
         if result.followsChecker == true { answer.flags.insert(.conditional) }
         return answer

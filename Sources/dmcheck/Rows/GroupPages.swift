@@ -1,49 +1,83 @@
 import CheckClient
+import Cryptography
+import Files
 import Foundation
 
-/// The pages of a group that were read so far: their rows, a checksum of each entry, and a mark that says how far both
-/// files are whole.
-final class GroupPages: Sendable {
-    struct Mark: Codable, Sendable {
+/// The saved pages of a group, in three files: the rows, a hash of each member's id, and a checkpoint. The checkpoint
+/// says how much of the other two files is valid, and has a checksum over all three.
+final class GroupPages {
+    private struct Checkpoint: Codable {
         let progress: GroupProgress
-        let rowBytes: UInt64
-        let checksumBytes: UInt64
+        let rowBytes: Int
+        let checksumBytes: Int
+        /// Earlier releases did not write it.
+        var digest: Data?
+    }
+
+    /// A file that only grows, with the hash of its contents.
+    private struct Log {
+        let file: OpenFile<CommandFailure>
+        var hash = SHA256()
+
+        init(_ path: String) throws {
+            let descriptor: Int32 = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+            guard descriptor >= 0 else { throw CommandFailure.writing(path, errno) }
+            defer { close(descriptor) }
+            file = try OpenFile(sharing: descriptor, shownAs: path)
+        }
+
+        mutating func truncate(to count: Int) throws {
+            let blockBytes: Int = 64 << 10
+            try file.truncate(to: max(0, min(count, file.size)))
+            hash = SHA256()
+            for offset in stride(from: 0, to: file.size, by: blockBytes) {
+                hash.update(try file.read(blockBytes, at: offset))
+            }
+        }
+
+        mutating func append(_ bytes: [UInt8]) throws {
+            try file.write(bytes)
+            hash.update(bytes)
+        }
     }
 
     private let path: String
-    private let rows: FileHandle
-    private let seen: FileHandle
+    private var rows: Log
+    private var seen: Log
+    /// How far the group has been read; `nil` before the first page.
+    private(set) var progress: GroupProgress?
+    /// Whether an earlier run's pages were discarded because their bytes had changed.
+    private(set) var wasDamaged: Bool = false
 
-    /// `nil` unless an earlier run has left whole pages of this group.
-    static func mark(at path: String, of group: FoundGroup) -> Mark? {
-        func size(_ file: String) -> UInt64 {
-            (try? FileManager.default.attributesOfItem(atPath: file)[.size]) as? UInt64 ?? 0
-        }
-        guard let bytes = FileManager.default.contents(atPath: path + ".mark"),
-            let mark = try? JSONCoding.decode(Mark.self, from: bytes), mark.progress.group.source == group.source,
-            size(path) >= mark.rowBytes, size(path + ".seen") >= mark.checksumBytes
-        else { return nil }
-        return mark
-    }
-
-    /// Drops what lies behind the mark.
-    init(at path: String, from mark: Mark?) throws {
-        func open(_ file: String, keeping bytes: UInt64) throws -> FileHandle {
-            let descriptor: Int32 = Glibc.open(file, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-            guard descriptor >= 0, ftruncate(descriptor, Int(bytes)) == 0 else {
-                throw CommandFailure.writing(file, errno)
-            }
-            return FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-        }
+    /// Opens the pages of an earlier run, and drops what was written after its last checkpoint.
+    init(at path: String) throws {
         self.path = path
-        if mark == nil { unlink(path + ".mark") }
-        rows = try open(path, keeping: mark?.rowBytes ?? 0)
-        seen = try open(path + ".seen", keeping: mark?.checksumBytes ?? 0)
+        rows = try Log(path)
+        seen = try Log(path + ".seen")
+        let bytes: Data? = FileManager.default.contents(atPath: path + ".mark")
+        if let bytes, let saved = try? JSONCoding.decode(Checkpoint.self, from: bytes) {
+            try rows.truncate(to: saved.rowBytes)
+            try seen.truncate(to: saved.checksumBytes)
+            let found: Checkpoint = try checkpoint(at: saved.progress)
+            let isComplete: Bool = found.rowBytes == saved.rowBytes && found.checksumBytes == saved.checksumBytes
+            if isComplete, saved.digest == nil || saved.digest == found.digest {
+                try add([], [], reaching: saved.progress)
+                return
+            }
+        }
+        wasDamaged = bytes != nil
+        try discard()
     }
 
-    func checksums() throws -> Set<UInt64> {
-        try seen.seek(toOffset: 0)
-        return try (seen.readToEnd() ?? Data()).withUnsafeBytes { bytes in
+    func discard() throws {
+        unlink(path + ".mark")
+        try rows.truncate(to: 0)
+        try seen.truncate(to: 0)
+        progress = nil
+    }
+
+    func memberHashes() throws -> Set<UInt64> {
+        try seen.file.read(seen.file.size, at: 0).withUnsafeBytes { bytes in
             Set(
                 stride(from: 0, to: bytes.count - 7, by: 8).lazy.map {
                     bytes.loadUnaligned(fromByteOffset: $0, as: UInt64.self)
@@ -51,13 +85,18 @@ final class GroupPages: Sendable {
         }
     }
 
-    func add(_ lines: [UInt8], _ checksums: [UInt64], reaching progress: GroupProgress) throws {
-        let fault: Int32? =
-            Terminal.writeAll(lines, to: rows.fileDescriptor)
-            ?? Terminal.writeAll(checksums.withUnsafeBytes { Array($0) }, to: seen.fileDescriptor)
-        if let fault { throw CommandFailure.writing(path, fault) }
-        let mark = try Mark(progress: progress, rowBytes: rows.seekToEnd(), checksumBytes: seen.seekToEnd())
-        try Data(JSONCoding.encode(mark)).write(to: URL(filePath: path + ".new"))
+    func add(_ lines: [UInt8], _ memberHashes: [UInt64], reaching progress: GroupProgress) throws {
+        try rows.append(lines)
+        try seen.append(memberHashes.withUnsafeBytes { Array($0) })
+        try OpenFile<CommandFailure>.creating(path + ".new").write(JSONCoding.encode(checkpoint(at: progress)))
         guard rename(path + ".new", path + ".mark") == 0 else { throw CommandFailure.writing(path, errno) }
+        self.progress = progress
+    }
+
+    private func checkpoint(at progress: GroupProgress) throws -> Checkpoint {
+        var checkpoint = Checkpoint(progress: progress, rowBytes: rows.file.size, checksumBytes: seen.file.size)
+        let contents: [UInt8] = rows.hash.finalize() + seen.hash.finalize()
+        checkpoint.digest = Data(SHA256.hash(try contents + JSONCoding.encode(checkpoint)))
+        return checkpoint
     }
 }

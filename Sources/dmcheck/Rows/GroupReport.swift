@@ -13,18 +13,24 @@ struct GroupReport: Encodable, Sendable {
     let isAtLimit: Bool
     /// Why the platform has given no further page.
     private var refusal: String?
+    /// The failure that has stopped the reading, such as used-up credit. The next run continues from there.
+    let interruption: String?
     /// On Bluesky, the group's address with the id of its owner.
     let address: String?
 
-    init(_ progress: GroupProgress) {
-        (title, expected) = (String(progress.group.title.unicodeScalars.prefix(Self.titleLength)), progress.group.size)
+    init(_ progress: GroupProgress, interruptedBy failure: PlatformFailure? = nil) {
+        title = String(progress.group.title.unicodeScalars.prefix(Self.titleLength))
+        expected = progress.group.size
         address = progress.group.address
-        (members, hidden) = (progress.members, progress.hidden)
-        (isCutShort, isAtLimit) = (progress.isCutShort, progress.ending == nil)
+        members = progress.members
+        hidden = progress.hidden
+        isCutShort = progress.isCutShort
+        isAtLimit = progress.ending == nil && failure == nil
+        interruption = progress.ending == nil ? failure?.description : nil
         if case .refused(let reason) = progress.ending { refusal = reason }
     }
 
-    /// With four bytes for each code point, it fits the title of a dataset.
+    /// In code points. Even at four bytes each, the title fits into a dataset's title.
     private static let titleLength: Int = 50
 
     var facts: [(name: String, value: String)] {
@@ -41,9 +47,12 @@ struct GroupReport: Encodable, Sendable {
         return notes.compactMap(\.self)
     }
 
-    /// Why its table is not the whole group, and what to do; `nil` if it is.
+    /// Why the table lacks members, and what to do; `nil` if the group is complete.
     var fault: String? {
         let read: String = "\(members + hidden)\(expected.map { " of about \($0)" } ?? "") members"
+        if let interruption {
+            return "the group is not whole after \(read): \(interruption); the same command reads the next ones"
+        }
         if isAtLimit {
             return "the group is not whole: --limit is reached after \(read); the same command reads the next ones"
         }

@@ -5,6 +5,7 @@ counts 1,000 and gives 30, and hidden.example has opted out. Of the members, eve
 Bluesky has opted out, and every tenth is gone. A group's second page is empty, and its third repeats a member.
 
 Every request is logged when it arrives. While the file PAUSE exists, pages from the fourth on get no answer.
+On X, the token "poor" has credit for a first page only, "broke" has none, and "blind" never sees receives_your_dm.
 """
 
 import json
@@ -82,14 +83,20 @@ def bluesky(method, query):
     return 200, {method.removeprefix("graph.get").lower(): [actor(n) for n in members], **more}
 
 
-def x_user(n):
+def x_user(n: int, token: str) -> dict[str, object]:
     counts = {"followers_count": 10 * n, "following_count": 0, "tweet_count": n}
     shown = {"id": str(1000 + n), "username": "None" if n == 5 else f"m{n}", "name": f"Member {n}"}
-    return {**shown, "description": bio(n), "receives_your_dm": n % 3 == 0, "public_metrics": counts}
+    verdict = {} if token == "blind" else {"receives_your_dm": n % 3 == 0}
+    return {**shown, **verdict, "description": bio(n), "public_metrics": counts}
 
 
 def x(path, query, token):
+    if token == "broke" or token == "poor" and "pagination_token" in query:
+        return 402, {"title": "CreditsDepleted"}
+    if path == "users":
+        return 200, {"data": [x_user(int(one) - 1000, token) for one in query["ids"][0].split(",")]}
     if path == "users/me":
+        print("charged 1", flush=True)
         return 200, {"data": {"id": "1", "username": "me", "verified": False}}
     if path == "users/by":
         name = query["usernames"][0]
@@ -104,7 +111,7 @@ def x(path, query, token):
     members, cursor = page(int(size), query.get("pagination_token", [None])[0], min(100, int(query["max_results"][0])))
     print(f"charged {len(members)}", flush=True)
     meta = {"result_count": len(members), **({"next_token": cursor} if cursor else {})}
-    return 200, {**({"data": [x_user(n) for n in members]} if members else {}), "meta": meta}
+    return 200, {**({"data": [x_user(n, token) for n in members]} if members else {}), "meta": meta}
 
 
 class Handler(BaseHTTPRequestHandler):

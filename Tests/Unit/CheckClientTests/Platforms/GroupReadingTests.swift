@@ -74,6 +74,12 @@ struct GroupReadingTests {
         #expect(progress.members == 1 && progress.ending == .refused("expired") && progress.isCutShort)
     }
 
+    @Test("the limit keeps room to look up the members that came without a verdict")
+    func roomForLookups() async throws {
+        let script = Script([page("a"), page("b"), page("c"), page("d")])
+        #expect(try await read(script, on: .x, limit: 4).members == 2)
+    }
+
     @Test("a page that may have been charged counts against the limit")
     func charged() async {
         let failure = PlatformFailure.temporary("no answer", mayBeCharged: true)

@@ -21,7 +21,7 @@ extension RealNodes {
                     ["python3", script.standardized.path, "\(desk.port)", desk.path("pause")],
                     output: .file(desk.path("asked")))
                 defer { standIn.kill() }
-                for token in ["new", "old"] {
+                for token in ["new", "old", "poor", "broke", "blind"] {
                     #expect(
                         FileManager.default.createFile(
                             atPath: desk.path(token), contents: Data(token.utf8), attributes: [.posixPermissions: 0o600]
@@ -139,15 +139,58 @@ extension RealNodes {
         func paying() async throws {
             try await Desk.with { desk in
                 let line = "check https://x.com/i/lists/250 --checker-token-file ~/new --details --json"
-                #expect(try await desk.run(line, status: 2).said.contains("2.50 USD") && desk.charged == 0)
+                #expect(try await desk.run(line, status: 2).said.contains("2.51 USD") && desk.charged == 0)
                 let first = try await desk.run(line + " --limit 120", status: 1)
-                #expect(desk.charged == 120 && first.rows.count >= 119 && first.said.contains("--limit is reached"))
+                #expect(desk.charged == 120 && first.rows.count >= 118 && first.said.contains("--limit is reached"))
                 let rows = try await desk.run(line + " --limit 120").rows
-                #expect(Self.isTrue(rows, size: 250, onX: true) && desk.charged <= rows.count + 1)
+                #expect(Self.isTrue(rows, size: 250, onX: true))
+                // One member is repeated, and each run reads the token's own account.
+                #expect(desk.charged == rows.count + 3)
                 #expect(rows.map { $0["followersCount"].int } == Self.members(250, onX: true).map { 10 * $0 })
                 let fans = try await desk.run(
-                    "check x.com/size30/following --checker-token-file ~/new --limit 31 --json")
+                    "check x.com/size30/following --checker-token-file ~/new --limit 32 --json")
                 #expect(Self.isTrue(fans.rows, size: 30, onX: true) && !desk.asked.contains { $0.contains("ids=") })
+            }
+        }
+
+        @Test("when the credit ends, what was paid for is written, and is not paid for again")
+        func creditEnds() async throws {
+            try await Desk.with { desk in
+                let line = "check x.com/i/lists/250 --limit 300 --json"
+                for token in ["poor", "broke"] {
+                    let (rows, said) = try await desk.run("\(line) --checker-token-file ~/\(token)", status: 1)
+                    #expect(Self.isTrue(rows, size: 100, onX: true))
+                    #expect(said.contains("credit"))
+                }
+                try await desk.run(line, status: 1)
+                let rows = try await desk.run("\(line) --checker-token-file ~/new").rows
+                #expect(Self.isTrue(rows, size: 250, onX: true))
+                #expect(desk.charged <= rows.count + 3)
+            }
+        }
+
+        @Test("a token that sees no verdicts pays for one page only")
+        func noVerdicts() async throws {
+            try await Desk.with { desk in
+                let said = try await desk.run(
+                    "check x.com/i/lists/250 --limit 300 --checker-token-file ~/blind", status: 1
+                ).said
+                #expect(said.contains("receives_your_dm"))
+                #expect(desk.asked.count { $0.contains("/members") } == 1)
+            }
+        }
+
+        @Test("damaged pages are read again", arguments: [["", "Member 3", "Member 4"], [".mark", "1+100", "1+200"]])
+        func damagedPages(change: [String]) async throws {
+            try await Desk.with { desk in
+                let line = "check x.com/i/lists/250 --limit 300 --json --checker-token-file"
+                try await desk.run("\(line) ~/poor", status: 1)
+                let folder = try #require(desk.keptWork.first)
+                let path = desk.path("state/dmcheck/\(folder)/rows.ndjson\(change[0])")
+                let saved = try String(contentsOfFile: path, encoding: .utf8)
+                try #require(saved.contains(change[1]))
+                try saved.replacing(change[1], with: change[2]).write(toFile: path, atomically: true, encoding: .utf8)
+                #expect(try await Self.isTrue(desk.run("\(line) ~/new").rows, size: 250, onX: true))
             }
         }
 
@@ -182,7 +225,7 @@ extension RealNodes {
                 #expect(graph.matches(of: /<node id/).count == Self.members(30).count)
 
                 let paid =
-                    "check x.com/size30/followers --ask dm,followers --checker-token-file ~/new --limit 28 --json"
+                    "check x.com/size30/followers --ask dm,followers --checker-token-file ~/new --limit 29 --json"
                 let unread = try await desk.run(paid, status: 1).rows
                 #expect(Self.isTrue(unread, size: 28, onX: true) && unread.allSatisfy { $0["flags"] == "notChecked" })
             }
