@@ -47,6 +47,17 @@ struct AnswerSets {
         return (nil, AnswerPrefix(text: text, isRequired: !all.isEmpty))
     }
 
+    /// Whether the names that the earlier check found show that it read this column and no other.
+    func namesMatch(_ column: Int) -> Bool {
+        let found: [(row: Record, name: ScreenName)] = rows.compactMap { row in
+            ScreenName(unprefixed?.answer(in: row).currentName ?? "").map { (row, $0) }
+        }
+        func matchesMost(_ index: Int) -> Bool {
+            found.count { ScreenName(typed: $0.row.account(at: index)) == $0.name } * 2 > found.count
+        }
+        return found.count > 1 && headings.indices.filter { !all.contains($0) && matchesMost($0) } == [column]
+    }
+
     private func isOfOtherPlatform(_ set: AddedColumns, than column: Int, named: Platform?, isNested: Bool) -> Bool {
         func platform(in row: Record, at index: Int) -> Platform? {
             let text: String = row.account(at: index)

@@ -1,7 +1,7 @@
 import Files
 import Values
 
-/// Gives a file back with the answers added, and with every other byte as it was.
+/// Writes a copy of a file with the answers added. Every other byte stays as it was.
 ///
 /// Each row knows its bytes in the file's decoded text, or in the XML of its sheet. What lies between the rows is copied.
 package final class AnsweredCopy {
@@ -12,11 +12,15 @@ package final class AnsweredCopy {
     private var position: Int = 0
     private let packing: Packing
     private let folder: String
-    /// The columns of the file that are its owner's.
+    /// The positions of the owner's columns in the file.
     private let ownColumns: [Int]
     private var newLines: Range<Int>
     /// Whether the file can hold every letter.
     package private(set) var isUnicode: Bool = true
+    /// The file extension that a workbook's content type requires. Excel does not open it under another one.
+    package private(set) var workbookEnding: String?
+    /// A change to the file that its owner may not expect.
+    package private(set) var note: String?
 
     private enum Packing {
         /// - Parameter converter: `nil` if the decoded text is in the file's own encoding.
@@ -27,55 +31,73 @@ package final class AnsweredCopy {
 
     /// - Parameters:
     ///   - layout: what ``TableReader`` has returned for the file.
-    ///   - headings: those of the answers, each with its column.
+    ///   - sets: the answer columns for each column of accounts.
     ///   - prefersTabs: for a list of one column, which has no separator yet.
-    ///   - newLines: those of the rows that will be appended, directly below the last one.
+    ///   - newLines: the line numbers of the rows that will be appended, directly below the last one.
     /// - Throws: ``TableError`` if something of the file would be lost.
     package init(
         of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
-        headings: [(column: AnswerColumn, heading: String)], prefersTabs: Bool = false, newLines: Range<Int> = 0..<0
+        adding sets: [AnswerHeadings], prefersTabs: Bool = false, newLines: Range<Int> = 0..<0
     ) async throws {
         let shape: FileShape = layout.shape
         if let obstacle = shape.obstacle { throw TableError(obstacle) }
         folder = options.scratchFolder
         self.newLines = newLines
-        ownColumns = (0..<layout.headings.count + shape.added.count).filter { !shape.added.values.contains($0) }
+        ownColumns = layout.filePositions
         switch shape.kind {
-        case .json: throw TableError("it is JSON, and only CSV and workbooks can be given back")
-        case .text(let separator):
+        case .json(isLines: false):
+            throw TableError("it is a JSON document, and only CSV, JSON Lines and workbooks can be given back")
+        case .text, .json(isLines: true):
             let (text, encoding): (ScratchFile, TextEncoding) = try await Self.decode(file, options)
             isUnicode = encoding.name.uppercased().hasPrefix("UTF")
-            guard isUnicode || !headings.contains(where: { $0.column == .bio }) else {
+            guard isUnicode || !sets.flatMap(\.columns).contains(where: { $0.column == .bio }) else {
                 throw TableError("\(encoding.name) does not have all letters of names and bios; save it as UTF-8")
             }
             source = text
             packing = .text(
                 mark: encoding.mark, converter: encoding.isUnchanged ? nil : try Converter(to: encoding.name))
-            editor = try CSVEditor(
-                separator: shape.width == 1 && prefersTabs ? .tab : separator,
-                placement: try Placement(headings, after: shape.width, replacing: shape.added), layout: layout,
-                source: text)
+            let placement = try Placement(sets, after: max(shape.width, shape.keys.count), header: shape.keys)
+            if case .text(let separator) = shape.kind {
+                editor = try CSVEditor(
+                    separator: shape.width == 1 && prefersTabs ? .tab : separator, placement: placement, layout: layout,
+                    source: text)
+            } else {
+                editor = try JSONLinesEditor(placement: placement, shape: shape, source: text)
+            }
         case .workbook(let outline):
             let archive = try Archive(file)
             source = try await archive.unpack(outline.path, in: folder)
-            let sheet = try SheetEditor(
-                headings, outline: outline, shape: shape, accountColumn: ownColumns[layout.accountColumn],
-                newLines: newLines)
-            let others: [Archive.Part] = try await sheet.ranges?.parts(of: archive, in: folder) ?? []
+            let sheet = try await SheetEditor(sets, outline: outline, layout: layout, newLines: newLines, in: archive)
+            let others: [Archive.Part] = try await sheet.ranges.parts(
+                of: archive, addingTableColumns: sheet.newTableColumns.map(\.cell.text), in: folder)
+            note = sheet.note
+            workbookEnding = try await Self.ending(of: archive)
             packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder), others: others)
             editor = sheet
         }
         edits = try editor.edits(in: source).sorted { $0.span.lowerBound < $1.span.lowerBound }[...]
     }
 
-    /// Adds the answers to the next row of the file.
-    package func add(_ answers: [Cell], to row: TableRow, _ write: ([UInt8]) async throws -> Void) async throws {
+    private static func ending(of archive: Archive) async throws -> String {
+        let path: String = "[Content_Types].xml"
+        let endings: [String: String] = [
+            "application/vnd.ms-excel.sheet.macroEnabled.main+xml": "xlsm",
+            "application/vnd.ms-excel.template.macroEnabled.main+xml": "xltm",
+            "application/vnd.openxmlformats-officedocument.spreadsheetml.template.main+xml": "xltx",
+        ]
+        var ending: String = "xlsx"
+        guard archive.contains(path) else { return ending }
+        try await archive.tags(in: path) { tag throws(TableError) in
+            ending = endings[tag["ContentType"] ?? ""] ?? ending
+        }
+        return ending
+    }
+
+    /// Adds the answers to the next row of the file. An answer that is `nil` keeps the cell that is there.
+    package func add(_ answers: [Cell?], to row: TableRow, _ write: ([UInt8]) async throws -> Void) async throws {
         try await copy(upTo: row.span.lowerBound, write)
         let own: [UInt8] = try source.read(row.span.count, at: row.span.lowerBound)
-        // What stands below the answers in a row without an account is the owner's, such as a count.
-        let isOwners: Bool = row.user == nil && !row.wasAnswered
-        let cells: [Cell?] = answers.map { isOwners && $0.text.isEmpty ? nil : $0 }
-        try await put(editor.row(own, line: row.line, with: cells), write)
+        try await put(editor.row(own, line: row.line, with: answers), write)
         position = row.span.upperBound
     }
 
@@ -131,7 +153,8 @@ package final class AnsweredCopy {
             try await write((hasBegun ? [] : mark) + (converter?.convert(waiting[...]) ?? waiting))
         case .workbook(_, _, let sheet, _): try sheet.write(waiting)
         }
-        (waiting, hasBegun) = ([], true)
+        waiting = []
+        hasBegun = true
     }
 
     /// The text as the reader has seen it.
@@ -159,13 +182,11 @@ package final class AnsweredCopy {
     }
 }
 
-/// Bytes that take the place of others.
+/// Replaces a range of bytes.
 struct Edit {
     let span: Range<Int>
     let bytes: [UInt8]
 }
-
-typealias PlacedCell = (column: Int, cell: Cell)
 
 /// Puts answers into the rows of one format.
 protocol RowEditor {
@@ -176,46 +197,4 @@ protocol RowEditor {
     /// - Parameter position: the end of the row above.
     func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile)
         throws(TableError) -> Edit
-}
-
-/// The columns of a file in which the answers stand. No column of the owner's moves.
-struct Placement {
-    /// For each answer, its column and its heading. The heading is `nil` if the file has it already.
-    private(set) var columns: [(index: Int, heading: String?)] = []
-    /// The columns of earlier answers to questions that are not asked now.
-    private(set) var emptied: [Int] = []
-
-    /// - Parameters:
-    ///   - width: the first column that is free.
-    ///   - old: the columns of earlier answers.
-    init(_ headings: [(column: AnswerColumn, heading: String)], after width: Int, replacing old: [AnswerColumn: Int])
-        throws(TableError)
-    {
-        let first: Int = old.values.min() ?? width
-        // The next reading knows the column of a question by its neighbours, or else by its prefix.
-        if Set(old.keys) != Set(headings.map(\.column)), first + old.count == width {
-            columns = zip(first..., headings).map { ($0, $1.heading) }
-        } else {
-            var free: Int = width - 1
-            for (column, heading) in headings {
-                if old[column] == nil { free += 1 }
-                let marked: String = heading == column.rawValue ? AnswerColumn.prefix + heading : heading
-                columns.append(old[column].map { ($0, nil) } ?? (free, marked))
-            }
-        }
-        emptied = Set(old.values).subtracting(columns.map(\.index)).sorted()
-        guard end <= TableLimits.columns else {
-            throw TableError("it has no room for the answers: the limit is \(TableLimits.columns) columns")
-        }
-    }
-
-    /// The number of columns up to the last answer.
-    var end: Int { (columns.map(\.index).max() ?? 0) + 1 }
-    /// Each cell that is not `nil`, with the column of its answer.
-    func placed(_ cells: [Cell?]) -> [PlacedCell] {
-        zip(columns, cells).compactMap { column, cell in cell.map { (column.index, $0) } }
-    }
-
-    /// For each answer, the heading that must be written.
-    var newHeadings: [Cell?] { columns.map { $0.heading.map { Cell($0) } } }
 }

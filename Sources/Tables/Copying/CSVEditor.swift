@@ -5,23 +5,23 @@ struct CSVEditor: RowEditor {
     private let separator: UInt8
     private let placement: Placement
     private let layout: TableLayout
-    /// That of the header, or else of the first row.
+    /// The line ending of the header, or else of the first row.
     private let lineEnd: [UInt8]
 
     init(separator: UInt8, placement: Placement, layout: TableLayout, source: ScratchFile) throws(TableError) {
-        (self.separator, self.placement, self.layout) = (separator, placement, layout)
-        let start: Int = layout.shape.header?.span.upperBound ?? layout.shape.firstRow
-        let near: [UInt8] = try source.read(2 * TableLimits.rowBytes + 2, at: start)
-        let ending: ArraySlice<UInt8> = near.drop { $0 != .lineFeed && $0 != .carriageReturn }
-        let isBoth: Bool = ending.starts(with: [.carriageReturn, .lineFeed])
-        lineEnd = ending.isEmpty ? [.lineFeed] : Array(ending.prefix(isBoth ? 2 : 1))
+        self.separator = separator
+        self.placement = placement
+        self.layout = layout
+        lineEnd = try source.lineEnd(after: layout.shape.header?.span.upperBound ?? layout.shape.firstRow)
     }
 
     func edits(in source: ScratchFile) throws(TableError) -> [Edit] {
         let headings: [PlacedCell] = placement.placed(placement.newHeadings)
         if let span = layout.shape.header?.span {
             let own: [UInt8] = try source.read(span.count, at: span.lowerBound)
-            return [Edit(span: span, bytes: line(own, with: headings))]
+            // R's column of row names stays without a heading.
+            let missing = [UInt8](repeating: separator, count: layout.shape.headerOffset)
+            return [Edit(span: span, bytes: Array(line(missing + own, with: headings).dropFirst(missing.count)))]
         }
         // Without a header, neither people nor the next check could tell what the added cells are.
         let start: Int = layout.shape.firstRow
@@ -49,5 +49,15 @@ struct CSVEditor: RowEditor {
         }
         for column in placement.emptied.reversed() where column < fields.count { fields.remove(at: column) }
         return Array(fields.joined(separator: [separator]))
+    }
+}
+
+extension OpenFile where Failure == TableError {
+    /// The first line ending after a position; a line feed if there is none.
+    func lineEnd(after start: Int) throws(TableError) -> [UInt8] {
+        let near: [UInt8] = try read(2 * TableLimits.rowBytes + 2, at: min(start, size))
+        let ending: ArraySlice<UInt8> = near.drop { $0 != .lineFeed && $0 != .carriageReturn }
+        let isBoth: Bool = ending.starts(with: [.carriageReturn, .lineFeed])
+        return ending.isEmpty ? [.lineFeed] : Array(ending.prefix(isBoth ? 2 : 1))
     }
 }

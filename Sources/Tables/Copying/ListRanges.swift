@@ -1,88 +1,196 @@
 import Files
 
-/// Extends the ranges that other parts of a workbook have for a list, down to its appended rows. A row outside them would
-/// stay where it is when the list is sorted, and show under every filter.
+/// Extends a list's filter, the filter's defined name and the list's Excel table over added columns and rows.
+///
+/// Sorting moves only the cells inside these ranges, so an answer outside them would end up beside another person.
 struct ListRanges {
-    let outline: SheetOutline
-    /// The heading of the accounts. A range that does not begin with its row, or lacks its column, is another list's.
-    let heading: (line: Int, column: Int)
-    let lastLine: Int
-    /// Whether the sheet's filter is the list's. The workbook repeats its range as a defined name.
-    let hasFilter: Bool
+    private let outline: SheetOutline
+    /// The position of the heading above the accounts.
+    private let heading: (line: Int, column: Int)
+    private let tables: [ExcelTable]
+    /// The last column of the answers, and the last appended row.
+    var end: (column: Int, line: Int) = (0, 0)
 
-    /// The parts that change.
-    func parts(of archive: Archive, in folder: String) async throws -> [Archive.Part] {
-        var parts: [Archive.Part] = []
-        for path in (hasFilter ? [outline.listing.path] : []) + outline.tablePaths where archive.contains(path) {
-            let found = RangeSearch(sheet: outline.listing.index, isOfList: isOfList)
-            try await archive.parse(path, with: found)
-            let old: ScratchFile = try await archive.unpack(path, in: folder)
-            let edits: [Edit] = try edits(found, in: old)
-            guard !edits.isEmpty else { continue }
-            var bytes: [UInt8] = try old.read(old.size, at: 0)
-            for edit in edits.reversed() { bytes.replaceSubrange(edit.span, with: edit.bytes) }
-            let new: ScratchFile = try .nameless(in: folder)
-            try new.write(bytes)
-            parts.append((path, new))
+    init(of outline: SheetOutline, heading: (line: Int, column: Int), in archive: Archive) async throws {
+        var tables: [ExcelTable] = []
+        for path in outline.tablePaths.sorted() where archive.contains(path) {
+            let table = ExcelTable(path: path)
+            try await archive.parse(path, with: table)
+            tables.append(table)
         }
-        return parts
+        self.outline = outline
+        self.heading = heading
+        self.tables = tables
     }
 
-    private func isOfList(_ range: String) -> Bool {
-        guard let first = SheetOutline.corner(of: String(range.prefix { $0 != ":" })),
-            let last = SheetOutline.corner(of: range)
-        else { return false }
-        return first.row == heading.line && first.column <= heading.column && heading.column <= last.column
+    private var table: ExcelTable? { tables.first { isOfList($0.range) } }
+    private var filters: [CellRange] { outline.filters.compactMap(\.range).filter(isOfList) }
+
+    /// The columns of the list's Excel table; `nil` if the list is not such a table.
+    var tableColumns: ClosedRange<Int>? { table?.range?.columns }
+    /// The last column that is sorted with the accounts so far; `nil` without a filter or a table.
+    var lastSortedColumn: Int? { (tableColumns ?? filters.first?.columns)?.upperBound }
+
+    /// Whether a range contains the top of the column of accounts. A saved sort order begins below the heading.
+    private func isOfList(_ range: CellRange?) -> Bool {
+        range.map { $0.columns.contains(heading.column) && $0.rows.overlaps(heading.line...heading.line + 1) } ?? false
     }
 
-    private func edits(_ found: RangeSearch, in part: ScratchFile) throws(TableError) -> [Edit] {
-        var edits: [Edit] = []
-        if let span = found.filterName {
-            let range = String(decoding: try part.read(span.count, at: span.lowerBound), as: UTF8.self)
-            edits.append(Edit(span: span, bytes: Array(extended(range).utf8)))
+    private func extended(_ range: CellRange) -> CellRange {
+        // A row of totals must stay the last row of its table.
+        range.extended(toColumn: end.column, row: table?.hasTotals == true ? 0 : end.line)
+    }
+
+    /// Refuses an extension that would make Excel report the workbook as damaged, and remove a table from it.
+    func requireRoom() throws(TableError) {
+        let otherTables: [CellRange] = tables.filter { $0 !== table }.compactMap(\.range)
+        func refuse(_ obstacles: [CellRange], _ kind: String, near range: CellRange) throws(TableError) {
+            guard let obstacle = obstacles.first(where: { $0.overlaps(extended(range)) && !$0.overlaps(range) }) else {
+                return
+            }
+            throw TableError(
+                "sorting the list in \(range.text) would leave its answers behind, because it cannot grow over the "
+                    + "\(kind) in \(obstacle.text); move those cells to another sheet")
         }
-        for var tag in found.tableTags {
-            tag["ref"] = tag["ref"].map(extended)
-            let isEmpty: Bool = try part.read(1, at: tag.span.upperBound - 2) == [UInt8(ascii: "/")]
-            edits.append(Edit(span: tag.span, bytes: tag.bytes(isEmpty: isEmpty)))
+        for filter in filters { try refuse(otherTables, "table", near: filter) }
+        guard let table, let range = table.range else { return }
+        try refuse(otherTables, "table", near: range)
+        try refuse(outline.filters.compactMap(\.range), "filter", near: range)
+        try refuse(outline.merges, "merged cells", near: range)
+        guard end.column <= range.columns.upperBound || table.acceptsColumns else {
+            throw TableError(
+                "the answers cannot be added to its Excel table, which is filled from another source; convert the "
+                    + "table to a normal range")
+        }
+    }
+
+    /// The changes to the ranges that the sheet itself states.
+    func edits(inSheet sheet: ScratchFile) throws(TableError) -> [Edit] {
+        let sorted: [KeptTag] = filters.isEmpty ? [] : (outline.filters + outline.sortOrders)
+        var edits: [Edit] = try self.edits(extending: sorted, in: sheet)
+        if var tag = outline.dimension, let range = tag.range {
+            tag["ref"] = range.extended(toColumn: end.column, row: end.line).text
+            edits.append(try Edit(replacing: tag, in: sheet))
         }
         return edits
     }
 
-    /// A range that ends in no row, such as `A:C`, stays.
-    private func extended(_ range: String) -> String {
-        let digits: Int = range.utf8.reversed().prefix(while: \.isDigit).count
-        guard range.contains(":"), let row = Int(range.suffix(digits)) else { return range }
-        return range.dropLast(digits) + String(max(row, lastLine))
-    }
-}
-
-/// Finds the list's ranges in the part that lists the sheets, or in that of a table.
-private final class RangeSearch: XMLHandler {
-    private let sheet: Int
-    private let isOfList: (String) -> Bool
-    private var nameBeginning: Int?
-    /// The text of the filter's defined name.
-    private(set) var filterName: Range<Int>?
-    /// The table and its filter, if it is the list's and does not end in a row of totals.
-    private(set) var tableTags: [KeptTag] = []
-
-    init(sheet: Int, isOfList: @escaping (String) -> Bool) { (self.sheet, self.isOfList) = (sheet, isOfList) }
-
-    func start(_ tag: XMLTag) {
-        if tag.isCalled("definedName"), tag["name"] == "_xlnm._FilterDatabase", tag["localSheetId"] == String(sheet) {
-            nameBeginning = tag.span.upperBound
-        } else if tag.isCalled("table"), tag["totalsRowCount"] ?? "0" == "0",
-            tag["ref"].map(isOfList) == true
-        {
-            tableTags = [tag.kept]
-        } else if tag.isCalled("autoFilter"), !tableTags.isEmpty {
-            tableTags.append(tag.kept)
+    /// The other parts of the workbook that change.
+    ///
+    /// - Parameter names: the headings of the columns that the table gains.
+    func parts(of archive: Archive, addingTableColumns names: [String], in folder: String) async throws
+        -> [Archive.Part]
+    {
+        guard lastSortedColumn != nil else { return [] }
+        // LibreOffice takes a filter's range from its defined name.
+        let filterNames = FilterNames(sheet: outline.listing.index)
+        try await archive.parse(outline.listing.path, with: filterNames)
+        let listing: ScratchFile = try await archive.unpack(outline.listing.path, in: folder)
+        let nameEdits: [Edit] = try filterNames.spans.compactMap { span in
+            let formula: [UInt8] = try listing.read(span.count, at: span.lowerBound)
+            let start: Int = formula.lastIndex(of: UInt8(ascii: "!")).map { $0 + 1 } ?? 0
+            guard let range = CellRange(String(decoding: formula[start...], as: UTF8.self)), isOfList(range),
+                extended(range) != range
+            else { return nil }
+            return Edit(span: span.dropFirst(start), bytes: Array(extended(range).text.utf8))
+        }
+        var changes: [(path: String, old: ScratchFile, edits: [Edit])] = [(outline.listing.path, listing, nameEdits)]
+        if let table {
+            let part: ScratchFile = try await archive.unpack(table.path, in: folder)
+            changes.append((table.path, part, try edits(extending: table.tags, in: part) + table.edits(adding: names)))
+        }
+        return try changes.filter { !$0.edits.isEmpty }.map { path, old, edits in
+            var bytes: [UInt8] = try old.read(old.size, at: 0)
+            guard !bytes.prefix(4).contains(0) else { throw SheetEditor.unusual }
+            for edit in edits.sorted(by: { $0.span.lowerBound > $1.span.lowerBound }) {
+                bytes.replaceSubrange(edit.span, with: edit.bytes)
+            }
+            let new: ScratchFile = try .nameless(in: folder)
+            try new.write(bytes)
+            return (path, new)
         }
     }
 
+    private func edits(extending tags: [KeptTag], in part: ScratchFile) throws(TableError) -> [Edit] {
+        var edits: [Edit] = []
+        for var tag in tags {
+            guard let range = tag.range, isOfList(range), extended(range) != range else { continue }
+            tag["ref"] = extended(range).text
+            edits.append(try Edit(replacing: tag, in: part))
+        }
+        return edits
+    }
+}
+
+extension Edit {
+    /// Writes a changed tag over the one that it was read from.
+    fileprivate init(replacing tag: KeptTag, in part: ScratchFile) throws(TableError) {
+        let isEmpty: Bool = try part.read(1, at: tag.span.upperBound - 2) == [UInt8(ascii: "/")]
+        self.init(span: tag.span, bytes: tag.bytes(isEmpty: isEmpty))
+    }
+}
+
+/// The part of a workbook that defines one Excel table.
+private final class ExcelTable: XMLHandler {
+    let path: String
+    /// The tags that state its range: the table itself, its filter and its sort order.
+    private(set) var tags: [KeptTag] = []
+    private var columnList: KeptTag?
+    private var columnListEnd: Int = 0
+    private var highestColumnID: Int = 0
+
+    init(path: String) { self.path = path }
+
+    var range: CellRange? { tags.first?.range }
+    var hasTotals: Bool { tags.first?["totalsRowCount"] ?? "0" != "0" }
+    /// The columns of a table that a query fills are also listed in the query.
+    var acceptsColumns: Bool { highestColumnID > 0 && tags.first?["tableType"] != "queryTable" }
+
+    func edits(adding names: [String]) -> [Edit] {
+        guard !names.isEmpty, var list = columnList, let range else { return [] }
+        list["count"] = String(range.columns.count + names.count)
+        let columns: [UInt8] = zip((highestColumnID + 1)..., names).flatMap { id, name -> [UInt8] in
+            let escaped: String = SheetText.escaped(name).replacing("\n", with: "_x000a_")
+            return KeptTag(name: list.prefix + "tableColumn", attributes: [("id", String(id)), ("name", escaped)])
+                .bytes(isEmpty: true)
+        }
+        return [
+            Edit(span: list.span, bytes: list.bytes(isEmpty: false)),
+            Edit(span: columnListEnd..<columnListEnd, bytes: columns),
+        ]
+    }
+
+    func start(_ tag: XMLTag) {
+        if tag.isCalled("table") || tag.isCalled("autoFilter") || tag.isCalled("sortState") {
+            if tags.count < SheetOutline.mostRanges { tags.append(tag.kept) }
+        } else if tag.isCalled("tableColumns") {
+            columnList = tag.kept
+        } else if tag.isCalled("tableColumn") {
+            highestColumnID = max(highestColumnID, Int(tag["id"].flatMap { UInt32($0) } ?? 0))
+        }
+    }
+
+    func end(_ tag: XMLTag) { if tag.isCalled("tableColumns") { columnListEnd = tag.span.lowerBound } }
+    func text(_ bytes: UnsafeRawBufferPointer) {}
+}
+
+/// Finds the defined names that repeat the ranges of one sheet's filters.
+private final class FilterNames: XMLHandler {
+    private let sheet: Int
+    private var textStart: Int?
+    /// The bytes of each name's formula.
+    private(set) var spans: [Range<Int>] = []
+
+    init(sheet: Int) { self.sheet = sheet }
+
+    func start(_ tag: XMLTag) {
+        guard tag.isCalled("definedName"), tag["localSheetId"] == String(sheet), let name = tag["name"] else { return }
+        // The second kind belongs to a saved view of the sheet.
+        if name.hasSuffix("_FilterDatabase") || name.hasSuffix(".wvu.FilterData") { textStart = tag.span.upperBound }
+    }
+
     func end(_ tag: XMLTag) {
-        if let start = nameBeginning.take() { filterName = start..<tag.span.lowerBound }
+        if let start = textStart.take() { spans.append(start..<max(start, tag.span.lowerBound)) }
     }
 
     func text(_ bytes: UnsafeRawBufferPointer) {}

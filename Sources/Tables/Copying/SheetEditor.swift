@@ -1,9 +1,10 @@
 import Files
 import Values
 
-/// Adds answers to the XML of a sheet. They are strings within their cells, so no other part of the workbook changes.
+/// Adds answers to the XML of a sheet. They are inline strings, so the workbook's shared strings do not change.
 struct SheetEditor: RowEditor {
-    /// In characters.
+    static let unusual = TableError("its sheet is written in an unusual way; open the workbook and save it again")
+    /// The widths of new columns, in characters.
     private static let widths: [AnswerColumn: Int] = [
         .accountID: 34, .currentName: 28, .via: 28, .checkedAt: 25, .changedAt: 25, .displayName: 28, .bio: 50,
         .createdAt: 25,
@@ -18,43 +19,50 @@ struct SheetEditor: RowEditor {
     private let newWidths: [(column: Int, width: Int)]
     /// The rows that have only formats, and that appended rows fill.
     private let emptyRows: [Int: Range<Int>]
-    /// The filter over the list's own headings.
-    private let filter: KeptTag?
-    /// `nil` if no row is appended.
-    let ranges: ListRanges?
+    let ranges: ListRanges
+    /// The headings of the columns that the list's Excel table gains.
+    private(set) var newTableColumns: [PlacedCell] = []
+    /// The cells to write into the header.
+    private var newHeadings: [PlacedCell]
+    /// A change to the sheet that its owner may not expect.
+    private(set) var note: String?
 
     init(
-        _ headings: [(column: AnswerColumn, heading: String)], outline: SheetOutline, shape: FileShape,
-        accountColumn: Int, newLines: Range<Int>
-    ) throws(TableError) {
+        _ sets: [AnswerHeadings], outline: SheetOutline, layout: TableLayout, newLines: Range<Int>, in archive: Archive
+    )
+        async throws
+    {
+        let shape: FileShape = layout.shape
+        let headings: [(column: AnswerColumn, heading: String)] = sets.flatMap(\.columns)
         guard newLines.last ?? 0 <= TableLimits.sheetRows else {
             throw TableError("its sheet has no room for \(newLines.count) more rows; save it as CSV")
         }
         guard let header = shape.header else {
-            throw TableError("its sheet has no row of headings for those of the answers; add one")
+            throw TableError("its sheet has no row of headings, which the answers need; add one")
         }
-        var free: Int = outline.width
-        // Hidden columns stay hidden, unless they are simply all that are not used.
+        var ranges = try await ListRanges(
+            of: outline, heading: (header.line, layout.filePositions[layout.accountColumn]), in: archive)
+        let tableColumns: ClosedRange<Int>? = ranges.tableColumns
+        var free: Int = max(outline.width, (tableColumns?.upperBound ?? 0) + 1)
+        // Hidden columns stay hidden, unless the owner has simply hidden all unused columns.
         for hidden in outline.hidden.sorted(by: { $0.lowerBound < $1.lowerBound })
-        where shape.added.isEmpty && hidden.upperBound < SheetOutline.allColumns
+        where sets.contains(where: \.earlier.isEmpty) && hidden.upperBound < SheetOutline.allColumns
             && hidden.overlaps(free..<free + headings.count)
         {
             free = hidden.upperBound
         }
-        placement = try Placement(headings, after: free, replacing: shape.added)
-        let renames: Bool = placement.columns.contains { $0.heading != nil && shape.added.values.contains($0.index) }
-        guard !outline.hasTables || !renames && placement.emptied.isEmpty else {
-            throw TableError("it has an Excel table, and answers to other questions; delete their columns first")
+        placement = try Placement(sets, after: free, header: shape.keys, isExcelTable: tableColumns != nil)
+        guard tableColumns == nil || placement.emptied.isEmpty else {
+            throw TableError(
+                "its Excel table has answers that are not asked for now; give the same --ask, --from and --details as "
+                    + "before, or delete those columns")
         }
+        ranges.end = (placement.end - 1, newLines.last ?? 0)
+        try ranges.requireRoom()
+        self.ranges = ranges
         self.outline = outline
         self.header = header
-        let filter: KeptTag? = outline.filter.flatMap {
-            $0["ref"].flatMap(SheetOutline.firstRow) == header.line ? $0 : nil
-        }
-        self.filter = filter
-        ranges = newLines.last.map {
-            ListRanges(outline: outline, heading: (header.line, accountColumn), lastLine: $0, hasFilter: filter != nil)
-        }
+        newHeadings = placement.placed(placement.newHeadings)
         emptyRows = Dictionary(outline.emptyRows.filter { newLines.contains($0.line) }.map { ($0.line, $0.span) }) {
             $1
         }
@@ -62,39 +70,60 @@ struct SheetEditor: RowEditor {
         newWidths = zip(placement.columns, headings).filter { $0.0.heading != nil }.map {
             ($0.index, Self.widths[$1.column] ?? Self.usualWidth)
         }
+        guard let last = ranges.lastSortedColumn, last + 1 < placement.end else { return }
+        if tableColumns != nil { try nameTableColumns(last + 1..<placement.end, header: shape.keys) }
+        if let first = placement.columns.map(\.index).min(), last + 1 < first {
+            note =
+                "to reach the answers, the list's filter now also covers columns \((last + 1).columnLetters) to "
+                + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list"
+        }
+    }
+
+    /// Excel requires that each column of a table has a heading, and that no two headings are the same.
+    private mutating func nameTableColumns(_ columns: Range<Int>, header: [String]) throws(TableError) {
+        var taken = Set((ranges.tableColumns ?? 0...0).compactMap { header.dropFirst($0).first?.lowercased() })
+        for column in columns {
+            var name: String =
+                newHeadings.first { $0.column == column }?.cell.text ?? header.dropFirst(column).first ?? ""
+            if name.isEmpty {
+                name = "column\(column + 1)"
+                newHeadings.append((column, Cell(name)))
+            }
+            guard taken.insert(name.lowercased()).inserted else { throw Self.unfitHeading(in: column) }
+            newTableColumns.append((column, Cell(name)))
+        }
+    }
+
+    private static func unfitHeading(in column: Int) -> TableError {
+        TableError(
+            "its Excel table must grow over column \(column.columnLetters) to include the answers; give that column a "
+                + "heading that is plain text, and that no other column has")
     }
 
     func edits(in source: ScratchFile) throws(TableError) -> [Edit] {
-        guard let rows = outline.rows, try !source.read(4, at: 0).contains(0) else {
-            throw TableError("its sheet is written in an unusual way; open the workbook and save it again")
-        }
+        guard let rows = outline.rows, try !source.read(4, at: 0).contains(0) else { throw Self.unusual }
         let own: [UInt8] = try source.read(header.span.count, at: header.span.lowerBound)
-        let headings: [PlacedCell] = placement.placed(placement.newHeadings)
-        var edits: [Edit] = [Edit(span: header.span, bytes: try row(own, line: header.line, with: headings))]
+        let written = WrittenRow()
+        try XMLStream(written).push(own, isLast: true)
+        for cell in written.cells where cell.hasValue && !cell.isText {
+            if newTableColumns.contains(where: { $0.column == cell.column }) {
+                throw Self.unfitHeading(in: cell.column)
+            }
+        }
+        var edits: [Edit] = [Edit(span: header.span, bytes: try row(own, line: header.line, with: newHeadings))]
         if !newWidths.isEmpty {
             let before: Range<Int> = rows.span.lowerBound..<rows.span.lowerBound
             edits.append(Edit(span: outline.columnsSpan ?? before, bytes: columns(prefix: rows.prefix)))
-        } else if ranges == nil {
-            return edits
         }
-        // Sorting by a filter that left the answers out would put them beside strangers.
-        for var tag in [outline.dimension, filter].compactMap(\.self) {
-            guard let range = tag["ref"], let corner = SheetOutline.corner(of: range), corner.row < .max else {
-                continue
-            }
-            let last: String = max(corner.column, newWidths.isEmpty ? 0 : placement.end - 1).columnLetters
-            tag["ref"] = "\(range.prefix { $0 != ":" }):\(last)\(max(corner.row, ranges?.lastLine ?? 0))"
-            let isEmpty: Bool = try source.read(1, at: tag.span.upperBound - 2) == [UInt8(ascii: "/")]
-            edits.append(Edit(span: tag.span, bytes: tag.bytes(isEmpty: isEmpty)))
-        }
-        return edits
+        return try edits + ranges.edits(inSheet: source)
     }
 
     /// The sheet's list of columns, in which the new ones are wide enough and not hidden.
     private func columns(prefix: String) -> [UInt8] {
         func tag(_ base: KeptTag, _ range: Range<Int>) -> KeptTag {
             var tag: KeptTag = base
-            (tag["min"], tag["max"]) = (String(range.lowerBound + 1), String(range.upperBound))
+            tag["min"] = String(range.lowerBound + 1)
+            tag["max"] = String(range.upperBound)
             return tag
         }
         var tags: [KeptTag] = outline.columns
@@ -108,7 +137,8 @@ struct SheetEditor: RowEditor {
                 }
                 new["style"] = old["style"]
             }
-            (new["width"], new["customWidth"]) = (String(width), "1")
+            new["width"] = String(width)
+            new["customWidth"] = "1"
             tags.append(tag(new, column..<column + 1))
         }
         tags.sort { SheetOutline.range(of: $0).lowerBound < SheetOutline.range(of: $1).lowerBound }
@@ -140,7 +170,7 @@ struct SheetEditor: RowEditor {
         guard var tag = written.tag else { throw Archive.damaged }
         let new: [PlacedCell] = placement.emptied.map { ($0, Cell("")) } + cells
         if isNew { tag["hidden"] = nil }
-        // It only says which columns the row has, and may be left out.
+        // This optional attribute lists the row's columns, and would now be wrong.
         tag["spans"] = nil
         var bytes: [UInt8] = tag.bytes(isEmpty: false)
         var position: Int = tag.span.upperBound
@@ -166,6 +196,7 @@ private final class WrittenRow: XMLHandler {
     struct Place {
         let column: Int
         let style: String?
+        let isText: Bool
         var span: Range<Int>
         var hasValue: Bool = false
         var hasFormula: Bool = false
@@ -179,7 +210,8 @@ private final class WrittenRow: XMLHandler {
             self.tag = tag.kept
         } else if tag.isCalled("c") {
             let column: Int = tag["r"].flatMap(SheetParser.column) ?? (cells.last?.column ?? -1) + 1
-            cells.append(Place(column: column, style: tag["s"], span: tag.span))
+            let isText: Bool = tag["t"] == "s" || tag["t"] == "inlineStr"
+            cells.append(Place(column: column, style: tag["s"], isText: isText, span: tag.span))
         } else if let last = cells.indices.last {
             cells[last].hasValue = true
             if tag.isCalled("f") { cells[last].hasFormula = true }

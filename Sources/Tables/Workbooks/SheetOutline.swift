@@ -1,14 +1,16 @@
-/// What a sheet has around its rows, as far as added columns and rows concern it.
+/// The structure around a sheet's rows that matters when columns or rows are added.
 struct SheetOutline: Sendable {
-    /// Excel has so many columns.
+    /// The number of columns in an Excel sheet.
     static let allColumns: Int = 16_384
+    /// Limits the memory for filters and sort orders. A real sheet has one of each for every saved view.
+    static let mostRanges: Int = 256
 
-    /// Its part of the archive.
+    /// The sheet's path in the archive.
     let path: String
     let allSheets: Int
     /// The part that lists the sheets, and this sheet's place in it from 0.
     let listing: (path: String, index: Int)
-    /// The parts of what Excel calls tables.
+    /// The paths of the sheet's Excel tables.
     let tablePaths: [String]
     /// The rows below the last value, which have only formats.
     private(set) var emptyRows: [(line: Int, span: Range<Int>)] = []
@@ -18,9 +20,13 @@ struct SheetOutline: Sendable {
     private(set) var columnsSpan: Range<Int>?
     /// The tag that begins the rows.
     private(set) var rows: KeptTag?
-    private(set) var filter: KeptTag?
+    /// The sheet's filter, and those of its saved views.
+    private(set) var filters: [KeptTag] = []
+    private(set) var sortOrders: [KeptTag] = []
+    /// The merged cells, without the titles above the header.
+    private(set) var merges: [CellRange] = []
     private(set) var hasTables: Bool = false
-    /// The columns, from 0, of the tags that hide them.
+    /// The hidden columns, counted from 0.
     private(set) var hidden: [Range<Int>] = []
     /// The number of columns up to the last with a value, a formula, or a merged cell beside the table.
     var width: Int = 0
@@ -38,17 +44,6 @@ struct SheetOutline: Sendable {
         return (1...allColumns).contains(first) && first <= last ? first - 1..<min(last, allColumns) : 0..<0
     }
 
-    /// The last cell of a range such as `A1:C9`.
-    static func corner(of range: String) -> (column: Int, row: Int)? {
-        guard let place = range.split(separator: ":").last, let column = SheetParser.column(of: String(place)) else {
-            return nil
-        }
-        return (column, Int(place.drop(while: \.isLetter)) ?? .max)
-    }
-
-    /// The row with which a range begins.
-    static func firstRow(of range: String) -> Int? { corner(of: String(range.prefix { $0 != ":" }))?.row }
-
     mutating func pass(_ row: Record) {
         if row.isBlank { emptyRows.append((row.line, row.span)) } else { emptyRows.removeAll(keepingCapacity: true) }
     }
@@ -58,16 +53,19 @@ struct SheetOutline: Sendable {
         if tag.isCalled("col"), columns.count < Self.allColumns {
             columns.append(tag.kept)
             if tag["hidden"].isOn { hidden.append(Self.range(of: tag.kept)) }
-        } else if tag.isCalled("mergeCell"), let corner = tag["ref"].flatMap(Self.corner), corner.row >= headerLine {
-            width = max(width, corner.column + 1)
+        } else if tag.isCalled("mergeCell"), let range = tag.kept.range, range.rows.upperBound >= headerLine {
+            width = max(width, range.columns.upperBound + 1)
+            if merges.count < TableLimits.sheetRows { merges.append(range) }
         } else if tag.isCalled("cols") {
             columnsSpan = columnsSpan ?? tag.span
         } else if tag.isCalled("dimension"), rows == nil {
             dimension = tag.kept
         } else if tag.isCalled("sheetData") {
             rows = rows ?? tag.kept
-        } else if tag.isCalled("autoFilter"), rows != nil {
-            filter = filter ?? tag.kept
+        } else if tag.isCalled("autoFilter"), rows != nil, filters.count < Self.mostRanges {
+            filters.append(tag.kept)
+        } else if tag.isCalled("sortState"), rows != nil, sortOrders.count < Self.mostRanges {
+            sortOrders.append(tag.kept)
         } else if tag.isCalled("tablePart") {
             hasTables = true
         }
@@ -79,6 +77,6 @@ struct SheetOutline: Sendable {
 }
 
 extension String? {
-    /// The value of an attribute that is a switch.
+    /// The value of a Boolean XML attribute.
     var isOn: Bool { self == "1" || self == "true" }
 }

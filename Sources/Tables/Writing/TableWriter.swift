@@ -146,14 +146,17 @@ extension [UInt8] {
             if column > 0 { append(.comma) }
             append(json: key)
             append(UInt8(ascii: ":"))
-            let cell = column < cells.count ? cells[column] : Cell("")
-            switch cell.kind {
-            case .text, .date: append(json: cell.text)
-            case .number, .json: self += (cell.text.isEmpty ? "null" : cell.text).utf8
-            case .flag: self += (cell.text.isEmpty ? "null" : cell.text.lowercased()).utf8
-            }
+            append(jsonValue: column < cells.count ? cells[column] : Cell(""))
         }
         append(.closeBrace)
+    }
+
+    mutating func append(jsonValue cell: Cell) {
+        switch cell.kind {
+        case .text, .date: append(json: cell.text)
+        case .number, .json: self += (cell.text.isEmpty ? "null" : cell.text).utf8
+        case .flag: self += (cell.text.isEmpty ? "null" : cell.text.lowercased()).utf8
+        }
     }
 
     /// Appends a JSON string.

@@ -14,15 +14,15 @@ struct CheckCrew: Sendable {
     struct Ending: Sendable {
         /// The accounts for which a platform kept failing.
         var failed: Set<String> = []
-        /// The platforms on which only `--limit` can have left accounts out.
+        /// The platforms where `--limit` is the only possible reason for unchecked accounts.
         var limited: Set<Platform> = []
         /// Why answers are missing, and what to do.
         var remarks: [String] = []
-        /// Why a platform could not be used, if none was.
+        /// The reason, if no platform could be reached.
         var unreachable: String?
         /// Whether the reading of ties was given up.
         var haveTiesFailed: Bool = false
-        /// The unfinished tasks of accounts that only `--depth` has brought.
+        /// The unfinished tasks of accounts that were found through `--depth`.
         var unreadLists: Int = 0
     }
 
@@ -32,21 +32,23 @@ struct CheckCrew: Sendable {
     /// Names the column of accounts, so that a wrong choice shows before it costs time or money.
     private let place: String
     private let socket: String
-    private let datasets: CheckDatasets
+    private let datasets: [CheckDatasets]
     private let progress: DatasetProgress
     private let platforms: [Platform]
 
     private var questions: [Question] { command.source.questions }
 
-    /// - Parameter column: the heading of the accounts, if they come from a file.
+    /// - Parameter columns: the headings of the accounts, if they come from a file.
     /// - Throws: if the token for X cannot be used.
-    init(_ command: CheckCommand, column: String?, socket: String, datasets: CheckDatasets, progress: DatasetProgress)
+    init(
+        _ command: CheckCommand, columns: [String], socket: String, datasets: [CheckDatasets], progress: DatasetProgress
+    )
         async throws
     {
         let hasOpenTies: Bool = try await datasets.ties()?.isOpen == true
         self.datasets = datasets
         self.command = command
-        place = column.map { " in column \(TableError.quoted($0).shown())" } ?? ""
+        place = columns.map { " in column \(TableError.quoted($0).shown())" }.joined(separator: " and")
         self.socket = socket
         self.progress = progress
         platforms = Platform.allCases.filter { platform in
@@ -147,7 +149,8 @@ struct CheckCrew: Sendable {
         }
         settings["maxConnections"] = .integer(Int64(command.maxConnections))
         settings["maxDepth"] = .integer(Int64(command.depth))
-        (settings["dailyBudget"], settings["discoverFor"]) = (many, .array(lists))
+        settings["dailyBudget"] = many
+        settings["discoverFor"] = .array(lists)
         return settings
     }
 
@@ -248,7 +251,7 @@ extension ClusterClient {
     }
 }
 
-/// The tasks of some services.
+/// The task counts of one or more services.
 struct Workload: Sendable {
     /// The accounts whose ties with the senders are needed.
     struct Ties: Sendable {

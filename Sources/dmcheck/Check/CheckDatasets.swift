@@ -2,7 +2,7 @@ import Checks
 import Node
 import Tables
 
-/// The rows of a check in its private node.
+/// The rows of one column of accounts, stored in the check's private node.
 ///
 /// The rows that are looked up are one dataset. A row that keeps its verdict, from a group's page or under `--max-age`,
 /// still needs its ties. Such rows are a second dataset, which asks no question. Both keep the file's row numbers.
@@ -11,9 +11,9 @@ struct CheckDatasets: Sendable {
     let main: DatasetRecord
     private let kept: DatasetRecord?
 
-    private var all: [DatasetRecord] { [main] + (kept.map { [$0] } ?? []) }
+    fileprivate var all: [DatasetRecord] { [main] + (kept.map { [$0] } ?? []) }
 
-    /// Takes the datasets of an earlier run, or adds them.
+    /// Reuses the datasets of an earlier run, or creates them.
     ///
     /// - Parameter upload: with the questions and the choices of the check.
     init(
@@ -27,7 +27,7 @@ struct CheckDatasets: Sendable {
             if !earlier.contains(where: { $0.name == upload.name }) {
                 try await upload.store(input.contents(), with: access)
             } else if let senders {
-                // That gives them their present names, and asks again for the ties that have failed.
+                // This updates the senders' names, and retries the ties that failed.
                 try await access.apply(DatasetChange(senders: senders), to: upload.name)
             }
             return try await access.record(named: upload.name)
@@ -37,7 +37,9 @@ struct CheckDatasets: Sendable {
         self.access = access
         main = try await dataset(lookedUp)
         // The answers that an interrupted run has kept may be too old by now.
-        guard let name = DatasetName("kept"), answers.needTies || earlier.contains(where: { $0.name == name }) else {
+        guard let name = DatasetName(upload.name.text.replacing("check", with: "kept")),
+            answers.needTies || earlier.contains(where: { $0.name == name })
+        else {
             kept = nil
             return
         }
@@ -47,19 +49,7 @@ struct CheckDatasets: Sendable {
         kept = try await dataset(others)
     }
 
-    /// The accounts on Bluesky whose ties are read or not needed, and those that may still need them.
-    func ties() async throws -> Workload.Ties? {
-        guard let senders = main.terms?.senders?.on(.bluesky), !senders.isEmpty else { return nil }
-        let isOpen: Bool = try await access.hasOpenTies(in: all)
-        var sum = DatasetProgress()
-        for case let progress? in try await access.progress(of: all) { sum.add(progress) }
-        let unfinished: Int = sum.accounts { $0.platform == .bluesky && ($0.waits(for: .dm) || $0.waitsForTies) }
-        return Workload.Ties(
-            finished: sum.accounts { $0.platform == .bluesky } - unfinished, unfinished: unfinished,
-            senders: senders.count, isOpen: isOpen)
-    }
-
-    /// Has the next run read all ties anew.
+    /// Makes the next run read all ties again.
     func forgetTies() async throws {
         for record in all where record.hasSenders {
             try await access.apply(DatasetChange(senders: Senders([])), to: record.name)
@@ -76,7 +66,7 @@ struct CheckDatasets: Sendable {
             kept = datasets.kept.map { Cursor(rows: DatasetRows(of: $0, with: datasets.access)) }
         }
 
-        /// The numbers must rise.
+        /// Call it with increasing row numbers.
         mutating func row(_ number: Int) async throws -> (lookedUp: AnswerRow?, kept: AnswerRow?) {
             (try await main.row(number), try await kept?.row(number))
         }
@@ -90,5 +80,20 @@ struct CheckDatasets: Sendable {
             while page.isEmpty, let next = try await rows.next() { page = next[...] }
             return page.first?.number == number ? page.popFirst()?.row : nil
         }
+    }
+}
+
+extension [CheckDatasets] {
+    /// The progress of reading ties on Bluesky, over all columns; `nil` without a sender there.
+    func ties() async throws -> Workload.Ties? {
+        guard let first, let senders = first.main.terms?.senders?.on(.bluesky), !senders.isEmpty else { return nil }
+        let records: [DatasetRecord] = flatMap(\.all)
+        let isOpen: Bool = try await first.access.hasOpenTies(in: records)
+        var sum = DatasetProgress()
+        for case let progress? in try await first.access.progress(of: records) { sum.add(progress) }
+        let unfinished: Int = sum.accounts { $0.platform == .bluesky && ($0.waits(for: .dm) || $0.waitsForTies) }
+        return Workload.Ties(
+            finished: sum.accounts { $0.platform == .bluesky } - unfinished, unfinished: unfinished,
+            senders: senders.count, isOpen: isOpen)
     }
 }

@@ -1,10 +1,11 @@
+import ArgumentParser
 import Checks
 import Cryptography
 import Files
 import Foundation
 import Tables
 
-/// The file of a check, read once to the end and found good. It is read again from a copy, which nobody changes.
+/// The file of a check, validated for one column of accounts. Later passes read a private copy, which cannot change.
 struct CheckInput: Sendable {
     let layout: TableLayout
     let options: ReadingOptions
@@ -13,34 +14,66 @@ struct CheckInput: Sendable {
     let file: ScratchFile
     /// The number of rows with an account.
     let accounts: Int
+    private let rows: Int
+    /// The platform of most of its accounts.
+    private let platform: Platform?
+
+    var heading: String { layout.headings[layout.accountColumn] }
 
     /// - Parameters:
     ///   - merged: what is read in place of the source's file.
+    ///   - first: the same file, read for another column. Standard input can be read only once.
     ///   - scratchFolder: where the copy is kept, in a file without a name.
     init(
-        _ source: DatasetSource, merged: TableUpdate.Merged? = nil, scratchFolder: String,
+        _ source: DatasetSource, merged: TableUpdate.Merged? = nil, sharing first: CheckInput? = nil,
+        scratchFolder: String,
         each: ([TableRow]) throws -> Void
     ) async throws {
         options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
         var hash = SHA256()
-        var accounts: Int = 0
+        var byPlatform: [Platform: Int] = [:]
+        var rowCount: Int = 0
         do {
-            let copy: ScratchFile = try .nameless(in: scratchFolder)
-            let chunks = Chunks(file: try Self.open(merged?.path ?? source.file), name: source.name) { chunk in
-                hash.update(chunk)
-                try copy.write(chunk)
-            }
+            let copy: ScratchFile = try first?.file ?? .nameless(in: scratchFolder)
+            let chunks: Chunks =
+                try first?.contents()
+                ?? Chunks(file: Self.open(merged?.path ?? source.file), name: source.name) { chunk in
+                    hash.update(chunk)
+                    try copy.write(chunk)
+                }
             layout = try await TableReader.read(chunks, options) { _, rows in
-                accounts += rows.count { $0.user != nil }
+                rowCount += rows.count
+                for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
                 try each(rows)
             }
-            guard accounts > 0 else { throw TableError.noAccount(in: layout) }
+            guard !byPlatform.isEmpty else { throw TableError.noAccount(in: layout) }
             file = copy
         } catch let error as TableError {
             throw CommandFailure("\(source.name): \(error)")
         }
-        (digest, self.accounts) = (merged?.digest ?? hash.finalize(), accounts)
+        digest = first?.digest ?? merged?.digest ?? hash.finalize()
+        accounts = byPlatform.values.reduce(0, +)
+        rows = rowCount
+        platform = Platform.allCases.max { byPlatform[$0] ?? 0 < byPlatform[$1] ?? 0 }
         try merged?.verify(self, name: source.name)
+    }
+
+    /// - Throws: unless the two columns can be checked together.
+    func requireCompatible(with other: CheckInput) throws {
+        let both: String = "\(TableError.quoted(other.heading)) and \(TableError.quoted(heading))"
+        if let platform, platform == other.platform {
+            throw ValidationError(
+                "The columns \(both) both hold accounts on \(platform.definition.title). Give --column once for each "
+                    + "platform.")
+        }
+        guard rows == other.rows, layout.hasHeader == other.layout.hasHeader else {
+            throw CommandFailure("the columns \(both) seem to begin in different rows; give --header-row N")
+        }
+    }
+
+    /// Reads all rows again, in order.
+    func forEachBatch(_ body: ([TableRow]) async throws -> Void) async throws {
+        _ = try await TableReader.read(contents(), options) { _, rows in try await body(rows) }
     }
 
     /// The file's bytes from its beginning.
@@ -60,13 +93,8 @@ struct CheckInput: Sendable {
     private static func open(_ path: String) throws(CommandFailure) -> FileHandle {
         guard path != "-" else { return .standardInput }
         let descriptor: Int32 = Glibc.open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw unreadable(path) }
+        guard descriptor >= 0 else { throw .reading(path, errno) }
         return FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-    }
-
-    private static func unreadable(_ name: String) -> CommandFailure {
-        CommandFailure(
-            "cannot read \(name): \(String(cString: strerror(errno)).lowercased()); check its name and permissions")
     }
 
     /// The rest of a file, piece by piece. `each` sees every piece first.
@@ -86,7 +114,7 @@ struct CheckInput: Sendable {
                 repeat {
                     found = read(file.fileDescriptor, buffer.baseAddress, Self.size)
                 } while found < 0 && errno == EINTR
-                guard found >= 0 else { throw unreadable(name) }
+                guard found >= 0 else { throw CommandFailure.reading(name, errno) }
                 count = found
             }
             guard !chunk.isEmpty else { return nil }

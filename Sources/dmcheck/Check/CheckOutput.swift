@@ -1,15 +1,19 @@
 import ArgumentParser
 import Checks
+import Files
 import Foundation
 import Node
 import Tables
 
 /// Writes the answers of a check beside the rows of its file: as a new table, or into a copy of the file.
 struct CheckOutput: Sendable {
-    /// The rows that are appended to the file.
+    /// Gives the answer for the next row of one column of accounts. Columns count from 0, in the order of `--column`.
+    typealias Answer = (_ column: Int, TableRow) async throws -> AnswerRow
+
+    /// The rows that `--update` appends to the file.
     struct NewRows {
         let lines: Range<Int>
-        /// The next ones after a place, from 0 on.
+        /// The next rows after a position in the group. The first call passes 0.
         let next: (_ place: Int) throws -> [(place: Int, row: AnswerRow)]
 
         func forEach(_ body: (AnswerRow) async throws -> Void) async throws {
@@ -22,106 +26,247 @@ struct CheckOutput: Sendable {
     }
 
     private let command: CheckCommand
-    private let input: CheckInput
+    /// The file, as it was read for each column of accounts.
+    private let inputs: [CheckInput]
     private let table: AnswerTable
-    /// `nil`: the file is given back.
+    private let sets: [AnswerHeadings]
+    /// The columns of the first input that a new table keeps: all but the earlier answers of the other inputs.
+    private let keptColumns: [Int]
+    /// The format of a new table; `nil` for a copy of the file.
     private let format: TableFormat?
     /// Whether a person has typed some names, and reads the answers on the terminal.
     let isForReading: Bool
+    /// What the owner should know about the file that is written.
+    private(set) var advice: String?
 
-    /// - Throws: if the file is to be given back, and something of it would be lost.
-    init(_ command: CheckCommand, _ input: CheckInput, of origin: RowSource) async throws {
+    private var input: CheckInput { inputs[0] }
+
+    /// - Throws: if a copy of the file is wanted, and would lose something.
+    init(_ command: CheckCommand, _ inputs: [CheckInput], of origin: RowSource) async throws {
+        let layout: TableLayout = inputs[0].layout
+        let replaced = Set(inputs.flatMap(\.layout.answerPositions))
+        let keptColumns: [Int] = layout.filePositions.enumerated().filter { !replaced.contains($1) }.map(\.offset)
         isForReading = origin.isNames && command.output == nil && !command.json && isatty(STDOUT_FILENO) == 1
         self.command = command
-        self.input = input
-        table = AnswerTable(
-            ownHeadings: input.layout.headings, questions: command.source.questions, hasDetails: command.source.details,
-            hasSenders: command.source.hasSenders)
-        let shape: FileShape = input.layout.shape
-        format = !command.isLikeInput ? try command.tableFormat() : shape.isJSONLines ? .ndjson : nil
-        guard command.isLikeInput else { return }
-        do { if format == nil { _ = try await copy() } } catch let error as TableError where !error.isLocal {
-            let usual: String = command.writesOverInput ? "give -o another file" : "leave --like-input out"
-            let remedy: String = command.update == nil ? usual : "check it with -o and a new file, and update that"
-            throw ValidationError("\(command.source.name) cannot be given back as it is: \(error). Or \(remedy).")
-        }
-        guard let path = command.output, path != "-" else {
-            guard shape.isWorkbook, isatty(STDOUT_FILENO) == 1 else { return }
-            throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
-        }
-        guard path.formatEnding == command.source.file.formatEnding || Self.isKind(TableFormat(path: path), of: shape)
-        else {
-            throw ValidationError("--like-input keeps the format, so -o needs the ending of the input; not '\(path)'.")
+        self.inputs = inputs
+        self.keptColumns = keptColumns
+        table = Self.table(for: command.source, beside: [])
+        sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, command)
+        format = command.isLikeInput ? nil : try command.tableFormat()
+        if command.isLikeInput {
+            advice = try await validatedCopy().note
+        } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
+            let kept: String =
+                layout.shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
+            advice = "this is a new table; --like-input gives your own file back, with its \(kept)"
         }
     }
 
-    private static func isKind(_ format: TableFormat?, of shape: FileShape) -> Bool {
+    private static func table(for source: DatasetSource, beside headings: [String]) -> AnswerTable {
+        AnswerTable(
+            ownHeadings: headings, questions: source.questions, hasDetails: source.details,
+            hasSenders: source.hasSenders)
+    }
+
+    private static func answerHeadings(for layouts: [TableLayout], beside own: [String], _ command: CheckCommand)
+        -> [AnswerHeadings]
+    {
+        layouts.enumerated().map { number, layout in
+            // Earlier answers without any id fit every column, so only the first one replaces them.
+            let replaces: Bool = !layouts[..<number].contains { $0.answerPositions == layout.answerPositions }
+            // Formulas refer to the columns of an Excel table by their headings, so those are never renamed.
+            let keepsHeadings: Bool =
+                command.isLikeInput && layout.shape.hasExcelTable && replaces && !layout.answerPositions.isEmpty
+            var prefix: String = ""
+            if layout.shape.answerPrefix.isRequired || layouts.count > 1 && !keepsHeadings {
+                prefix = layout.hasHeader ? layout.shape.answerPrefix.text : own[layout.accountColumn] + "_"
+            }
+            let table: AnswerTable = Self.table(for: command.source, beside: own.map { $0.heading(after: prefix) })
+            return AnswerHeadings(table.addedHeadings, prefix: prefix, replacing: replaces ? layout.shape : nil)
+        }
+    }
+
+    private func isFormatOfInput(_ format: TableFormat?) -> Bool {
         switch format {
-        case .csv, .tsv: shape.isText
-        case .xlsx: shape.isWorkbook
-        case .ndjson: shape.isJSONLines
+        case .csv, .tsv: input.layout.shape.isText
+        case .xlsx: input.layout.shape.isWorkbook
+        case .ndjson: input.layout.shape.isJSONLines
         case nil: false
         }
     }
 
-    /// What the owner should know about the file that is written.
-    var advice: String? {
-        let shape: FileShape = input.layout.shape
-        if format == nil, shape.hasExcelTable {
-            return "the answers stand beside an Excel table; before you sort it, see that it includes their columns"
+    /// Prepares a copy, so that anything which prevents one is reported before the first look-up.
+    private func validatedCopy() async throws -> AnsweredCopy {
+        let copy: AnsweredCopy = try await makeCopy()
+        guard let path = command.output, path != "-" else {
+            guard input.layout.shape.isWorkbook, isatty(STDOUT_FILENO) == 1 else { return copy }
+            throw ValidationError("A workbook cannot be shown on a terminal; give -o FILE.xlsx.")
         }
-        guard shape.isMoreThanItsCells, Self.isKind(format, of: shape) else { return nil }
-        let kept: String = shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
-        return "this is a new table; --like-input gives your own file back, with its \(kept)"
+        let fits: Bool = copy.workbookEnding.map { $0 == path.formatEnding } ?? isFormatOfInput(TableFormat(path: path))
+        guard fits || path.formatEnding == command.source.file.formatEnding else {
+            let ending: String = copy.workbookEnding.map { "." + $0 } ?? "of the input"
+            throw ValidationError("--like-input keeps the format, so -o needs the ending \(ending); not '\(path)'.")
+        }
+        return copy
     }
 
-    private func copy(newLines: Range<Int> = 0..<0) async throws -> AnsweredCopy {
-        try await AnsweredCopy(
-            of: input.file, layout: input.layout, input.options, headings: table.addedHeadings,
-            prefersTabs: command.output.flatMap(TableFormat.init(path:)) == .tsv, newLines: newLines)
+    private func makeCopy(newLines: Range<Int> = 0..<0) async throws -> AnsweredCopy {
+        do {
+            return try await AnsweredCopy(
+                of: input.file, layout: input.layout, input.options, adding: sets,
+                prefersTabs: command.output.flatMap(TableFormat.init(path:)) == .tsv, newLines: newLines)
+        } catch let error as TableError where !error.isLocal {
+            let usual: String = command.writesOverInput ? "give -o another file" : "leave --like-input out"
+            let remedy: String = command.update == nil ? usual : "check it with -o and a new file, and update that"
+            throw ValidationError("\(command.source.name) cannot be given back as it is: \(error). Or \(remedy).")
+        }
     }
 
-    /// - Parameter answer: the answer to each row of the file, in their order.
-    func write(
-        answer: (TableRow) async throws -> AnswerRow, appending new: NewRows? = nil,
-        to write: ([UInt8]) async throws -> Void
-    ) async throws {
-        guard !isForReading else {
+    // MARK: Writing
+
+    /// - Returns: the number of rows that `--only` has left out because they are doubtful.
+    @discardableResult
+    func write(answer: Answer, appending new: NewRows? = nil, to write: ([UInt8]) async throws -> Void) async throws
+        -> Int
+    {
+        if isForReading {
             var answers: [AnswerRow] = []
-            _ = try await TableReader.read(input.contents(), input.options) { _, rows in
-                for row in rows { answers.append(try await answer(row)) }
+            try await input.forEachBatch { rows in
+                for row in rows { answers.append(try await answer(0, row)) }
             }
             let shown = ReadableAnswers(
                 questions: command.source.questions, hasDetails: command.source.details,
                 hasSenders: command.source.hasSenders)
-            return try await write(Array(shown.text(of: answers.filter(command.verdicts.filter.keeps)).utf8))
+            try await write(Array(shown.text(of: answers.filter(command.verdicts.filter.keeps)).utf8))
+            return answers.count(where: command.verdicts.filter.dropsAsDoubtful)
         }
-        guard let format else {
-            let copy: AnsweredCopy = try await copy(newLines: new?.lines ?? 0..<0)
-            _ = try await TableReader.read(input.contents(), input.options) { _, rows in
-                for row in rows { try await copy.add(table.addedCells(of: answer(row)), to: row, write) }
-            }
-            try await new?.forEach { row in
-                // A code page lacks most letters of names and bios.
-                let own: [Cell] = row.ownCells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
-                try await copy.append(own, with: table.addedCells(of: row), write)
-            }
-            return try await copy.finish(write)
+        if let format { return try await writeNewTable(format, answer: answer, to: write) }
+        let copy: AnsweredCopy = try await makeCopy(newLines: new?.lines ?? 0..<0)
+        try await forEachBatch(answer: answer) { rows in
+            for (row, answers) in rows { try await copy.add(answers.flatMap(\.cells), to: row, write) }
         }
-        let writer = try TableWriter(format, headings: table.headings, scratchFolder: input.options.scratchFolder)
-        let (filter, width): (RowFilter, Int) = (command.verdicts.filter, input.layout.headings.count)
-        _ = try await TableReader.read(input.contents(), input.options) { _, rows in
-            var (cells, looks): ([[Cell]], [RowLook?]) = ([], [])
-            for row in rows {
-                let answered: AnswerRow = try await answer(row)
-                guard filter.keeps(answered) else { continue }
-                let missing: Int = max(0, width - row.cells.count)
-                cells.append(row.cells + repeatElement(Cell(""), count: missing) + table.addedCells(of: answered))
-                looks.append(row.look?.limited(to: width))
+        try await new?.forEach { row in
+            // A code page lacks most letters of names and bios.
+            let own: [Cell] = row.ownCells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
+            try await copy.append(own, with: table.addedCells(of: row), write)
+        }
+        try await copy.finish(write)
+        return 0
+    }
+
+    private func writeNewTable(_ format: TableFormat, answer: Answer, to write: ([UInt8]) async throws -> Void)
+        async throws -> Int
+    {
+        let headings: [String] = keptColumns.map { input.layout.headings[$0] } + sets.flatMap(\.texts)
+        let writer = try TableWriter(format, headings: headings, scratchFolder: input.options.scratchFolder)
+        let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
+        var merged: MergedCells? = command.verdicts.only == nil ? nil : MergedCells(of: input.layout)
+        var doubtful: Int = 0
+        try await forEachBatch(answer: answer) { rows in
+            var cells: [[Cell]] = []
+            var looks: [RowLook?] = []
+            for (var row, answers) in rows {
+                merged?.fill(&row)
+                guard answers.contains(where: \.isWanted) else {
+                    if answers.contains(where: \.isDroppedAsDoubtful) { doubtful += 1 }
+                    continue
+                }
+                let own: [Cell] = counts?.withNumbers(row.cells) ?? row.cells
+                let added: [Cell] = answers.flatMap(\.cells).map { $0 ?? Cell("") }
+                cells.append(keptColumns.map { $0 < own.count ? own[$0] : Cell("") } + added)
+                if let places = row.look?.places {
+                    row.look?.places = keptColumns.filter { $0 < places.count }.map { places[$0] }
+                }
+                looks.append(row.look)
             }
             try await write(writer.add(cells, looks: looks))
         }
-        try await new?.forEach { try await write(writer.add([table.cells(of: $0)])) }
         try await writer.finish(write)
+        return doubtful
+    }
+
+    private func countColumns() async throws -> CountColumns {
+        let headings: [String] = input.layout.headings
+        let accounts: [String?] = inputs.flatMap { input -> [String?] in [input.heading, input.layout.notes.idColumn] }
+        var counts = CountColumns(
+            headings: headings, excluding: headings.indices.filter { accounts.contains(headings[$0]) })
+        try await input.forEachBatch { rows in
+            for row in rows where row.user != nil { counts.examine(row.cells) }
+        }
+        return counts
+    }
+
+    /// Reads the file, and passes on each row with its answers for every column of accounts.
+    private func forEachBatch(answer: Answer, _ body: ([(TableRow, [AnswerCells])]) async throws -> Void) async throws {
+        let filter: RowFilter = command.verdicts.filter
+        func cells(_ answered: AnswerRow, for row: TableRow) -> AnswerCells {
+            AnswerCells(
+                cells: row.replacements(table.addedCells(of: answered)), isWanted: filter.keeps(answered),
+                isDroppedAsDoubtful: filter.dropsAsDoubtful(answered))
+        }
+        var queues: [AnswerQueue] = []
+        for (column, other) in inputs.enumerated().dropFirst() {
+            let queue = try AnswerQueue(in: input.options.scratchFolder)
+            try await other.forEachBatch { rows in
+                var batch: [AnswerCells] = []
+                for row in rows { batch.append(cells(try await answer(column, row), for: row)) }
+                try queue.append(batch)
+            }
+            queues.append(queue)
+        }
+        try await input.forEachBatch { rows in
+            var batch: [(TableRow, [AnswerCells])] = []
+            for row in rows {
+                let first: AnswerCells = cells(try await answer(0, row), for: row)
+                batch.append((row, try [first] + queues.map { try $0.next() }))
+            }
+            try await body(batch)
+        }
+    }
+}
+
+/// One row's answers for one column of accounts, and what `--only` decides about them.
+private struct AnswerCells {
+    let cells: [Cell?]
+    let isWanted: Bool
+    let isDroppedAsDoubtful: Bool
+}
+
+/// Holds a further column's answers in a temporary file, because the input is read for one column at a time.
+private final class AnswerQueue {
+    private struct Stored: Codable {
+        let texts: [String?]
+        let numberColumns: [Int]
+        let isWanted: Bool
+        let isDroppedAsDoubtful: Bool
+    }
+
+    private let file: ScratchFile
+    private var batches: ArraySlice<Range<Int>> = []
+    private var loaded: ArraySlice<Stored> = []
+
+    init(in folder: String) throws { file = try .nameless(in: folder) }
+
+    func append(_ batch: [AnswerCells]) throws {
+        let stored: [Stored] = batch.map { row in
+            Stored(
+                texts: row.cells.map { $0?.text },
+                numberColumns: row.cells.indices.filter { row.cells[$0]?.kind == .number },
+                isWanted: row.isWanted, isDroppedAsDoubtful: row.isDroppedAsDoubtful)
+        }
+        let start: Int = file.size
+        try file.write(Array(JSONEncoder().encode(stored)))
+        batches.append(start..<file.size)
+    }
+
+    func next() throws -> AnswerCells {
+        while loaded.isEmpty, let span = batches.popFirst() {
+            loaded = try JSONDecoder().decode([Stored].self, from: Data(file.read(span.count, at: span.lowerBound)))[
+                ...]
+        }
+        guard let row = loaded.popFirst() else { preconditionFailure("all columns of accounts have the same rows") }
+        var cells: [Cell?] = row.texts.map { $0.map { Cell($0) } }
+        for column in row.numberColumns { cells[column]?.kind = .number }
+        return AnswerCells(cells: cells, isWanted: row.isWanted, isDroppedAsDoubtful: row.isDroppedAsDoubtful)
     }
 }

@@ -6,13 +6,14 @@ import Logging
 import Node
 import Tables
 
+import enum ShardStore.StoreError
+
 /// One run of `dmcheck check`: a private node with one shard, the file as its dataset, and a volunteer for each
 /// platform.
 struct CheckRun: Sendable {
-    /// The file, and what becomes of it.
-    private struct Job: Sendable {
+    /// One column of accounts, and which of its earlier answers stay.
+    private struct Column: Sendable {
         let input: CheckInput
-        let output: CheckOutput
         let answers: KeptAnswers
     }
 
@@ -25,33 +26,37 @@ struct CheckRun: Sendable {
 
     private var source: DatasetSource { command.source }
 
-    /// Whether the rows are a group's pages, and not the owner's.
+    /// Whether the rows come from a group's pages, and not from the owner's file.
     private var isOfPages: Bool { file.group != nil && merged == nil }
 
     init(_ command: CheckCommand, of file: SourceFile, merged: TableUpdate.Merged?, senders: Senders?) throws {
-        (self.merged, self.senders) = (merged, senders)
-        (self.command, self.file) = (command, file)
+        self.command = command
+        self.file = file
+        self.merged = merged
+        self.senders = senders
         table = try OutputFile(command.output)
         graph = try command.graph.map { try OutputFile($0) }
     }
 
     func run() async throws -> CheckSummary {
         let parent: String = try KeptWork.parent()
-        let readAfter: Timestamp? = isOfPages ? Timestamp(milliseconds: 0) : merged?.readAfter
-        var answers = KeptAnswers(command, readAfter: readAfter, now: Timestamp(Date()))
-        let input = try await CheckInput(source, merged: merged, scratchFolder: parent) { answers.count($0) }
-        answers.finish()
-        let job = Job(input: input, output: try await CheckOutput(command, input, of: file.origin), answers: answers)
-        let kept = try KeptWork(in: parent, contents: input.digest, terms: terms(of: input), isFresh: command.fresh)
+        let columns: [Column] = try await readColumns(scratchFolder: parent)
+        let output = try await CheckOutput(command, columns.map(\.input), of: file.origin)
+        let kept = try KeptWork(
+            in: parent, contents: columns[0].input.digest, terms: columns.flatMap { terms(of: $0.input) },
+            isFresh: command.fresh)
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
-            result = .success(try await work(on: job, in: node))
+            result = .success(try await work(on: columns, for: output, in: node))
         } catch {
             result = .failure(error)
         }
         let hasAnswers: Bool = await hasAnswers(node)
-        do { try await node.stop() } catch {
+        do { try await node.stop() } catch StoreError.corrupt(let file, _) {
+            kept.remove()
+            throw CommandFailure("the saved work in \(file) was damaged, and is removed; run the same command again")
+        } catch {
             throw CommandFailure("\(error); the same command goes on where it stopped, and --fresh starts again")
         }
         if !hasAnswers || (try? result.get())?.isAnswered == true {
@@ -62,19 +67,38 @@ struct CheckRun: Sendable {
         return try result.get()
     }
 
-    /// What makes a check of the same contents another one.
+    private func readColumns(scratchFolder: String) async throws -> [Column] {
+        let readAfter: Timestamp? = isOfPages ? Timestamp(milliseconds: 0) : merged?.readAfter
+        var columns: [Column] = []
+        for number in 0..<max(1, source.columns.count) {
+            var one: DatasetSource = source
+            one.column = source.columns.dropFirst(number).first
+            var answers = KeptAnswers(command, readAfter: readAfter, now: Timestamp(Date()))
+            let input = try await CheckInput(
+                one, merged: merged, sharing: columns.first?.input, scratchFolder: scratchFolder
+            ) {
+                answers.count($0)
+            }
+            answers.finish()
+            for other in columns { try input.requireCompatible(with: other.input) }
+            columns.append(Column(input: input, answers: answers))
+        }
+        return columns
+    }
+
+    /// The options that invalidate saved work.
     private func terms(of input: CheckInput) -> [String] {
-        let path: String? = source.column.flatMap { $0.contains(".") ? $0 : nil }
+        let path: String? = input.options.choices.column.flatMap { $0.contains(".") ? $0 : nil }
         let choices: [String?] = [
             path, source.idColumn, source.encoding, command.maxAge.map { "\($0.seconds)s" },
-            source.details ? "details" : nil, merged?.reading,
+            source.details ? "details" : nil, merged?.reading, source.headerRow.map { "header \($0)" },
         ]
         return source.questions.map(\.rawValue) + [
             "\(input.layout.accountColumn)", source.sheet ?? "", "\(command.depth)", "\(command.maxConnections)",
         ] + choices.compactMap(\.self) + (senders?.all.map(\.actor) ?? [])
     }
 
-    private func startNode(in kept: KeptWork) async throws -> RunningNode {
+    private func startNode(in kept: KeptWork, mayDiscard: Bool = true) async throws -> RunningNode {
         let anyPort = HostPort(host: "127.0.0.1", port: 0)
         var configuration = NodeConfiguration(
             dataFolder: kept.nodeFolder, name: "check", http: anyPort, peer: anyPort, shards: 1, replicas: 1,
@@ -86,111 +110,142 @@ struct CheckRun: Sendable {
             // A fault of the node ends the check, and is reported then.
             return try await RunningNode.start(
                 configuration, logger: Logger(label: "check") { _ in SwiftLogNoOpLogHandler() })
+        } catch StoreError.corrupt(let file, _) where mayDiscard {
+            // Unlike --fresh, this keeps a group's pages, which may have cost money.
+            if !command.json {
+                Terminal.printError("the saved work in \(file) is damaged, so the look-ups start again")
+            }
+            try FileManager.default.removeItem(atPath: kept.nodeFolder)
+            return try await startNode(in: kept, mayDiscard: false)
         } catch {
             throw CommandFailure("cannot open the kept work (\(error)); --fresh starts again")
         }
     }
 
-    private func work(on job: Job, in node: RunningNode) async throws -> CheckSummary {
+    private func work(on columns: [Column], for output: CheckOutput, in node: RunningNode) async throws -> CheckSummary
+    {
         try await CheckCrew.prepare(for: command, socket: node.socket)
-        let datasets: CheckDatasets = try await datasets(of: job, in: node.datasets)
-        let record: DatasetRecord = datasets.main
-        let progress: DatasetProgress = try await node.datasets.progress(of: [record]).first.flatMap(\.self) ?? .init()
-        var summary = CheckSummary(command, of: file, layout: job.input.layout, progress: progress)
+        let datasets: [CheckDatasets] = try await store(columns, in: node.datasets)
+        var progress = DatasetProgress()
+        for case let part? in try await node.datasets.progress(of: datasets.map(\.main)) { progress.add(part) }
         let crew = try await CheckCrew(
-            command, column: file.origin.isFile ? summary.column : nil, socket: node.socket, datasets: datasets,
-            progress: progress)
-        summary.isBrief = job.output.isForReading
+            command, columns: file.origin.isFile ? columns.map(\.input.heading) : [], socket: node.socket,
+            datasets: datasets, progress: progress)
         if !command.json, progress.accounts(where: \.isDone) > 0 {
             Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
         }
-        // Asked before Ctrl-C gets its own handling, so that it ends the question.
+        // Ask before the signal handler is installed, so that Ctrl-C still ends the prompt.
         try crew.confirmCost()
-        summary = try await StopSignals.cancelling(or: .interrupted) { [summary] in
-            var summary = summary
-            let ending: CheckCrew.Ending = try await crew.work { try await seeds(of: record, in: node.datasets) }
+        return try await StopSignals.cancelling(or: .interrupted) {
+            let ending: CheckCrew.Ending = try await crew.work { try await seeds(of: datasets) }
             try Task.checkCancellation()
-            if let reason = ending.unreachable, await !hasAnswers(node) {
+            if let reason = ending.unreachable, !file.isPaidFor, await !hasAnswers(node) {
                 throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
             }
-            // Two names may have turned out to be one account.
-            for dataset in try await node.datasets.summaries(of: [record]) { summary.take(dataset) }
-            summary.remarks = ending.remarks
-            summary.unreadLists = ending.unreadLists
-            summary.advice = job.output.advice
-            try await write(job, from: datasets, after: ending, counting: &summary)
-            // The work is kept for what is missing, but ties only through an interruption.
-            if !summary.isAnswered { try await datasets.forgetTies() }
+            let summary: CheckSummary = try await write(columns, from: datasets, to: output, after: ending)
+            // The next run reuses the verdicts. It reuses ties only after an interruption.
+            for column in datasets where !summary.isAnswered { try await column.forgetTies() }
             return summary
         }
-        return summary
     }
 
-    private func datasets(of job: Job, in access: DatasetAccess) async throws -> CheckDatasets {
-        guard let name = DatasetName("check") else { preconditionFailure("check is a valid name") }
-        var upload = DatasetUpload(name: name, questions: source.questions)
-        upload.choices = source.choices
-        upload.title =
-            file.group?.title ?? (file.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
-        upload.settings.maxConnections = command.maxConnections
-        upload.settings.details = source.details ? true : nil
+    private func store(_ columns: [Column], in access: DatasetAccess) async throws -> [CheckDatasets] {
         Terminal.progress("reading \(file.origin.isFile ? source.file : "the rows")")
         defer { Terminal.endProgress() }
-        return try await CheckDatasets(
-            of: job.input, keeping: job.answers, senders: senders, upload: upload, in: access)
+        var datasets: [CheckDatasets] = []
+        for column in columns {
+            guard let name = DatasetName(datasets.isEmpty ? "check" : "check-\(datasets.count)") else {
+                preconditionFailure("check is a valid name")
+            }
+            var upload = DatasetUpload(name: name, questions: source.questions)
+            upload.choices = column.input.options.choices
+            upload.title =
+                file.group?.title ?? (file.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
+            upload.settings.maxConnections = command.maxConnections
+            upload.settings.details = source.details ? true : nil
+            datasets.append(
+                try await CheckDatasets(
+                    of: column.input, keeping: column.answers, senders: senders, upload: upload, in: access))
+        }
+        return datasets
     }
 
     private func hasAnswers(_ node: RunningNode) async -> Bool {
-        // In doubt, work is kept.
+        // If the node cannot be asked, keep its work.
         guard (try? await node.datasets.acceptedResults()) == 0,
             let progress = try? await node.datasets.progress(of: node.datasets.allRecords())
         else { return true }
-        // Ties are no results.
+        // Ties are not counted as results, so look at the datasets too.
         return progress.contains { $0?.accounts(where: \.isDone) ?? 0 > 0 }
     }
 
     /// The names from which a crawl starts.
-    private func seeds(of record: DatasetRecord, in access: DatasetAccess) async throws -> [ScreenName] {
-        var rows = DatasetRows(of: record, with: access)
+    private func seeds(of datasets: [CheckDatasets]) async throws -> [ScreenName] {
         var names: [ScreenName] = []
-        while let page = try await rows.next() { names += page.compactMap(\.row.answer?.user.screenName) }
+        for column in datasets {
+            var rows = DatasetRows(of: column.main, with: column.access)
+            while let page = try await rows.next() { names += page.compactMap(\.row.answer?.user.screenName) }
+        }
         return names
     }
 
     private func write(
-        _ job: Job, from datasets: CheckDatasets, after ending: CheckCrew.Ending,
-        counting summary: inout CheckSummary
-    ) async throws {
+        _ columns: [Column], from datasets: [CheckDatasets], to output: CheckOutput, after ending: CheckCrew.Ending
+    ) async throws -> CheckSummary {
         Terminal.endProgress()
-        // The graph comes first, because the table may replace the input, and with it the way to this work.
+        var summaries: [CheckSummary] = []
+        var answers: [RowAnswers] = []
+        for (column, stored) in zip(columns, datasets) {
+            let dataset: Dataset? = try await stored.access.summaries(of: [stored.main]).first
+            summaries.append(CheckSummary(command, of: file, layout: column.input.layout, dataset: dataset))
+            answers.append(
+                RowAnswers(command, from: stored, keeping: column.answers, after: ending, isGroup: isOfPages))
+        }
+        // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
         if let graph {
-            var follows = FollowGraph(of: datasets.main, withAllLists: command.depth > 0, with: datasets.access)
+            var follows = FollowGraph(of: datasets[0].main, withAllLists: command.depth > 0, with: datasets[0].access)
             follows.isWithin = command.within
-            summary.follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
+            summaries[0].follows = try await graph.write { try await follows.write(command.graphFormat(), to: $0) }
         }
-        var answers = RowAnswers(
-            command, from: datasets, keeping: job.answers, after: ending, isGroup: isOfPages)
-        let place: OutputFile = try await self.place(for: job.input)
-        try await place.write {
-            try await job.output.write(answer: { try await answers.answer(to: $0, counting: &summary) }, to: $0)
+        let place: OutputFile = try await self.place(for: columns[0].input)
+        let doubtful: Int = try await place.write { write in
+            try await output.write(
+                answer: { try await answers[$0].answer(to: $1, counting: &summaries[$0]) }, to: write)
         }
+        var summary: CheckSummary = summaries[0]
+        summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
+        summary.doubtfulLeftOut = doubtful
+        summary.isBrief = output.isForReading
+        summary.remarks = ending.remarks
+        summary.unreadLists += ending.unreadLists
+        summary.advice = output.advice
         if place.path != table.path {
             summary.output = place.path
             summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
         }
+        return summary
     }
 
-    /// Where the table goes. What somebody has typed into the input meanwhile is not written over.
+    /// Where the table goes. If the input was edited during the check, it is not overwritten.
     private func place(for input: CheckInput) async throws -> OutputFile {
         guard command.writesOverInput, let now = try? await CheckInput.digest(ofFile: source.file), now != input.digest
         else { return table }
         let url = URL(filePath: source.file)
         let stem: String = "\(url.deletingPathExtension().relativePath)-answers"
-        var (path, number): (String, Int) = ("\(stem).\(url.pathExtension)", 1)
+        var path: String = "\(stem).\(url.pathExtension)"
+        var number: Int = 1
         while FileManager.default.fileExists(atPath: path) {
             number += 1
             path = "\(stem)-\(number).\(url.pathExtension)"
         }
         return try OutputFile(path, isPrivate: true)
+    }
+}
+
+extension SourceFile {
+    /// Whether reading its rows has cost money. They are then written even if no further look-up succeeds.
+    fileprivate var isPaidFor: Bool {
+        guard case .group(let group) = origin else { return false }
+        return group.platform.definition.terms.centsPerUser > 0
     }
 }

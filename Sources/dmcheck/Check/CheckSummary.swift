@@ -6,7 +6,7 @@ import Tables
 import enum Values.Question
 import enum Values.Verdict
 
-/// What a check tells about its answer table. The counts are of rows, also of those that `--only` leaves out.
+/// The summary of a check, for one column of accounts. It counts rows, including those that `--only` leaves out.
 struct CheckSummary: Encodable, Sendable {
     let column: String
     let reading: FileReading
@@ -14,7 +14,7 @@ struct CheckSummary: Encodable, Sendable {
     private let isOfFile: Bool
     private let columnNumber: Int
     private let questions: [Question]
-    /// Whether a person has the whole table before their eyes, so that counts would only repeat it.
+    /// Whether the terminal shows the whole table, so that counts would only repeat it.
     var isBrief: Bool = false
     private(set) var accounts: Int
     private(set) var byQuestion: Dataset.ByQuestion?
@@ -22,7 +22,7 @@ struct CheckSummary: Encodable, Sendable {
     private(set) var rows: Int = 0
     private(set) var invalid: Int = 0
     private(set) var notChecked: Int = 0
-    /// A result that has another id than its row is refused, in every run.
+    /// Unchecked rows with an id. If the name now has another id, every run refuses the result.
     private var uncheckedWithID: Int = 0
     private(set) var failed: Int = 0
     /// Rows that have kept an earlier answer without the details that are asked for.
@@ -40,9 +40,9 @@ struct CheckSummary: Encodable, Sendable {
     private var keptWithoutID: Int = 0
     /// Rows that are flagged `failed` or `notChecked`, and have the answer that the file had.
     private var notRenewed: Int = 0
-    /// The hashes of their names, which take little memory.
+    /// The kept accounts, as hashes of their names to save memory.
     private var keptAccounts: Set<Int> = []
-    /// The answered rows that have a name and an id, and those of them whose id is nobody's or has another name.
+    /// The answered rows that have a name and an id, and those of them that were not found or were renamed.
     private var byID: Int = 0, doubtfulByID: Int = 0
     /// The edges of the graph.
     var follows: Int?
@@ -52,28 +52,40 @@ struct CheckSummary: Encodable, Sendable {
     let graph: String?
     /// Why answers are missing, and what to do.
     var remarks: [String] = []
-    /// About the file that is written.
+    /// What the owner should know about the file that is written.
     var advice: String?
     private(set) var warning: String?
+    /// The rows with a wanted answer that `--only` has left out because they are doubtful.
+    var doubtfulLeftOut: Int = 0
+    /// With `--column` for several platforms, the summaries of the columns after the first.
+    var otherColumns: [CheckSummary]?
+
+    private var allColumns: [CheckSummary] { [self] + (otherColumns ?? []) }
+
+    private func total(_ count: (CheckSummary) -> Int) -> Int { allColumns.map(count).reduce(0, +) }
 
     private enum CodingKeys: CodingKey {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
-        case group, withoutDetails, byCanWrite, byWhy
+        case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, otherColumns
     }
 
-    init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, progress: DatasetProgress) {
-        (group, isOfFile, withoutDetails) = (
-            file.group, file.origin.isFile || command.update != nil, command.source.details ? 0 : nil
-        )
-        (column, reading) = (layout.headings[layout.accountColumn], FileReading(layout.notes))
+    init(_ command: CheckCommand, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
+        group = file.group
+        isOfFile = file.origin.isFile || command.update != nil
+        withoutDetails = command.source.details ? 0 : nil
+        column = layout.headings[layout.accountColumn]
+        reading = FileReading(layout.notes)
         updated = command.update
         columnNumber = layout.accountColumn + 1
         questions = command.source.questions
         byCanWrite = command.source.hasSenders ? Dataset.ByCanWrite() : nil
         byWhy = command.source.hasSenders ? [:] : nil
-        accounts = progress.accounts()
-        (output, graph) = (command.output == "-" ? nil : command.output, command.graph)
+        accounts = dataset?.accounts ?? 0
+        byQuestion = dataset?.byQuestion
+        coverage = dataset?.coverage
+        output = command.output == "-" ? nil : command.output
+        graph = command.graph
     }
 
     private static let wrongIDs: String =
@@ -81,11 +93,7 @@ struct CheckSummary: Encodable, Sendable {
         + "strangers, and --id-column none goes by the names"
 
     /// Whether every row has its answers.
-    var isAnswered: Bool { notChecked + failed + unreadLists == 0 }
-
-    mutating func take(_ dataset: Dataset) {
-        (accounts, byQuestion, coverage) = (dataset.accounts, dataset.byQuestion, dataset.coverage)
-    }
+    var isAnswered: Bool { total { $0.notChecked + $0.failed + $0.unreadLists } == 0 }
 
     /// - Parameter isNew: the dataset does not count its account.
     mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
@@ -142,16 +150,17 @@ struct CheckSummary: Encodable, Sendable {
             return
         }
         let missing: [String] = [
-            (notChecked, "flagged notChecked"), (failed, "flagged failed"),
+            (total(\.notChecked), "flagged notChecked"), (total(\.failed), "flagged failed"),
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
         var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        let notRenewed: Int = total(\.notRenewed)
         if notRenewed > 0 { reasons.insert("the earlier answer and its date stay in \(notRenewed) of them", at: 0) }
         if let fault = group?.fault { reasons.append(fault) }
         if let file = updated?.shellWord, byFlag[AnswerFlag.new.rawValue] != nil {
             reasons.append("another update ends the flag new, which \"\(file) -o \(file)\" in place of --update keeps")
         }
-        if uncheckedWithID > 0, isOfFile {
+        if total(\.uncheckedWithID) > 0, isOfFile {
             reasons.append("if a name has passed to another account, empty the id in its row")
         }
         throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
@@ -164,7 +173,13 @@ extension CheckSummary {
     private typealias Fact = (name: String, value: String)
 
     private var text: String {
-        let facts: [Fact] = countFacts + sourceFacts + fileFacts + warningFacts
+        guard otherColumns != nil else { return section(with: fileFacts) }
+        let sections: [String] = allColumns.map { "\(TableError.quoted($0.column).shown()): \($0.section(with: []))" }
+        return (sections + [TextTable.facts(fileFacts)]).filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    private func section(with files: [Fact]) -> String {
+        let facts: [Fact] = countFacts + sourceFacts + files + warningFacts
         return [questions.map(answer(to:)).joined(separator: "; "), adviceOnSenders, TextTable.facts(facts)]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -175,7 +190,7 @@ extension CheckSummary {
     private func answer(to question: Question) -> String {
         guard question == .dm else {
             var coverage: Dataset.Coverage = byQuestion?[question]?.coverage ?? Dataset.Coverage()
-            // They are counted among the flags.
+            // Skipped lists are counted among the flags.
             coverage.skippedLists = 0
             let done: Int = byQuestion?[question]?.done ?? 0
             return "\(question.rawValue) of \(Wording.count(done, "account")): \(coverage.text)"
@@ -191,7 +206,7 @@ extension CheckSummary {
             + "\(open == 1 ? "accepts" : "accept") direct messages"
     }
 
-    /// A verdict is the answer for a stranger, and most people who ask are none.
+    /// A verdict is the answer for a stranger, but most people who ask are not strangers.
     private var adviceOnSenders: String {
         guard byCanWrite == nil, let count = byFlag[AnswerFlag.followingOnly.rawValue] else { return "" }
         return "\(count) more \(count == 1 ? "accepts" : "accept") them from accounts that they follow; "
@@ -232,7 +247,9 @@ extension CheckSummary {
 
     private var fileFacts: [Fact] {
         let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
+        let leftOut: String = "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them"
         return Self.line(of: [("answers", output ?? ""), ("graph", edges ?? ""), ("note", advice ?? "")])
+            + Self.line(of: [("left out", doubtfulLeftOut > 0 ? leftOut : "")])
     }
 
     private var warningFacts: [Fact] {

@@ -12,7 +12,7 @@ final class KeptWork: Sendable {
 
     private let parent: String
     let path: String
-    /// What makes a check of the same contents another one.
+    /// The options that invalidate saved work when they change.
     private let terms: [String]
     private let lock: Int32
 
@@ -50,12 +50,12 @@ final class KeptWork: Sendable {
 
     func remove() { try? FileManager.default.removeItem(atPath: path) }
 
-    /// Lets a check of other contents find this work: those of the answer table that was written over the input.
+    /// Files this work under new contents, after the answer table has replaced the input.
     func pass(to contents: [UInt8]) {
         let new: String = Self.path(in: parent, contents, terms)
         guard new != path else { return }
         Self.removeUnlessHeld(new)
-        // If this fails, the next run starts from the beginning, and is right all the same.
+        // If this fails, the next run starts from the beginning, and its answers are still correct.
         rename(path, new)
     }
 

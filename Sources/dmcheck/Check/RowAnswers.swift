@@ -36,7 +36,7 @@ struct RowAnswers {
             lookedUp ?? answers.answer(of: row).map { _ in AnswerRow(ownCells: row.cells, answer: nil) }
         guard var answered = found,
             answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
-        else { throw CommandFailure("the kept work is not that of row \(row.line); --fresh starts again") }
+        else { throw CommandFailure("the saved work does not match row \(row.line); --fresh starts again") }
         let name: ScreenName? = answered.answer?.user.screenName
         let isFailed: Bool = name.map { ending.failed.contains($0.withoutVariant.folded.lowercased()) } ?? false
         if isFailed, answered.answer?.flags.remove(.notChecked) != nil { answered.answer?.flags.insert(.failed) }
@@ -56,6 +56,8 @@ struct RowAnswers {
         }
         keepMembership(of: row, in: &answered, isLookedUp: lookedUp?.answer?.checkedAt != nil)
         if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept) }
+        answered.answer?.flags.remove(.doubtful)
+        if row.isDoubtful { answered.answer?.flags.insert(.doubtful) }
         let isByID: Bool = row.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)
         return answered
@@ -77,7 +79,7 @@ struct RowAnswers {
         guard let answer = answered.answer else { return }
         let platform: Platform = answer.user.screenName.platform
         if platform == .x, stored?.answer?.verdict == nil {
-            // It was not looked up, and keeps what was paid for.
+            // The row was not looked up, so it keeps the answer that was paid for earlier.
             if answer.verdict != nil { answered.reach = KeptAnswers.reach(of: row) ?? Reach() }
             return
         }

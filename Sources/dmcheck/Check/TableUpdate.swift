@@ -8,16 +8,16 @@ import Tables
 import enum Values.Platform
 
 /// `check --update`: merges a group that was just read into a copy of an earlier answer table. An ordinary check of that
-/// copy then looks up what the group's pages have not told, and takes the place of the table.
+/// copy then looks up what the group's pages did not answer, and replaces the table.
 struct TableUpdate {
     /// The copy, and what its check needs to know.
     struct Merged: Sendable {
         let path: String
         /// SHA-256 of the table as it was read.
         let digest: [UInt8]
-        /// The answers that are younger come from the group's pages; `nil` if those cannot answer the questions.
+        /// Answers after this time come from the group's pages; `nil` if those cannot answer the questions.
         let readAfter: Timestamp?
-        /// Tells this reading of the group from others.
+        /// Identifies this reading of the group, so that saved work of another reading is not used.
         let reading: String
         fileprivate let accounts: Int
         fileprivate let accountColumn: Int
@@ -31,7 +31,7 @@ struct TableUpdate {
         }
     }
 
-    /// The check of the table alone.
+    /// The command that checks the table in place.
     private(set) var command: CheckCommand
     private let input: CheckInput
     private let folder: String
@@ -39,10 +39,12 @@ struct TableUpdate {
 
     private var name: String { command.source.file }
 
-    /// Reads the table. Its faults must show before the group is read, which can take long and cost money.
+    /// Reads the table. Its errors must be reported before the group is read, which can take long and cost money.
     init(of path: String, by update: CheckCommand) async throws {
         command = update
-        (command.source.file, command.source.areAnswersOwn, command.output) = (path, true, path)
+        command.source.file = path
+        command.source.areAnswersOwn = true
+        command.output = path
         folder = try KeptWork.parent()
         input = try await CheckInput(command.source, scratchFolder: folder) { _ in }
         columns = input.layout.shape.answerColumns
@@ -58,7 +60,7 @@ struct TableUpdate {
         guard Set(command.source.questions).isSuperset(of: questionsOfTable) else {
             throw ValidationError("\(path) has answers to more questions, so --update needs --ask \(askOfTable).")
         }
-        _ = try await CheckOutput(command, input, of: .file(path))
+        _ = try await CheckOutput(command, [input], of: .file(path))
     }
 
     private var questionsOfTable: [Question] {
@@ -76,8 +78,10 @@ struct TableUpdate {
             readAt = readAt ?? rows.lazy.compactMap { $0.earlier.flatMap { Timestamp($0.checkedAt) } }.first
             for row in rows { try roster.add(row) }
         }
-        var (rows, members, lastLine): (Int, Int, Int) = (0, 0, 0)
-        _ = try await TableReader.read(input.contents(), input.options) { _, next in
+        var rows: Int = 0
+        var members: Int = 0
+        var lastLine: Int = 0
+        try await input.forEachBatch { next in
             rows += next.count
             lastLine = next.last?.line ?? lastLine
             members += try next.compactMap(\.user).count(where: roster.markRow)
@@ -97,7 +101,7 @@ struct TableUpdate {
             let newRows = CheckOutput.NewRows(lines: lastLine + 1..<lastLine + 1 + roster.withoutRow) {
                 try merging.newRows(after: $0)
             }
-            try await output.write(answer: merging.answer, appending: newRows, to: write)
+            try await output.write(answer: { try merging.answer(to: $1) }, appending: newRows, to: write)
         }
         return Merged(
             path: path, digest: input.digest,
@@ -112,11 +116,12 @@ struct TableUpdate {
             && (!command.source.details || platform == .x)
     }
 
-    /// The copy has the table's own columns. An empty one for a new question would be taken for an answer.
+    /// The copy gets only the answer columns that the table has. A new, empty column would be mistaken for an answer.
     private func outputOfCopy() async throws -> CheckOutput {
         var same: CheckCommand = command
-        (same.source.ask, same.source.details) = (askOfTable, columns.contains(.bio))
+        same.source.ask = askOfTable
+        same.source.details = columns.contains(.bio)
         if !columns.contains(.canWrite) { same.source.from = nil }
-        return try await CheckOutput(same, input, of: .file(name))
+        return try await CheckOutput(same, [input], of: .file(name))
     }
 }

@@ -12,6 +12,7 @@ struct CheckCommand: AsyncParsableCommand {
             dmcheck check --from you.bsky.social --update followers.csv
             dmcheck check press.xlsx --from you.bsky.social --only canWrite -o today.xlsx
             dmcheck check people.csv -o answers.csv
+            dmcheck check people.csv --column Twitter --column Bluesky -o people.csv
             dmcheck check people.xlsx --ask dm,followings -o all.xlsx --graph net.graphml
             dmcheck check https://bsky.app/starter-pack/NAME/KEY -o people.xlsx
             dmcheck check https://bsky.app/profile/NAME/followers --only dm
@@ -36,7 +37,7 @@ struct CheckCommand: AsyncParsableCommand {
         completion: .file())
     var output: String?
 
-    @Flag(help: "Give the same CSV file or workbook back, with the answers added. -o onto the input implies it.")
+    @Flag(help: "Give the same CSV, NDJSON or workbook back, with the answers added. -o onto the input implies it.")
     var likeInput: Bool = false
 
     @Option(
@@ -45,10 +46,10 @@ struct CheckCommand: AsyncParsableCommand {
             valueName: "file"), completion: .file())
     var update: String?
 
-    @Flag(help: "Update a table that looks like that of another group.")
+    @Flag(help: "Update the table even if it seems to belong to another group.")
     var force: Bool = false
 
-    @Option(help: ArgumentHelp("Keep an answer table's answers that are younger: 12h, 30d.", valueName: "age"))
+    @Option(help: ArgumentHelp("Keep earlier answers that are younger than this: 12h, 30d.", valueName: "age"))
     var maxAge: LengthOfTime?
 
     @OptionGroup var verdicts: VerdictChoice
@@ -90,11 +91,12 @@ struct CheckCommand: AsyncParsableCommand {
     var isLikeInput: Bool { likeInput || writesOverInput }
 
     func validate() throws {
-        // Such a file keeps its ending, whichever that is.
-        if !likeInput { _ = try tableFormat() }
+        // A copy of the input may have any ending that the input has.
+        if !isLikeInput { _ = try tableFormat() }
         _ = try graphFormat()
         if update == nil { try source.requireFileForChoices() }
-        let (rows, isUpdate): (RowSource, Bool) = (try source.rows, update != nil)
+        let rows: RowSource = try source.rows
+        let isUpdate: Bool = update != nil
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
         let faults: [(applies: Bool, message: String)] = [
             (
@@ -107,6 +109,10 @@ struct CheckCommand: AsyncParsableCommand {
                 "--update writes into the file that it names, and takes no -o."
             ),
             (isUpdate && source.idColumn != nil, "--update goes by the column accountID; leave --id-column out."),
+            (
+                source.columns.count > 1 && (isUpdate || graph != nil || source.idColumn != nil),
+                "--update, --graph and --id-column work with one --column only. Check each column in a run of its own."
+            ),
             (force && !isUpdate, "--force is for --update."),
             (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
             (within && graph == nil, "--within needs --graph."),
@@ -138,7 +144,7 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        // Reading a group can take long and cost money, so a place that cannot be written must show first.
+        // Reading a group can take long and cost money, so first make sure that the output can be written.
         for path in [update ?? output, graph] { _ = try OutputFile(path) }
         let table: TableUpdate? = if let update { try await TableUpdate(of: update, by: self) } else { nil }
         var source: DatasetSource = self.source
@@ -150,9 +156,9 @@ struct CheckCommand: AsyncParsableCommand {
         var merged: TableUpdate.Merged?
         defer {
             if let merged { unlink(merged.path) }
-            // The next update wants the group as it is then, unless this one was interrupted or the group costs money.
+            // The next update reads the group again, unless this one was interrupted or the group costs money.
             let isStale: Bool = table != nil && file.group?.address != nil && (summary != nil || merged == nil)
-            file.close(isUsed: isStale || summary?.isAnswered == true)
+            file.close(isUsed: isStale || summary?.isAnswered == true && file.group?.interruption == nil)
         }
         var command: CheckCommand = table?.command ?? self
         if table == nil { command.source = file.source } else { command.source.limit = file.source.limit }

@@ -9,6 +9,13 @@ import Values
 struct CopyTests {
     private static let usual = ["accountID", "currentName", "verdict", "checkedAt", "flags"]
 
+    private static func sets(_ headings: [String], in table: Table) throws -> [AnswerHeadings] {
+        [
+            AnswerHeadings(
+                try headings.map { (try #require(AnswerColumn(rawValue: $0)), $0) }, replacing: table.layout.shape)
+        ]
+    }
+
     /// Each answer is its heading and the line of its row, behind a mark. The names stay empty.
     private static func copy(_ bytes: [UInt8], _ headings: [String] = usual, mark: String = "~") async throws -> [UInt8]
     {
@@ -16,11 +23,11 @@ struct CopyTests {
         try file.write(bytes)
         let copy = try await AnsweredCopy(
             of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
-            headings: headings.map { (try #require(AnswerColumn(rawValue: $0)), $0) })
+            adding: sets(headings, in: table))
         var result: [UInt8] = []
         for row in table.rows {
             let answers = headings.map { Cell($0 == "currentName" ? "" : "\(mark)\($0)\(row.line)") }
-            try await copy.add(answers, to: row) { result += $0 }
+            try await copy.add(row.replacements(answers), to: row) { result += $0 }
         }
         try await copy.finish { result += $0 }
         return result
@@ -124,7 +131,7 @@ struct CopyTests {
         let line = (table.rows.last?.line ?? 0) + 1
         let copy = try await AnsweredCopy(
             of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
-            headings: usual.map { (try #require(AnswerColumn(rawValue: $0)), $0) }, newLines: line..<line + 1)
+            adding: sets(usual, in: table), newLines: line..<line + 1)
         var result: [UInt8] = []
         func answers(_ flags: String) -> [Cell] { ["", "", "", "", flags].map { Cell($0) } }
         for row in table.rows {
@@ -177,10 +184,83 @@ struct CopyTests {
         #expect(Packing.text(of: "xl/a.xml", in: result)?.contains(#"<autoFilter ref="A1:F3"/>"#) == true)
     }
 
+    /// A list of one person, with these ranges.
+    private static func workbook(_ header: [String] = ["Name", "handle"], filter: String? = nil, table: String? = nil)
+        -> [UInt8]
+    {
+        let rows = WorkbookTests.rows(header, ["Ann", "a.example"])
+        let filterTag = filter.map { #"<autoFilter ref="\#($0)"/>"# } ?? ""
+        let relation = table == nil ? "" : #"<Relationship Id="a" Type="/table" Target="table.xml"/>"#
+        return Packing.zip([
+            "xl/workbook.xml": #"<workbook><sheet name="P" r:id="r"/><definedName name="_xlnm._FilterDatabase" "#
+                + #"localSheetId="0">'P!'!$A$1:$B$2</definedName></workbook>"#,
+            "xl/table.xml": #"<table ref="\#(table ?? "")"><tableColumns count="2"><tableColumn id="7"/>"#
+                + #"<tableColumn id="2"/></tableColumns></table>"#,
+            "xl/a.xml": "<worksheet><sheetData>\(rows)</sheetData>\(filterTag)</worksheet>",
+            "xl/_rels/workbook.xml.rels": #"<R><Relationship Id="r" Type="/worksheet" Target="a.xml"/></R>"#,
+            "xl/_rels/a.xml.rels": "<R>\(relation)</R>",
+        ])
+    }
+
+    @Test("a filter and its defined name include the answers", arguments: ["A1:B2", "$A$1:$B$2", "A:B"])
+    func filter(range: String) async throws {
+        let result = try await Self.copy(Self.workbook(filter: range))
+        let wider = range.replacing("B", with: "G")
+        #expect(Packing.text(of: "xl/a.xml", in: result)?.contains(#"<autoFilter ref="\#(wider)"/>"#) == true)
+        #expect(Packing.text(of: "xl/workbook.xml", in: result)?.contains(">'P!'!$A$1:$G$2<") == true)
+    }
+
+    @Test("an Excel table gains each column up to the answers once, under a name of its own")
+    func excelTable() async throws {
+        let result = try await Self.copy(Self.copy(Self.workbook(["Flags", "handle", "Note"], table: "A1:B2")))
+        let part = try #require(Packing.text(of: "xl/table.xml", in: result))
+        #expect(part.hasPrefix(#"<table ref="A1:H2"><tableColumns count="8">"#))
+        let columns = part.matches(of: /id="(\d+)" name="(\w+)"/).map { "\($0.1) \($0.2)" }
+        #expect(
+            columns == ["8 Note", "9 accountID", "10 currentName", "11 verdict", "12 checkedAt", "13 dmcheck_flags"])
+    }
+
+    @Test("JSON Lines keep their bytes, also when earlier answers are replaced")
+    func jsonLines() async throws {
+        let own = [
+            #"{ "handle": "a.example", "n": NaN, "t": "\u00e9", "o": [1.0, 2]"#, #"{"x":null,"handle":"b.example""#,
+        ]
+        func file(_ headings: [String]) -> String {
+            zip(1..., own).map { line, start -> String in
+                let members: [String] = headings.map { ",\"\($0)\":\"\($0 == "currentName" ? "" : "~\($0)\(line)")\"" }
+                return start + members.joined() + " }\r\n"
+            }.joined()
+        }
+        #expect(try await Self.copy(file([])) == file(Self.usual))
+        #expect(try await Self.copy(file(Self.usual).replacing("~", with: "earlier ")) == file(Self.usual))
+        let fewer = Self.usual.filter { $0 != "verdict" }
+        #expect(try await Self.copy(file(Self.usual), fewer) == file(fewer))
+    }
+
+    @Test("a workbook with macros needs its own ending")
+    func macros() async throws {
+        let bytes = Packing.zip([
+            "[Content_Types].xml": #"<Override ContentType="application/vnd.ms-excel.sheet.macroEnabled.main+xml"/>"#,
+            "xl/workbook.xml": #"<workbook><sheet name="P" r:id="r"/></workbook>"#,
+            "xl/a.xml":
+                "<worksheet><sheetData>\(WorkbookTests.rows(["handle"], ["a.example"]))</sheetData></worksheet>",
+            "xl/_rels/workbook.xml.rels": #"<R><Relationship Id="r" Type="/worksheet" Target="a.xml"/></R>"#,
+        ])
+        let table = try await Table(bytes)
+        let file = try ScratchFile.nameless(in: Table.scratch)
+        try file.write(bytes)
+        let copy = try await AnsweredCopy(
+            of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
+            adding: Self.sets(Self.usual, in: table))
+        #expect(copy.workbookEnding == "xlsm")
+    }
+
     @Test("what cannot be kept is refused")
     func refused() async {
         let files: [(words: String, bytes: [UInt8])] = [
             ("quotation mark", Array("handle,n\na.example,\"open\nb.example,2".utf8)),
+            ("table in C1:D2", Self.workbook(["Name", "handle", "Code", "Use"], filter: "A1:B2", table: "C1:D2")),
+            ("column C", Self.workbook(["Note", "handle", "note"], table: "A1:B2")),
             ("JSON", Array(#"[{"handle":"a.example"}]"#.utf8)),
             ("headings", WorkbookTests.workbook(WorkbookTests.rows(["a.example"], ["b.example"]))),
             ("would change", [0xFF, 0xFE] + "handle,n\na.example,".utf8.flatMap { [$0, 0] } + [0x00, 0xD8]),

@@ -46,6 +46,34 @@ struct WritingTests {
         }
     }
 
+    @Test("counts become numbers, and codes and ids stay text")
+    func counts() {
+        let headings = ["handle", "Number of posts", "memberID", "Member no.", "Area", "Contact", "Age", "Place"]
+        let rows: [[Cell]] = (0..<10).map { row in
+            let texts: [String] = [
+                "12", row == 3 ? "NA" : "\(row * 50)", "7", "8", "\(row)1", "4930123456", row == 9 ? "old" : "30",
+                "1011\(row)",
+            ]
+            return texts.map { Cell($0) }
+        }
+        var counts = CountColumns(headings: headings, excluding: [0])
+        for row in rows { counts.examine(row) }
+        #expect(counts.withNumbers(rows[1]).filter { $0.kind == .number }.map(\.text) == ["50"])
+        #expect(counts.withNumbers(rows[3]) == rows[3])
+    }
+
+    @Test("each row of a merged cell gets its value, and the row below does not")
+    func mergedCells() async throws {
+        let rows = WorkbookTests.rows(["handle", "Desk"], ["a.example", "Local news"], ["b.example"], ["c.example"])
+        let table = try await Table(
+            WorkbookTests.workbook(#"<sheetData>\#(rows)</sheetData><mergeCells><mergeCell ref="B2:B3"/></mergeCells>"#)
+        )
+        var merged = MergedCells(of: table.layout)
+        var filled = table.rows
+        for index in filled.indices { merged.fill(&filled[index]) }
+        #expect(filled.map { $0.cells.dropFirst().first?.text } == ["Local news", "Local news", nil])
+    }
+
     @Test("the keys of NDJSON are unique")
     func keys() {
         let keys = TableWriter.keys(for: ["a", "", "a", "a_2"])

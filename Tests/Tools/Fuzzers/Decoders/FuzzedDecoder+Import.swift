@@ -38,7 +38,9 @@ extension FuzzedDecoder {
         var rows: [TableRow] = []
         guard let layout = try? await read(bytes, each: { rows += $0 }),
             let file = try? ScratchFile.nameless(in: options.scratchFolder), (try? file.write(bytes)) != nil,
-            let copy = try? await AnsweredCopy(of: file, layout: layout, options, headings: [(.flags, "flags")])
+            let copy = try? await AnsweredCopy(
+                of: file, layout: layout, options,
+                adding: [AnswerHeadings([(.flags, "flags")], replacing: layout.shape)])
         else { return }
         var result: [UInt8] = []
         do {

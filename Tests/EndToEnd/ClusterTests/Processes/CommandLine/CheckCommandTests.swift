@@ -150,6 +150,41 @@ extension RealNodes {
             }
         }
 
+        @Test("each platform's column has its own answers, and no check replaces the other's")
+        func twoPlatforms() async throws {
+            try await Desk.with(["user1": "all", "user2": "none", "user3": "none", "a.example": "all"]) { desk in
+                try desk.write("Twitter,Bluesky,Twitter_flags\nuser1,,a b\nuser2,a.example,\nuser3,,\n", to: "in.csv")
+                try desk.write("token", to: "x.token")
+                try await desk.check("in.csv -o in.csv --column Twitter --checker-token-file x.token --limit 3")
+                let paid = try desk.table("in.csv", "accountID", "verdict", "checkedAt")
+                try await desk.check("in.csv -o in.csv --column Bluesky")
+                #expect(try desk.table("in.csv", "accountID", "verdict", "checkedAt") == paid)
+                #expect(try desk.table("in.csv", "Bluesky_verdict") == ["", "dm", ""])
+
+                let both = "in.csv --column Bluesky --column Twitter"
+                let asked = desk.asked
+                try await desk.check("\(both) -o out.csv --max-age 1d --only dm")
+                #expect(desk.asked == asked)
+                #expect(try desk.table("out.csv", "Twitter_verdict", "Bluesky_verdict") == ["dm", "non_dm dm"])
+                try await desk.check("\(both) -o in.csv", status: 1)
+                #expect(try desk.table("in.csv", "Twitter_accountID", "Twitter_verdict", "Twitter_checkedAt") == paid)
+                #expect(try desk.table("in.csv", "Twitter_flags", "Twitter_dmcheck_flags").first == "a b notChecked")
+                for options in ["--id-column none", "--ask followers --graph g.csv", "--column 1"] {
+                    try await desk.check("\(both) \(options)", status: 2)
+                }
+            }
+        }
+
+        @Test("an account that stands under two names with one id is looked up once")
+        func twoNames() async throws {
+            try await Desk.with(["a.example": "all"]) { desk in
+                try desk.write("handle,did\nold.example,did:plc:a.example\na.example,did:plc:a.example\n", to: "in.csv")
+                try await desk.check("in.csv -o out.csv")
+                #expect(try desk.table("out.csv", "verdict", "flags") == ["dm renamed", "dm"])
+                #expect(Files.lines(desk.path("asked")).joined().ranges(of: "a.example").count == 1)
+            }
+        }
+
         @Test("a list is worked off in parts, whatever is typed between them, and nobody is paid for twice")
         func parts() async throws {
             let names = (1...9).map { "user\($0)" }

@@ -1,0 +1,98 @@
+import Values
+
+typealias PlacedCell = (column: Int, cell: Cell)
+
+/// The answer columns that a check writes for one column of accounts.
+package struct AnswerHeadings: Sendable {
+    /// What every heading begins with. It is empty unless the file has answers for several columns.
+    let prefix: String
+    /// The headings without that prefix.
+    let columns: [(column: AnswerColumn, heading: String)]
+    /// The file's columns with the earlier answers, which these replace.
+    let earlier: [AnswerColumn: Int]
+
+    /// - Parameter shape: from reading this column of accounts; `nil` to replace nothing.
+    package init(_ columns: [(column: AnswerColumn, heading: String)], prefix: String = "", replacing shape: FileShape?)
+    {
+        self.prefix = prefix
+        self.columns = columns
+        earlier = shape?.added ?? [:]
+    }
+
+    package var texts: [String] { columns.map { prefix + $0.heading } }
+}
+
+/// Decides in which columns of a file the answers go. None of the owner's columns moves.
+struct Placement {
+    /// For each answer, its column and its heading. The heading is `nil` if the file has it already.
+    private(set) var columns: [(index: Int, heading: String?)] = []
+    /// The columns of earlier answers to questions that are not asked now.
+    private(set) var emptied: [Int] = []
+
+    /// - Parameters:
+    ///   - width: the first column that is free.
+    ///   - header: the file's headings.
+    ///   - isExcelTable: the columns of such a table keep their headings, which must differ by more than letter case.
+    init(_ sets: [AnswerHeadings], after width: Int, header: [String], isExcelTable: Bool = false) throws(TableError) {
+        let reserved: Set<String> = isExcelTable ? Set(header.map { $0.lowercased() }) : []
+        var free: Int = width
+        for set in sets {
+            let first: Int = set.earlier.values.min() ?? free
+            let hasOtherQuestions: Bool = Set(set.earlier.keys) != Set(set.columns.map(\.column))
+            // Earlier answers at the end of the file can be laid out again, in the usual order.
+            let isInOrder: Bool =
+                set.earlier.isEmpty || hasOtherQuestions && first + set.earlier.count == free && !isExcelTable
+            for (offset, (column, heading)) in set.columns.enumerated() {
+                if !isInOrder, let index = set.earlier[column] {
+                    let old: String = header.dropFirst(index).first ?? heading
+                    let name: String = heading == column.rawValue ? old : heading
+                    columns.append((index, old.hasPrefix(set.prefix) ? nil : set.prefix + name))
+                    continue
+                }
+                // The next reading recognises an answer column by its neighbours, or else by `dmcheck_`.
+                let isMarked: Bool =
+                    !isInOrder && heading == column.rawValue || reserved.contains((set.prefix + heading).lowercased())
+                let index: Int = isInOrder ? first + offset : free
+                columns.append((index, set.prefix + (isMarked ? AnswerColumn.prefix : "") + heading))
+                free = max(free, index + 1)
+            }
+        }
+        emptied = Set(sets.flatMap(\.earlier.values)).subtracting(columns.map(\.index)).sorted()
+        guard end <= TableLimits.columns else {
+            throw TableError("it has no room for the answers: the limit is \(TableLimits.columns) columns")
+        }
+    }
+
+    /// The number of columns up to the last answer.
+    var end: Int { (columns.map(\.index).max() ?? 0) + 1 }
+
+    /// Pairs each cell that is not `nil` with the column of its answer.
+    func placed(_ cells: [Cell?]) -> [PlacedCell] {
+        zip(columns, cells).compactMap { column, cell in cell.map { (column.index, $0) } }
+    }
+
+    /// For each answer, the heading that must be written.
+    var newHeadings: [Cell?] { columns.map { $0.heading.map { Cell($0) } } }
+}
+
+extension TableLayout {
+    /// The position in the file of each of ``headings``.
+    package var filePositions: [Int] {
+        let answers: Set<Int> = answerPositions
+        return (0..<headings.count + answers.count).filter { !answers.contains($0) }
+    }
+
+    /// The positions in the file of the earlier answers for the column of accounts.
+    package var answerPositions: Set<Int> { Set(shape.added.values) }
+
+    /// `false` if ``headings`` are made up, because the file has none.
+    package var hasHeader: Bool { shape.header != nil || !shape.keys.isEmpty }
+}
+
+extension TableRow {
+    /// The cells to write into this row of a copy. `nil` keeps a cell: in a row without an account, the owner may have
+    /// put something under the answers, such as a count.
+    package func replacements(_ answers: [Cell]) -> [Cell?] {
+        answers.map { user == nil && !wasAnswered && $0.text.isEmpty ? nil : $0 }
+    }
+}
