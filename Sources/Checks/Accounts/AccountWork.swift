@@ -174,13 +174,12 @@ final class AccountWork: ShardPart {
         guard let user, let state = message.state, state.mention.account == user.account,
             known.contains(alias) || known.count < Limits.aliasesPerUser
         else {
-            if known.contains(alias) { try identities.keep(nil, of: alias, for: message.to) }
+            try stores.removeAlias(alias, of: message.to, isStored: known.contains(alias))
             // The sender may have a state from before this user lost the id.
             if message.state != nil { identities.send(nil, from: message.to, to: alias) }
-            return datasets.noteChange(ofUser: message.to)
+            return
         }
-        try identities.keep(state, of: alias, for: user.uid)
-        datasets.noteChange(ofUser: user.uid)
+        try stores.saveAlias(alias, state: state, of: user.uid)
         if state.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
             try answers.hasOptedOut(user)
         {

@@ -13,8 +13,7 @@ struct FoundIdentities: ShardPart {
         guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
         if user.account == nil, let id = observed.account { try stores.setAccount(id, of: &user, isFound: true) }
-        if let name = user.name(for: observed.name) { try setName(name, of: user) }
-        identities.noteChange(of: user.uid)
+        try identities.recordCheck(of: user, foundAs: user.name(for: observed.name))
         if user.marks.contains(.unboundRows) {
             // An older client does not say under which name it has found an account.
             let isSilent: Bool =
@@ -44,8 +43,7 @@ struct FoundIdentities: ShardPart {
                 try stores.setAccount(id, of: &user, isFound: true)
             }
         }
-        try setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
-        identities.noteChange(of: user.uid)
+        try identities.setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
     }
 
     /// Takes back an id that only reverted lists have given, unless a check has found it too.
@@ -73,14 +71,6 @@ struct FoundIdentities: ShardPart {
         try stores.setAccount(id, of: &user, isFound: true)
         try users.mark(user.uid, .foundID, false)
         try users.mark(user.uid, .listedID)
-    }
-
-    private func setName(_ name: ScreenName?, of user: UserRow) throws {
-        let isRenamed: Bool = name != nil && name != user.ownName
-        if isRenamed != user.marks.contains(.renamed) { try users.mark(user.uid, .renamed, isRenamed) }
-        guard let name, name != user.name else { return }
-        try identities.beginUse()
-        identities.point(.name, from: name, to: user.uid)
     }
 
     /// The number of the last lease whose client found the id by the user's name.

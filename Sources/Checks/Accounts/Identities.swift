@@ -91,6 +91,24 @@ final class Identities {
     func takeNotes() -> Notes { exchange(&notes, with: Notes()) }
     var hasWork: Bool { !notes.isEmpty || !outgoing.isEmpty }
 
+    // MARK: Names
+
+    /// Records a new verdict, which the user's aliases must learn. `name` is `nil` if the check found no name.
+    func recordCheck(of user: UserRow, foundAs name: ScreenName?) throws {
+        if let name { try setName(name, of: user) } else { noteChange(of: user.uid) }
+    }
+
+    /// Stores whether the user is renamed, and makes it findable under its current name.
+    func setName(_ name: ScreenName?, of user: UserRow) throws {
+        let isRenamed: Bool = name != nil && name != user.ownName
+        if isRenamed != user.marks.contains(.renamed) { try users.mark(user.uid, .renamed, isRenamed) }
+        if let name, name != user.name {
+            try beginUse()
+            point(.name, from: name, to: user.uid)
+        }
+        noteChange(of: user.uid)
+    }
+
     // MARK: Sending
 
     func point(_ kind: AccountEvent.Pointer.Kind, from label: ScreenName, to uid: Int64) {

@@ -82,12 +82,8 @@ struct DatasetPasses: ShardPart {
         if let first = pass.nextRow {
             let (rows, next) = try datasets.tables.rows(of: id, from: first)
             for var user in try marking.accounts(firstNamedIn: rows, of: id) {
-                datasets.noteChange(ofUser: user.uid)
+                try datasets.refresh(user.uid, in: part)
                 guard part.terms != nil else { continue }
-                // The end of the entry makes a new task for ties that have failed.
-                if part.hasPrivateData, try datasets.reach.hasFailed(user.uid, in: id) {
-                    try datasets.reach.removeTask(of: user.uid, in: id)
-                }
                 let effect: DatasetMarking.Effect = try marking.ask(
                     about: &user, for: part, firstTime: pass.newQuestions)
                 pass.requeued += effect == .requeued ? 1 : 0

@@ -81,6 +81,64 @@ final class Datasets {
         return DatasetStep()
     }
 
+    // MARK: Accounts
+
+    /// Adds an account to a dataset and to its counts.
+    func add(_ account: DatasetAccount, of user: UserRow, to part: inout DatasetPart) throws {
+        try tables.save(account)
+        part.progress.count(account.standing, 1)
+        if user.marks.contains(.aliases) { identities.noteChange(of: user.uid) }
+        guard context.hasJobs || user.marks.contains(.aliases) else { return }
+        save(part)
+        noteChange(ofUser: user.uid)
+    }
+
+    /// Binds the user's unbound rows to it, and returns them.
+    func bindRows(of user: UserRow) throws -> [(dataset: DatasetID, number: Int)] {
+        let rows: [(dataset: DatasetID, number: Int)] = try tables.unboundRows(of: user)
+        try users.mark(user.uid, .unboundRows, false)
+        for (id, number) in rows { try tables.bindRow(number, of: id, .bound) }
+        noteChange(ofUser: user.uid)
+        return rows
+    }
+
+    /// Call this after rows have moved to another user. Erases the user's ties where it has no row left.
+    func finishMovingRows(of uid: Int64, in ids: [DatasetID]) throws {
+        for id in ids where try hasPrivateData && !tables.contains(uid, in: id) { try reach.erase(uid, in: id) }
+        if context.hasJobs { identities.noteChange(of: uid) }
+    }
+
+    /// Recounts an account at the end of the log entry. If its ties have failed, the recount creates a new task for them.
+    func refresh(_ uid: Int64, in part: DatasetPart) throws {
+        if part.terms != nil, part.hasPrivateData, try reach.hasFailed(uid, in: part.id) {
+            try reach.removeTask(of: uid, in: part.id)
+        }
+        noteChange(ofUser: uid)
+    }
+
+    // MARK: Ties
+
+    /// Stores an account's ties, and ends the task of reading them.
+    func saveTies(_ ties: ReachTables.StoredTies, of uid: Int64, in id: DatasetID) throws {
+        try reach.save(ties, of: uid, in: id)
+        try reach.removeTask(of: uid, in: id)
+        noteChange(ofUser: uid)
+    }
+
+    /// Gives up reading an account's ties. Its earlier ties are erased, because they would look like the new result.
+    func failTies(of uid: Int64, in id: DatasetID) throws {
+        try reach.putBack(uid, in: id, due: nil, attempts: Limits.tieAttempts)
+        try reach.eraseTies(of: uid, in: id)
+        noteChange(ofUser: uid)
+    }
+
+    /// Erases one batch of the ties that a client has reported. Returns `false` if none were left.
+    func revertSomeTies(of work: ClientWork) throws -> Bool {
+        let uids: [Int64] = try reach.eraseSome(of: work)
+        for uid in uids { noteChange(ofUser: uid) }
+        return !uids.isEmpty
+    }
+
     // MARK: Counts
 
     /// Notes that a user's task or results have changed.

@@ -5,7 +5,6 @@ struct UnwantedTasks: ShardPart {
     let stores: Stores
 
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
-    private var marker: TaskMarker { TaskMarker(stores: stores) }
 
     func finishEntry() throws {
         let (left, returned) = datasets.takeLeftBehind()
@@ -33,8 +32,7 @@ struct UnwantedTasks: ShardPart {
         if mustWait {
             try datasets.watchEndingLeases()
         } else if isUnwanted {
-            try marker.withdraw(task, of: user)
-            datasets.noteChange(ofUser: uid)
+            try stores.withdrawDatasetTask(task, of: user)
         }
     }
 

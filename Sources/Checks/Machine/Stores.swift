@@ -1,8 +1,9 @@
 /// All that a shard stores about its users: the tables, and the counts, indexes and caches in memory.
 ///
-/// A store uses only those that are built before it. Its writes keep its own totals and caches true. A write that
-/// concerns several stores is a method here. The counts of tasks by state are moved by the command that changes them: it knows
-/// the sum for a whole report, and a store would have to compare every position.
+/// A store uses only those that are built before it. Each write updates the totals and invalidates the caches that
+/// depend on it, so only stores call `noteChange`. A write that concerns several stores is a method of this class.
+///
+/// The counts of tasks by state are the exception: the command updates them, because it knows the sum for a whole report.
 final class Stores {
     let context: ShardContext
     let channels: Channels
@@ -60,7 +61,52 @@ final class Stores {
         identities.noteChange(of: user.uid)
     }
 
-    /// Takes a verdict that has changed without a report: by a revert, or because a waiting result was accepted.
+    /// Stores the state that an alias has sent to a user.
+    func saveAlias(_ alias: UserAddress, state: AliasState, of uid: Int64) throws {
+        try identities.keep(state, of: alias, for: uid)
+        datasets.noteChange(ofUser: uid)
+    }
+
+    func removeAlias(_ alias: UserAddress, of uid: Int64, isStored: Bool) throws {
+        if isStored { try identities.keep(nil, of: alias, for: uid) }
+        datasets.noteChange(ofUser: uid)
+    }
+
+    /// Stores the accepted rows of a report.
+    func addObservations(_ rows: [ObservationRow], about leased: BucketUsers, under lease: Lease) throws {
+        try observations.table.add(bucket: lease.first, lease: lease.number, at: context.now, rows: rows)
+        guard datasets.isInUse else { return }
+        for row in rows { datasets.noteChange(ofUser: leased.entries[row.position].uid) }
+    }
+
+    /// Stores that a client has found a different account id under a user's name.
+    func addMismatch(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
+        if found.flagsUser, let user = try users.find(uid: found.uid) { try users.setPossiblyRenamed(true, of: user) }
+        datasets.noteChange(ofUser: found.uid)
+        try mismatches.add(
+            AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: context.now),
+            to: found.uid)
+    }
+
+    /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
+    func withdraw(_ task: TaskStatus, of user: UserRow) throws {
+        try users.mark(user.uid, .withdrawn)
+        queues.move(1, from: task.state, to: .unmarked, in: tasks.service(of: task.key))
+        guard case (var bucket, let position)? = task.bucket else {
+            queues[task.key.queue].waiting -= 1
+            return try tasks.table.mark(task.key, .withdrawn)
+        }
+        bucket[position] = .withdrawn
+        try buckets.save(&bucket)
+    }
+
+    /// Withdraws a task that a dataset had asked for, and recounts the user in its remaining datasets.
+    func withdrawDatasetTask(_ task: TaskStatus, of user: UserRow) throws {
+        try withdraw(task, of: user)
+        datasets.noteChange(ofUser: user.uid)
+    }
+
+    /// Updates the counts for a verdict that changed without a report: by a revert, or because a waiting result was accepted.
     func replaceVerdict(_ old: Verdict?, by new: Verdict?, of uid: Int64, in service: ServiceName) {
         queues.replaceVerdict(old, by: new, in: service)
         datasets.noteChange(ofUser: uid)

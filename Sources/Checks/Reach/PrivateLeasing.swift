@@ -84,7 +84,7 @@ struct PrivateLeasing: ShardPart {
         for uid in uids {
             guard let user = try users.find(uid: uid), let account = user.account else {
                 // A checker has sent a verdict without an id, and the platform tells ties only by id.
-                try fail(uid, in: part.id)
+                try datasets.failTies(of: uid, in: part.id)
                 continue
             }
             try tables.lease(uid, under: lease, to: client, fingerprint: fingerprint)
@@ -210,23 +210,14 @@ struct PrivateLeasing: ShardPart {
                 let stored = ReachTables.StoredTies(
                     account: result.account, fingerprint: task.fingerprint, source: source,
                     leasedAt: task.deadline.adding(seconds: -Limits.privateLeaseSeconds), ties: ties)
-                try tables.save(stored, of: task.uid, in: id)
-                try tables.removeTask(of: task.uid, in: id)
-                datasets.noteChange(ofUser: task.uid)
+                try datasets.saveTies(stored, of: task.uid, in: id)
             } else if task.attempts + 1 < Limits.tieAttempts {
                 let due: Timestamp = context.now.adding(seconds: 2 << task.attempts)
                 try tables.putBack(task.uid, in: id, due: due, attempts: task.attempts + 1)
             } else {
-                try fail(task.uid, in: id)
+                try datasets.failTies(of: task.uid, in: id)
             }
         }
-    }
-
-    /// The earlier ties go too, because they would pass for the result of this check.
-    private func fail(_ uid: Int64, in id: DatasetID) throws {
-        try tables.putBack(uid, in: id, due: nil, attempts: Limits.tieAttempts)
-        try tables.eraseTies(of: uid, in: id)
-        datasets.noteChange(ofUser: uid)
     }
 
     // MARK: Progress

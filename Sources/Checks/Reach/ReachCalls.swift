@@ -80,9 +80,7 @@ struct ReachCalls: ShardPart {
                 terms.group?.revert(work)
             }
         }
-        let uids: [Int64] = try datasets.reach.eraseSome(of: work)
-        for uid in uids { datasets.noteChange(ofUser: uid) }
-        return !uids.isEmpty
+        return try datasets.revertSomeTies(of: work)
     }
 
     private func reviseAllTerms(_ revise: (inout DatasetTerms) -> Void) throws {

@@ -124,6 +124,26 @@ final class Graph {
         }
     }
 
+    /// Records that a result for the owner has arrived. It may change the count of skipped lists.
+    func recordResult(for owner: OwnerID, isSkipped: Bool) throws {
+        if try isSkipped || skipped.size(of: owner) != nil { noteSkipping(of: owner) }
+    }
+
+    /// Stores a list after one of its parts was reported.
+    func save(_ list: StoredList, of owner: ListOwner, under lease: Lease) throws {
+        try lists.save(owner)
+        try lists.save(list)
+        switch list.state {
+        case .open: context.note(.partStored(lease.id))
+        // A known answer is not a user. Its list is accepted like any other, but not kept.
+        case .complete where owner.id.uid < 0: try jobs.add(.dropList, list)
+        case .complete, .followed, .interrupted: noteChange(of: owner.id)
+        case .dropped:
+            noteSkipping(of: owner.id)
+            try jobs.add(.dropList, list)
+        }
+    }
+
     func noteChange(of owner: OwnerID) { changed.append(owner) }
 
     func noteSkipping(of owner: OwnerID) { if context.hasAccounts { skipping.append(owner) } }

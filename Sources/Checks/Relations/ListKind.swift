@@ -51,9 +51,7 @@ final class ListKind: ResultKind {
     func take(_ result: ReportedResult, uid: Int64, observation: inout ObservationRow) throws -> RowOutcome {
         // Any other outcome is a whole result. Parts that came before it are dropped when the lease ends.
         let id = graph.ownerID(uid, service)
-        if !isPreview, try result.verdict == .skipped || graph.skipped.size(of: id) != nil {
-            graph.noteSkipping(of: id)
-        }
+        if !isPreview { try graph.recordResult(for: id, isSkipped: result.verdict == .skipped) }
         let limit: Int = try graph.limits.limit(for: uid, under: lease) ?? settings.maxConnections
         defer { if observation.verdict == .skipped, context.hasJobs { observation.details.maxConnections = limit } }
         guard result.verdict == .listed, let part = result.list else { return .whole }
@@ -68,12 +66,11 @@ final class ListKind: ResultKind {
             list.state = list.isTooLong ? .dropped : .complete
         }
         if list.state == .dropped { observation.verdict = .skipped }
-        if list.state == .dropped, !isPreview { graph.noteSkipping(of: id) }
         if list.state == .complete {
             observation.list = ListSummary(number: list.id.number, similar: try similarLists(to: list))
             list.overlaps = []
         }
-        if isPreview { previewed[uid] = list } else { try save(list, of: owner) }
+        if isPreview { previewed[uid] = list } else { try graph.save(list, of: owner, under: lease) }
         return list.state == .open ? .partial : .whole
     }
 
@@ -166,17 +163,5 @@ final class ListKind: ResultKind {
             if isNearlyEqual || isOrdinaryChange { similar.append(id.number) }
         }
         return similar
-    }
-
-    private func save(_ list: StoredList, of owner: ListOwner) throws {
-        try graph.lists.save(owner)
-        try graph.lists.save(list)
-        switch list.state {
-        case .open: context.note(.partStored(lease.id))
-        // A known answer is not a user. Its list is taken like any other, but not kept.
-        case .complete where owner.id.uid < 0: try graph.jobs.add(.dropList, list)
-        case .complete, .followed, .interrupted: graph.noteChange(of: owner.id)
-        case .dropped: try graph.jobs.add(.dropList, list)
-        }
     }
 }

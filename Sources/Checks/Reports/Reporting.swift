@@ -3,7 +3,6 @@ struct Reporting: ShardPart {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
-    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
     private var judge: ReportJudge { ReportJudge(stores: stores) }
     private var ending: LeaseEnding { LeaseEnding(stores: stores) }
 
@@ -59,17 +58,14 @@ struct Reporting: ShardPart {
 
     /// Writes the accepted rows as one record, updates the counters and emits events.
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
-        for found in report.accounts { try mismatches.note(found, by: lease) }
+        for found in report.accounts { try stores.addMismatch(found, by: lease) }
         identities.note(report.nameObservations)
         queues.move(report.failed, from: .leased, to: .failed, in: report.service)
         if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {
             lease.reported = true
             let rows = report.rowsByPosition
-            try observations.table.add(bucket: lease.first, lease: lease.number, at: context.now, rows: rows)
-            if datasets.isInUse {
-                for row in rows { datasets.noteChange(ofUser: report.users.entries[row.position].uid) }
-            }
+            try stores.addObservations(rows, about: report.users, under: lease)
             if datasets.asksForDetails {
                 for row in rows {
                     try ProfileKeeping(stores: stores).take(

@@ -90,7 +90,7 @@ struct Withdrawals: ShardPart {
             {
                 refunds[doubt.source, default: 0] += 1
             }
-            try marker.withdraw(task, of: user)
+            try stores.withdraw(task, of: user)
         }
         for (service, count) in refunds.sorted(by: { $0.key < $1.key }) {
             channels.emit(.review(.budgetReturned(service, count)), to: DiscoveryLedger.budgetShard)

@@ -29,18 +29,6 @@ struct TaskMarker: ShardPart {
         return true
     }
 
-    /// Takes back a task that is neither leased nor done. The user is then unmarked for its service.
-    func withdraw(_ task: TaskStatus, of user: UserRow) throws {
-        try users.mark(user.uid, .withdrawn)
-        queues.move(1, from: task.state, to: .unmarked, in: tasks.service(of: task.key))
-        guard case (var bucket, let position)? = task.bucket else {
-            queues[task.key.queue].waiting -= 1
-            return try tasks.table.mark(task.key, .withdrawn)
-        }
-        bucket[position] = .withdrawn
-        try buckets.save(&bucket)
-    }
-
     /// Moves a waiting task from the normal to the urgent lane. A leased task must not be leased twice, so it moves
     /// only if its lease ends without a verdict.
     func raise(_ key: TaskKey, user: UserRow) throws {

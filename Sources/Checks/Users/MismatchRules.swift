@@ -5,15 +5,6 @@ struct MismatchRules: ShardPart {
     private var marker: TaskMarker { TaskMarker(stores: stores) }
     var table: AccountMismatches { stores.mismatches }
 
-    /// Notes that a client found another account under a user's name (N14).
-    func note(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {
-        if found.flagsUser, let user = try users.find(uid: found.uid) { try users.setPossiblyRenamed(true, of: user) }
-        datasets.noteChange(ofUser: found.uid)
-        try table.add(
-            AccountMismatch(account: found.account, client: lease.client, lease: lease.id, at: context.now),
-            to: found.uid)
-    }
-
     /// Evaluates a row with a differing account id. The position counts as reported and waits for another client. When
     /// enough proven clients report the same id, the task fails until an operator corrects the id.
     ///
