@@ -63,17 +63,18 @@ let package = Package(
         .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
         .target(
             name: "Membership",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: ["SeededRandom", .product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: strict
         ),
         .target(
             name: "Files", dependencies: [.product(name: "SystemPackage", package: "swift-system")],
             swiftSettings: strict),
         .target(name: "Coding", swiftSettings: strict),
-        .target(name: "HashRing", swiftSettings: strict),
+        .target(name: "SeededRandom", swiftSettings: strict),
+        .target(name: "HashRing", dependencies: ["SeededRandom"], swiftSettings: strict),
         .target(
             name: "Consensus",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: ["SeededRandom", .product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: strict
         ),
         .target(
@@ -90,7 +91,8 @@ let package = Package(
         ),
         .target(name: "TrustRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
         .target(
-            name: "Checks", dependencies: ["Coding", "Cryptography", "HashRing", "ShardStore", "TrustRules", "Values"],
+            name: "Checks",
+            dependencies: ["Coding", "Cryptography", "HashRing", "SeededRandom", "ShardStore", "TrustRules", "Values"],
             swiftSettings: strict
         ),
         .target(
@@ -121,7 +123,7 @@ let package = Package(
         .target(
             name: "PeerNetwork",
             dependencies: [
-                "Cryptography", "Files", "HashRing", "Networking", "Values",
+                "Cryptography", "Files", "HashRing", "Membership", "Networking", "Values",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"), nio("NIOCore"), nio("NIOPosix"), nio("NIOTLS"),
                 tls,
@@ -159,7 +161,7 @@ let package = Package(
         .target(
             name: "CheckClient",
             dependencies: [
-                "API", "Cryptography", "Values",
+                "API", "Cryptography", "SeededRandom", "Values",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOHTTPCompression", package: "swift-nio-extras"),
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
@@ -210,7 +212,6 @@ let package = Package(
             packageAccess: false,
             swiftSettings: unoptimized),
         .target(name: "Packing", dependencies: ["CZlib"], path: "Tests/Tools/Packing", swiftSettings: strict),
-        .target(name: "SeededRandom", path: "Tests/Tools/SeededRandom", swiftSettings: strict),
         .target(
             name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/Tools/CrawlModel", swiftSettings: strict),
         .target(
@@ -291,7 +292,8 @@ let package = Package(
             path: "Tests/Unit/TablesTests", swiftSettings: unoptimized
         ),
         .testTarget(
-            name: "HashRingTests", dependencies: ["HashRing"], path: "Tests/Unit/HashRingTests", swiftSettings: strict),
+            name: "HashRingTests", dependencies: ["HashRing", "SeededRandom"], path: "Tests/Unit/HashRingTests",
+            swiftSettings: strict),
         .testTarget(
             name: "ConsensusTests", dependencies: ["Consensus"], path: "Tests/Unit/ConsensusTests",
             resources: [.copy("Scenarios")],

@@ -1,16 +1,14 @@
 // Random numbers and logarithms that are identical on every machine.
 
-/// SplitMix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014), with the same output on
-/// every machine. It maps numbers to ranges itself, because the standard library's method may change.
+import SeededRandom
+
+/// Seeded random numbers. It maps them to ranges itself, because the standard library's method may change.
 package struct RandomSource: RandomNumberGenerator, Sendable {
-    private var state: UInt64
+    private var generator: SplitMix64
 
-    package init(seed: UInt64) { state = seed }
+    package init(seed: UInt64) { generator = SplitMix64(seed: seed) }
 
-    package mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        return Self.mix(state)
-    }
+    package mutating func next() -> UInt64 { generator.next() }
 
     /// Uniform in `0 ..< bound`; `bound` above 0.
     package mutating func index(below bound: Int) -> Int {
@@ -27,14 +25,6 @@ package struct RandomSource: RandomNumberGenerator, Sendable {
     package mutating func duration(below bound: Duration) -> Duration {
         let microseconds = Int(bound / .microseconds(1))
         return microseconds > 0 ? .microseconds(index(below: microseconds)) : .zero
-    }
-
-    /// The finalizer: a bijection in which each input bit affects about half of the output bits.
-    static func mix(_ word: UInt64) -> UInt64 {
-        var word = word
-        word = (word ^ (word >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        word = (word ^ (word >> 27)) &* 0x94D0_49BB_1331_11EB
-        return word ^ (word >> 31)
     }
 }
 

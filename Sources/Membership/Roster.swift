@@ -1,3 +1,5 @@
+import SeededRandom
+
 /// The view: all known members. Other types refer to a member by its *slot*, an index into `entries`. A slot is reused
 /// only after its member was forgotten.
 struct Roster {
@@ -271,8 +273,8 @@ package struct ViewDigest: RawRepresentable, Hashable, Sendable {
     mutating func toggle(_ recordHash: UInt64) { rawValue ^= recordHash }
 
     static func recordHash(of record: MemberRecord) -> UInt64 {
-        var hash = RandomSource.mix(UInt64(truncatingIfNeeded: record.id.rawValue))
-        func absorb(_ word: UInt64) { hash = RandomSource.mix(hash &* 31 &+ word) }
+        var hash = SplitMix64.mix(UInt64(truncatingIfNeeded: record.id.rawValue))
+        func absorb(_ word: UInt64) { hash = SplitMix64.mix(hash &* 31 &+ word) }
         absorb(UInt64(truncatingIfNeeded: record.id.rawValue >> 64))
         absorb(record.incarnation.rawValue)
         absorb(UInt64(record.address.port))

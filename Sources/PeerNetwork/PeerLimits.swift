@@ -1,6 +1,8 @@
 import NIOCore
 import Values
 
+import enum Membership.Limits
+
 /// The limits of the peer network. Timeouts are variables so that tests can shorten them.
 package struct PeerLimits: Sendable {
     /// A frame's largest payload: the largest messages are an append of up to a megabyte of entries and an image of the
@@ -15,8 +17,8 @@ package struct PeerLimits: Sendable {
     /// High-water mark of a link's write buffer. Above it frames stay queued; writing resumes below half of it.
     static let writeBufferBytes = 1 << 20
 
-    /// A datagram's largest payload: it fits any path's MTU, tunnels included.
-    package static let datagramBytes = 1400
+    /// A datagram's largest payload. Only gossip sends datagrams, so this is its limit.
+    package static let datagramBytes: Int = Limits.datagramBytes
     /// Datagrams that wait to be sent, or for a name to be resolved: a round of gossip to every node of a large
     /// cluster.
     package static let queuedDatagrams = 1024

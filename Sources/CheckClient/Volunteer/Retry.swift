@@ -1,3 +1,5 @@
+@_exported import SeededRandom
+
 /// The retry state of one kind of call.
 struct Retry: Sendable {
     private(set) var inFlight = false
@@ -30,21 +32,5 @@ struct Retry: Sendable {
         let doubled = min(Limits.longestPauseSeconds, Limits.firstPauseSeconds * Double(1 << min(failures, 10)))
         failures += 1
         pause((retryAfter ?? doubled) * Double.random(in: 1...1.25, using: &jitter), now: now)
-    }
-}
-
-/// A small generator of random numbers from a seed (Steele, Lea and Flood, "Fast splittable pseudorandom number
-/// generators", OOPSLA 2014), so that a run can be repeated.
-package struct SplitMix64: RandomNumberGenerator, Sendable {
-    private var state: UInt64
-
-    package init(seed: UInt64) { state = seed }
-
-    package mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var bits = state
-        bits = (bits ^ (bits >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        bits = (bits ^ (bits >> 27)) &* 0x94D0_49BB_1331_11EB
-        return bits ^ (bits >> 31)
     }
 }

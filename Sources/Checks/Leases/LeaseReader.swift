@@ -1,3 +1,5 @@
+import SeededRandom
+
 /// Checks a client's access to a lease, and shows a lease as its holder sees it.
 struct LeaseReader: ShardPart {
     let stores: Stores
@@ -55,7 +57,9 @@ struct LeaseReader: ShardPart {
         var order = Array(0..<count)
         guard context.service(tasks.service(of: lease.first)).map(trust.measuresClients) == true else { return order }
         let seed = UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes))
-        for index in order.indices { order.swapAt(index, Int((seed &+ UInt64(index)).mixed % UInt64(index + 1))) }
+        for index in order.indices {
+            order.swapAt(index, Int(SplitMix64.mix(seed &+ UInt64(index)) % UInt64(index + 1)))
+        }
         return order
     }
 

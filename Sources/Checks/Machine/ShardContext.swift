@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import SeededRandom
 import ShardStore
 
 /// The cluster's secrets that a shard needs.
@@ -88,8 +89,8 @@ final class ShardContext {
 
     /// The entry's random number `index`, for an entry that needs many.
     func draw(_ index: Int, below limit: Int) -> Int {
-        let state = UInt64(seed.rawValue >> 64) &+ UInt64(truncatingIfNeeded: index) &* 0x9E37_79B9_7F4A_7C15
-        return Int(state.mixed % UInt64(limit))
+        let state = UInt64(seed.rawValue >> 64) &+ UInt64(truncatingIfNeeded: index) &* SplitMix64.gamma
+        return Int(SplitMix64.mix(state) % UInt64(limit))
     }
 
     /// True for one log entry in `entries` on average. All replicas agree, and no client can arrange to be left out.
@@ -159,14 +160,5 @@ final class ShardContext {
         guard timeChanged else { return }
         try store("time", time)
         timeChanged = false
-    }
-}
-
-extension UInt64 {
-    /// The output function of SplitMix64: every bit depends on all bits.
-    var mixed: UInt64 {
-        var word = (self ^ self >> 30) &* 0xBF58_476D_1CE4_E5B9
-        word = (word ^ word >> 27) &* 0x94D0_49BB_1331_11EB
-        return word ^ word >> 31
     }
 }

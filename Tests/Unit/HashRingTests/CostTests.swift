@@ -1,11 +1,12 @@
 import HashRing
+import SeededRandom
 import Testing
 
 @Suite("Cost", .serialized)
 struct CostTests {
     /// Plain rendezvous hashing as a baseline: for each shard, the three members with the highest scores.
     private func rendezvous(members: Int, shards: Int) -> UInt64 {
-        var source = Mixer(seed: 1)
+        var source = SplitMix64(seed: 1)
         var sum: UInt64 = 0
         for _ in 0..<shards {
             var best: (UInt64, UInt64, UInt64) = (0, 0, 0)
@@ -46,7 +47,7 @@ struct CostTests {
     /// ms for the baseline, the ring would take 0.9 ms; the goal is 1 ms.
     @Test("100 nodes and 1024 shards cost no more than a few scores for each node and shard", arguments: [1, 3])
     func ratioToRendezvous(zones: Int) throws {
-        var source = Mixer(seed: 100)
+        var source = SplitMix64(seed: 100)
         let members = (0..<100).map { index in
             HashRing.Member(
                 id: NodeID(rawValue: UInt128(source.next()) << 64 | UInt128(source.next())),

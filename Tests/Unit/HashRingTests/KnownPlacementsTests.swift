@@ -1,10 +1,11 @@
 import HashRing
+import SeededRandom
 import Testing
 
 @Suite("Known placements")
 struct KnownPlacementsTests {
     /// Up to 150 random members in up to as many zones, with equal or different weights.
-    private func members(_ source: inout Mixer) -> [HashRing.Member] {
+    private func members(_ source: inout SplitMix64) -> [HashRing.Member] {
         let count = Int.random(in: 1...[4, 12, 60, 150][Int.random(in: 0..<4, using: &source)], using: &source)
         let zones = Int.random(in: 1...[3, 7, 150][Int.random(in: 0..<3, using: &source)], using: &source)
         let heaviest = [100, 200, 1000][Int.random(in: 0..<3, using: &source)]
@@ -20,7 +21,7 @@ struct KnownPlacementsTests {
     /// optimisation must therefore not change any placement.
     @Test("200 random rings keep their recorded placements")
     func digest() throws {
-        var source = Mixer(seed: 1998)
+        var source = SplitMix64(seed: 1998)
         var digest: UInt64 = 0
         for _ in 0..<200 {
             let shards = [16, 64, 100, 256, 1024][Int.random(in: 0..<5, using: &source)]

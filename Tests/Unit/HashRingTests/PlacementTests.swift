@@ -1,10 +1,11 @@
 import HashRing
+import SeededRandom
 import Testing
 
 @Suite("Placement")
 struct PlacementTests {
     private func member(_ number: UInt64, weight: Int = 100, zone: String = "") -> HashRing.Member {
-        var source = Mixer(seed: number)
+        var source = SplitMix64(seed: number)
         let id = NodeID(rawValue: UInt128(source.next()) << 64 | UInt128(source.next()))
         return HashRing.Member(id: id, weight: weight, zone: zone)
     }
@@ -38,7 +39,7 @@ struct PlacementTests {
 
     @Test("the order in which members are given does not matter")
     func orderOfInsertion() throws {
-        var source = Mixer(seed: 7)
+        var source = SplitMix64(seed: 7)
         let members = (0..<40).map { member(UInt64($0), weight: 50 + 10 * Int($0), zone: "\($0 % 5)") }
         let ring = try HashRing(members: members, shardCount: 256)
         for _ in 0..<10 {

@@ -1,11 +1,12 @@
 import HashRing
+import SeededRandom
 import Testing
 
 @Suite("Random sequences of joins, leaves and weight changes")
 struct RandomWalkTests {
     @Test("every intermediate ring keeps all guarantees", arguments: 1...40 as ClosedRange<UInt64>)
     func promises(seed: UInt64) throws {
-        var source = Mixer(seed: seed)
+        var source = SplitMix64(seed: seed)
         let shards = [1, 16, 17, 64, 256].randomElement(using: &source) ?? 16
         let factor = Int.random(in: 1...5, using: &source)
         let zones = Int.random(in: 1...6, using: &source)
@@ -30,7 +31,7 @@ struct RandomWalkTests {
         "random rings with crowded zones and very different weights keep all guarantees",
         arguments: 1...20 as ClosedRange<UInt64>)
     func drawnRings(seed: UInt64) throws {
-        var source = Mixer(seed: seed &* 7919)
+        var source = SplitMix64(seed: seed &* 7919)
         for draw in 0..<200 {
             let shards = [1, 2, 5, 16, 17, 64, 256].randomElement(using: &source) ?? 16
             let factor = Int.random(in: 1...7, using: &source)
@@ -53,7 +54,7 @@ struct RandomWalkTests {
         }
     }
 
-    private func change(_ members: inout [HashRing.Member], zones: Int, using source: inout Mixer) {
+    private func change(_ members: inout [HashRing.Member], zones: Int, using source: inout SplitMix64) {
         let choice = members.isEmpty ? 0 : Int.random(in: 0..<4, using: &source)
         let id = NodeID(rawValue: UInt128(source.next()) << 64 | UInt128(source.next()))
         let weight = [1, 10, 100, 100, 200, 1000].randomElement(using: &source) ?? 100

@@ -1,4 +1,5 @@
 import HashRing
+import SeededRandom
 import Testing
 
 /// The sizes that most people run: 16 shards, three replicas, one to six nodes.
@@ -6,7 +7,7 @@ import Testing
 struct SmallClusterTests {
     /// Rings of one node, two nodes, and so on, each with one member more than the one before.
     private func growth(to nodes: Int, seed: UInt64) throws -> [HashRing] {
-        var source = Mixer(seed: seed)
+        var source = SplitMix64(seed: seed)
         let members = (0..<nodes).map { _ in
             HashRing.Member(id: NodeID(rawValue: UInt128(source.next()) << 64 | UInt128(source.next())))
         }

@@ -1,10 +1,11 @@
 import HashRing
+import SeededRandom
 import Testing
 
 @Suite("Zones")
 struct ZoneTests {
     private func ring(_ populations: [Int], factor: Int, shards: Int = 64, seed: UInt64) throws -> HashRing {
-        var source = Mixer(seed: seed)
+        var source = SplitMix64(seed: seed)
         let members = populations.enumerated().flatMap { zone, population in
             (0..<population).map { _ in
                 HashRing.Member(id: NodeID(rawValue: UInt128(source.next()) << 64 | 1), zone: "zone \(zone)")

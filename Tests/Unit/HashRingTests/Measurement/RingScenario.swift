@@ -1,4 +1,5 @@
 import HashRing
+import SeededRandom
 
 /// A seeded series of joins and leaves around a given cluster size.
 struct RingScenario: Sendable, CustomStringConvertible {
@@ -43,7 +44,7 @@ struct RingScenario: Sendable, CustomStringConvertible {
 
     /// Runs `steps` joins and leaves. The size moves between an eighth above and an eighth below `nodes`.
     func run(steps: Int) throws(HashRingError) -> Outcome {
-        var source = Mixer(seed: seed)
+        var source = SplitMix64(seed: seed)
         var members = (0..<nodes).map { _ in newMember(&source) }
         var ring = try HashRing(members: members, shardCount: shardCount)
         var outcome = Outcome()
@@ -69,7 +70,7 @@ struct RingScenario: Sendable, CustomStringConvertible {
         return outcome
     }
 
-    private func newMember(_ source: inout Mixer) -> HashRing.Member {
+    private func newMember(_ source: inout SplitMix64) -> HashRing.Member {
         HashRing.Member(
             id: NodeID(rawValue: UInt128(source.next()) << 64 | UInt128(source.next())),
             weight: weights[Int.random(in: weights.indices, using: &source)],

@@ -1,7 +1,6 @@
 import SeededRandom
 
-/// An alias, because `Consensus` also has a `SplitMix64`.
-typealias Chance = SeededRandom.SplitMix64
+typealias Chance = SplitMix64
 
 extension Chance {
     mutating func index(below bound: Int) -> Int { Int(next().multipliedFullWidth(by: UInt64(bound)).high) }
