@@ -182,7 +182,7 @@ let package = Package(
             name: "dmcheck",
             dependencies: [
                 "CheckClient", "Checks", "Cryptography", "Files", "HTTPServer", "LocalCluster", "Node", "Pages",
-                "Tables", "Values",
+                "ShardStore", "Tables", "Values",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
