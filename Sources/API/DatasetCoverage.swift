@@ -1,11 +1,11 @@
 import Values
 
 extension Dataset {
-    /// How much of some lists is stored.
+    /// How many entries of a dataset's follower or following lists are stored, and why others are missing.
     public struct Coverage: Model {
         /// Entries that are stored.
         public var read: Int = 0
-        /// The sum of the profiles' counts, those of skipped lists included.
+        /// The number of entries that the profiles state, including those of skipped lists.
         public var expected: Int = 0
         /// Entries that are left out because they have opted out.
         public var hidden: Int = 0
@@ -17,7 +17,7 @@ extension Dataset {
             "read: entries stored; expected: by the profiles' counts; hidden: opted out; skippedLists: over maxConnections"
         package init() {}
 
-        /// The figures for people.
+        /// The figures as readable text.
         package var text: String {
             let notes: [String?] = [
                 "\(read) of \(expected) entries read",
@@ -28,11 +28,11 @@ extension Dataset {
         }
     }
 
-    /// Accounts by whether a sender can begin a conversation with them. Those for which it is not known are in neither count.
+    /// Counts accounts by whether a sender can write to them. Accounts without an answer are in neither count.
     public struct ByCanWrite: Model {
-        /// A sender can.
+        /// Accounts that a sender can write to.
         public var yes: Int = 0
-        /// No sender can.
+        /// Accounts that no sender can write to.
         public var no: Int = 0
 
         package static let schemaName: String = "DatasetByCanWrite"
@@ -43,13 +43,13 @@ extension Dataset {
         }
     }
 
-    /// The accounts of a dataset, by how far one question is.
+    /// The progress of one question, counted in accounts.
     public struct QuestionProgress: Model {
-        /// Those that have its answer.
+        /// Accounts that have an answer.
         public var done: Int = 0
-        /// Those for which it has failed.
+        /// Accounts whose check has failed.
         public var failed: Int = 0
-        /// Those for which it waits or is being checked.
+        /// Accounts that wait or are being checked.
         public var waiting: Int = 0
         /// Set for the questions about lists.
         public var coverage: Coverage?
@@ -60,11 +60,11 @@ extension Dataset {
 
     /// The progress of each question that is asked.
     public struct ByQuestion: Model {
-        /// Whether they accept direct messages.
+        /// Whether the accounts accept direct messages.
         public var dm: QuestionProgress?
-        /// Whom they follow.
+        /// Whom the accounts follow.
         public var followings: QuestionProgress?
-        /// Who follows them.
+        /// Who follows the accounts.
         public var followers: QuestionProgress?
 
         package static let schemaName: String = "DatasetByQuestion"

@@ -90,7 +90,7 @@ package struct PrivateResults: Model {
 
     package enum Ending: String, Sendable, CaseIterable { case whole, cutShort, refused }
 
-    /// The most entries of each list.
+    /// The maximum number of entries in each array of a report.
     package static let entries: Int = 400
     package static let faultLength: Int = 300
 

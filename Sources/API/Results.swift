@@ -193,7 +193,7 @@ extension CheckResult: Codable {
 }
 
 extension CheckResult: Shaped {
-    /// One form for each schema. Both have all properties that are not named here.
+    /// The OpenAPI shape, with one alternative for each schema. Properties that are not named here are in both.
     package static var shape: Shape {
         let flags = FieldDescription(
             "flags", .optional(.list(.text)),
@@ -391,7 +391,10 @@ public struct Detailed<Base: Codable & Hashable & Sendable>: Codable, Hashable, 
     /// The further fields that the checker reported.
     public var details: [String: JSONValue]
 
-    package init(_ base: Base, details: [String: JSONValue]) { (self.base, self.details) = (base, details) }
+    package init(_ base: Base, details: [String: JSONValue]) {
+        self.base = base
+        self.details = details
+    }
 
     /// A field of ``base``.
     public subscript<Value>(dynamicMember field: KeyPath<Base, Value>) -> Value { base[keyPath: field] }

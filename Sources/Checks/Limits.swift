@@ -19,7 +19,7 @@ package enum Limits {
     /// Buckets whose unpacked observations stay in memory until the next report, by shard.
     static let cachedObservationBuckets = 24
 
-    /// A user's newest tasks that are searched one by one before the index is asked: a round of the three questions.
+    /// How many of a user's newest tasks are scanned before the index is used: one for each of the three questions.
     static let tasksWalked: Int = 3
 
     /// The largest file whose digest is taken inside apply. That takes some tens of milliseconds.
@@ -50,14 +50,14 @@ package enum Limits {
 
     /// The newest leases of a shard among which independent clients are counted.
     static let recentLeases = 64
-    /// A client is at work for this long after it has registered or asked for a lease.
+    /// A client counts as active for this long after it has registered or asked for a lease.
     static let presenceSeconds: Int = 3600
     /// How long a client that was vouched for is waited for in a service.
     static let arrivalSeconds: Int = 300
-    /// The users of one dispute or spot check that a vouched client gets. That many are enough to find a liar out. While
-    /// others are at work, it gets no more new users at a time either.
+    /// How many users of one dispute or spot check a vouched client gets: enough to detect a liar. While other clients
+    /// are active, it is also the size of its leases of new users.
     static let vouchedSample: Int = 20
-    /// In a crowd, the clients over which the confirmations of one full bucket are spread.
+    /// With many clients, the confirmations of one full bucket are spread over this many of them.
     static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.
     static let spotCheckSeconds = 10
@@ -96,17 +96,18 @@ package enum Limits {
 
     /// Datasets of a cluster, with the uploads under way. Every shard keeps the counts of each in memory.
     package static let datasets: Int = 1000
-    /// How long an upload may be silent before its rows are erased, in seconds. Its node speaks up every minute.
+    /// How long an upload may be inactive before its rows are erased, in seconds. Its node sends a keep-alive every
+    /// minute.
     package static let uploadSeconds: Int = 900
-    /// Bytes of rows at which one step or one answer ends.
+    /// The size limit, in bytes of rows, for one step of a job or one page of an answer.
     static let datasetBytesPerStep: Int = 256 * 1024
     /// How long a private lease lasts without a report. So the work of a volunteer that dies is free within a minute.
     package static let privateLeaseSeconds: Int = 60
-    /// The requests that a lease on ties takes, unless there are more senders. That is a second at Bluesky's pace.
+    /// The target size of a lease on ties, in requests to the platform: one second at Bluesky's pace.
     static let requestsPerTieLease: Int = 10
-    /// How long accounts that do not fill a request for ties wait for further ones.
+    /// How long an incomplete batch of accounts waits for more before its ties are leased.
     static let tieBatchSeconds: Int = 10
-    /// How often a volunteer may report that the platform fails for an account's ties.
+    /// The attempts to read an account's ties before they count as failed.
     static let tieAttempts: Int = 3
     /// After this time, a sender that was gone or had opted out is looked up again.
     static let senderRetrySeconds: Int = 900
@@ -117,7 +118,7 @@ package enum Limits {
     static let aliasesPerUser: Int = 16
     /// States of aliases in one event: 80 KiB with the longest names.
     static let aliasStatesPerEvent: Int = 100
-    /// Undelivered events toward one shard at which the ids of further users wait.
+    /// Backpressure: announcing ids pauses while this many events for one shard are undelivered.
     static let pointerWindow: UInt64 = 64
 
     // MARK: Lists
@@ -148,12 +149,13 @@ package enum Limits {
     static let formsPerEntry: Int = 8
     /// The newest chunks of an owner that are searched for a name.
     static let chunksPerKey: Int = 4
-    /// Rows read for one page of relations before a partial page is returned, and what reading one check counts.
+    /// Rows read for one page of relations before a partial page is returned, and how many rows one check counts as.
     static let relationsPerScan = 2000
     static let rowsPerListHistory = 7
     /// Names that one shard's discovery has under way. It bounds the outboxes, their cache and the candidates.
     package static let discoveryWindow = 2000
-    /// How long after midnight discovery takes up what the budget left out, in seconds. The clocks of shards differ.
+    /// How long after midnight discovery resumes the work that exceeded the daily budget. It allows for clock skew
+    /// between shards.
     static let resumingSeconds: Int = 60
     /// With this many waiting tasks in a shard, clients do not run out of work while discovery waits for a second.
     static let amplePendingTasks = 64

@@ -18,10 +18,10 @@ package struct StandardNodeRules: NodeRules {
 }
 
 extension NodeRules {
-    /// An operation learns no outcome before its command is committed and applied (I2).
+    /// An operation learns no outcome before its command is committed and applied.
     package func outcome(beforeCommitOf command: Command) -> Outcome? { nil }
 
-    /// The ring depends only on the registry. Nodes may disagree about a member's health (I9).
+    /// The ring depends only on the registry. Nodes may disagree about a member's health.
     package func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool {
         member.state == .active && !member.isLeaving
     }
@@ -35,6 +35,6 @@ extension NodeRules {
     /// A follower that lags a little needs no snapshot.
     package var entriesKeptForFollowers: UInt64 { Limits.entriesKeptForFollowers }
 
-    /// The entries after a snapshot stay in the log until its receiver has them (I13).
+    /// The entries after a snapshot stay in the log until its receiver has them.
     package var bytesHeldForCopy: Int { Limits.bytesHeldForCopy }
 }

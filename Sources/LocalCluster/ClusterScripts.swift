@@ -91,7 +91,7 @@ package struct ClusterScripts {
             guard view.member(node.name) != nil else { return try discard(node) }
             try cluster.set(node, isMember: true)
             note(
-                "\(name) is a member; Scripts/cluster-status --dir \(path) says how it is, \(removal) takes it out again"
+                "\(name) is a member; Scripts/cluster-status --dir \(path) shows its state, and \(removal) removes it"
             )
         }
         try launch(newcomers: [node])
@@ -105,7 +105,8 @@ package struct ClusterScripts {
     package mutating func remove(_ node: NodeProcess) throws {
         if !cluster.isMember(node) {
             throw LocalFailure(
-                "\(node.name) is no member of the cluster in \(path); Scripts/cluster-status --dir \(path) lists them")
+                "\(node.name) is not a member of the cluster in \(path); Scripts/cluster-status --dir \(path) lists them"
+            )
         } else if cluster.members.count == 1 {
             throw LocalFailure(
                 "\(node.name) is the last node; Scripts/cluster-down --wipe --dir \(path) ends the cluster")

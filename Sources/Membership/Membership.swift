@@ -9,7 +9,7 @@
 /// run(membership.receive(datagram, from: address, now: clock()))
 /// ```
 ///
-/// Times are monotonic durations since any origin. The same inputs always give the same outputs (I9). A full state
+/// Times are monotonic durations since any origin. The same inputs always give the same outputs. A full state
 /// costs O(n); other inputs cost amortised O(1).
 package struct Membership: Sendable {
     /// Work for the caller.

@@ -11,7 +11,8 @@ package enum Assets {
     }
 
     private static let all: [String: Answer] = {
-        let (script, style): (String, String) = ("text/javascript; charset=utf-8", "text/css; charset=utf-8")
+        let script: String = "text/javascript; charset=utf-8"
+        let style: String = "text/css; charset=utf-8"
         return [
             "actions.js": .text(200, script, PackageResources.actions_js),
             "answers.js": .text(200, script, PackageResources.answers_js),

@@ -64,7 +64,7 @@ extension ByteBuffer {
 /// A non-blocking queue for one consumer on an event loop, bounded by count and bytes. A producer that finds the
 /// consumer idle must wake it.
 ///
-/// The lock is held for one append or one batch (requirement N11).
+/// The lock is held for one append or one batch.
 final class BoundedQueue<Element: Sendable>: Sendable {
     enum Outcome: Equatable {
         /// The caller must wake the consumer.

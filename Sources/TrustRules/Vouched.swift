@@ -5,7 +5,7 @@ import Values
 /// The *roots* of trust are what an operator stands for: vouched clients and known answers. Trust then comes only from
 /// them, directly or through trusted clients. So any number of liars gain nothing by agreeing with each other.
 package struct Vouched: RegimeRules, Sendable {
-    /// Less than one in this many results that differ from the roots' is no evidence.
+    /// Disagreement with trusted sources is ignored below one in this many results (5 %).
     private static let rareDifference: Int = 20
 
     /// The part of the client's credit that comes from the roots.

@@ -1,6 +1,6 @@
 import HashRing
 
-/// The limits that several layers must agree on. One that only one module needs stands in that module's `Limits`.
+/// The limits that several modules must agree on. Other limits are in each module's own `Limits`.
 package enum CommonLimits {
     /// Users that one request may add, mark or recheck: a hundred full buckets. A longer import comes as several.
     package static let usersPerRequest: Int = 18_000
@@ -15,12 +15,13 @@ package enum CommonLimits {
 
     /// How long a lease request may wait for work: half of what proxies commonly wait.
     package static let longestWaitSeconds: Int = 30
-    /// Such requests on one node, including forwarded ones. Each costs a queue entry and an open connection.
+    /// The maximum number of waiting lease requests on one node, including forwarded ones. Each holds an open
+    /// connection.
     package static let longPolls: Int = 4096
 
     /// Uses of one invite. The registry stores the client of each use.
     package static let usesPerInvite: Int = 10_000
-    /// An invite's link, with the addresses of the nodes.
+    /// The maximum size of an invite link, including the addresses of the nodes.
     package static let inviteLinkBytes: Int = 4096
     /// The length of a client's secret. The shortest is 32 bytes in base64url.
     package static let secretLengths: ClosedRange<Int> = 43...128
@@ -28,7 +29,7 @@ package enum CommonLimits {
     /// How long an invite or a join token lasts at most: a year.
     package static let tokenSeconds: Int = 365 * 86_400
 
-    /// The look-ups in a window of a checker that names no limit of its own. They are the size of a usual bucket, too.
+    /// The default rate limit of a checker, in look-ups per window. It is also the default size of a bucket.
     package static let lookupsPerWindow: Int = 180
     package static let lookupWindowSeconds: Int = 900
 
@@ -44,16 +45,16 @@ package enum CommonLimits {
     /// A node's share of the shards, relative to others.
     package static let weights: ClosedRange<Int> = Limits.weights
 
-    /// The longest list that a dataset reads by default where that is free. Few accounts have more followers.
+    /// The default `maxConnections` of a dataset on a free platform. Few accounts have more followers.
     package static let datasetMaxConnections: Int = 50_000
-    /// The most that it can be: a list has at most 10,000 parts, and Bluesky gives 100 names at a time.
+    /// The highest allowed `maxConnections`: a list has at most 10,000 parts, and Bluesky gives 100 names at a time.
     package static let longestList: Int = 1_000_000
-    /// The age beyond which a new dataset asks again by default where that is free. About 0.2 % of the verdicts change in it.
+    /// The default `maxAge` of a dataset on a free platform. About 0.2 % of the verdicts change in that time.
     package static let datasetMaxAgeSeconds: Int = 7 * 86_400
-    /// The senders of a check or a dataset. Each costs one request for ``tiesPerRequest`` accounts.
+    /// The maximum number of senders of a check or a dataset. Each costs one request for ``tiesPerRequest`` accounts.
     package static let senders: Int = 10
-    /// The accounts whose ties with one sender Bluesky tells in one request.
+    /// For how many accounts one request to Bluesky returns the ties with a sender.
     package static let tiesPerRequest: Int = 30
-    /// The characters of a note about a row.
+    /// The maximum length of a note about a row, in characters.
     package static let rowNoteLength: Int = 2000
 }

@@ -28,7 +28,8 @@ package enum StateVersion {
     package static let console: UInt32 = 7
     /// From this version on, time in which a shard was off fails no task.
     package static let downtime: UInt32 = 8
-    /// Added the terms of a dataset, its coverage and its changes, and rows that keep their person.
+    /// Added the terms of a dataset, its coverage and its changes, and rows that stay with their account after a
+    /// rename.
     package static let jobs: UInt32 = 8
     /// Added the profiles of accounts, for datasets that ask for details.
     package static let profiles: UInt32 = 8

@@ -57,7 +57,7 @@ extension Verdict {
         }
     }
 
-    /// A `dm` from someone the user follows says nothing about others (N14).
+    /// A `dm` from someone the user follows says nothing about others.
     @inlinable
     package func isConditional(followsChecker: Bool) -> Bool { self == .dm && followsChecker }
 

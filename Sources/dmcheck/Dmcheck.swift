@@ -11,10 +11,10 @@ struct Dmcheck: AsyncParsableCommand {
         discussion: """
             dmcheck check FILE -o answers.csv
 
-            That gives a spreadsheet of accounts back, with the answers beside each row. It needs no set-up. In place \
+            That checks a spreadsheet of accounts, and adds the answers to each row. It needs no set-up. In place \
             of FILE it takes @names, or the address of followers, a list or a starter pack.
 
-            To share the work among volunteers: "dmcheck start" runs a node, and "dmcheck open" leads to its console. \
+            To share the work among volunteers: "dmcheck start" runs a node, and "dmcheck open" opens its console. \
             Without a browser, "dmcheck dataset add FILE" gives it a spreadsheet, and "dmcheck work" checks the \
             Bluesky accounts as a volunteer.
 

@@ -1,31 +1,32 @@
 import Synchronization
 import Values
 
-/// Wraps a platform's checker, so that one account cannot block others. It splits a batch that fails until it has found
-/// the accounts at fault, and sets those aside.
+/// Wraps a platform's checker, so that one account cannot block others. It splits a failing batch until it has found
+/// the accounts at fault, and skips those.
 ///
-/// A cluster leaves what one volunteer cannot check to the others. A job with one volunteer has no others, and must end.
-/// There this checker also waits out failures, stops if the platform gives nothing for long, and makes a conditional
-/// result final, with the flag `conditional`.
+/// In a cluster, other volunteers retry what one cannot check. If this is the job's only volunteer, the checker also
+/// retries through outages, gives up after a long one, and makes conditional results final, with the flag
+/// `conditional`.
 package actor PersistentChecker: Checker {
-    /// Some users of one request, and when it may be sent.
+    /// The users of one request, and the earliest time to send it.
     private struct Attempt {
         var users: [UserReference]
         var notBefore: Duration = .zero
-        /// How often it has failed as a request of one user while the platform worked. A hang counts for more.
+        /// How often the request has failed for a single user while the platform was up. A timeout counts several
+        /// times.
         var strikes: Int = 0
     }
 
     private static let strikesPerAccount: Int = 5
-    /// A request that fails after this time has hung. An account is set aside after two of them.
+    /// A failure after this long counts as a timeout. Two timeouts give enough strikes to skip the account.
     private static let hanging: (time: Duration, strikes: Int) = (.seconds(10), 3)
     /// The first pause after a failure. It doubles four times at most.
     private static let firstPause: Duration = .milliseconds(250)
-    /// Without an account to test the platform with, it counts as down after this many failures in a row.
+    /// If there is no known good account to probe with, this many failures in a row mean that the platform is down.
     private static let failuresOfOutage: Int = 12
-    /// With the last request's time, the checker gives up within two minutes.
+    /// How long to retry without progress. Including the last request's timeout, that is at most two minutes.
     private static let patience: Duration = .seconds(90)
-    /// A rate limit will not end if it has refused this often, and for longer than the platform's window.
+    /// A rate limit counts as permanent after this many refusals, if they last longer than the platform's window.
     private static let refusalsOfEndlessLimit: Int = 3
 
     private let base: any Checker
@@ -35,20 +36,20 @@ package actor PersistentChecker: Checker {
     private let hasReachedPlatform: @Sendable () -> Bool
     private let clock: Stopwatch
     /// The account that was answered last. Asking about it again shows whether the platform works.
-    private var witness: UserReference?
+    private var probeAccount: UserReference?
     /// When the platform first failed after the last progress.
     private var stuckSince: Duration?
-    /// Whether the platform has answered about the witness after the last failure.
-    private var hasWitnessAnswered: Bool = false
-    /// Whether all accounts of a call were set aside after the last progress.
-    private var hasDroppedCall: Bool = false
+    /// Whether the probe with ``probeAccount`` has succeeded since the last failure.
+    private var hasProbeSucceeded: Bool = false
+    /// Whether a whole batch was given up since the last progress.
+    private var hasDroppedBatch: Bool = false
     private var failuresInARow: Int = 0
     private var refusalsInARow: Int = 0
     private var lastRefusal: Duration = .zero
     /// The accounts for which the platform kept failing, in lower case.
     package private(set) var failed: Set<String> = []
 
-    /// The time since some start, and a way to wait. Tests replace it.
+    /// A monotonic clock that can sleep. Tests replace it.
     package struct Stopwatch: Sendable {
         let now: @Sendable () -> Duration
         let sleep: @Sendable (Duration) async throws -> Void
@@ -84,41 +85,42 @@ package actor PersistentChecker: Checker {
     package func close() async { await base.close() }
 
     package func check(_ users: [UserReference], say: @escaping @Sendable (CheckerLine) -> Void) async throws {
-        try await persist(with: users, say: say) { [base] users, hear in
-            try await base.check(users) { say(hear($0)) }
+        try await persist(with: users, say: say) { [base] users, record in
+            try await base.check(users) { say(record($0)) }
         }
     }
 
     package func list(_ job: ListJob, say: @escaping @Sendable (CheckerLine) async -> Void) async throws {
-        try await persist(with: job.users, say: say) { [base] users, hear in
-            try await base.list(ListJob(service: job.service, users: users, page: job.page)) { await say(hear($0)) }
+        try await persist(with: job.users, say: say) { [base] users, record in
+            try await base.list(ListJob(service: job.service, users: users, page: job.page)) { await say(record($0)) }
         }
     }
 
-    /// Sends requests until every user has a line. `request` passes each line through `hear` before it says it.
+    /// Sends requests until every user has a result or is skipped. `request` must pass each output line through `record`.
     private func persist(
         with users: [UserReference], say: @Sendable (CheckerLine) async -> Void,
         request:
-            @Sendable ([UserReference], _ hear: @escaping @Sendable (CheckerLine) -> CheckerLine) async throws -> Void
+            @Sendable ([UserReference], _ record: @escaping @Sendable (CheckerLine) -> CheckerLine) async throws -> Void
     ) async throws {
         var queue: [Attempt] = [Attempt(users: users)]
         while !queue.isEmpty {
             var attempt: Attempt = queue.removeFirst()
             if attempt.notBefore > clock.now() { try await clock.sleep(attempt.notBefore - clock.now()) }
-            let heard = HeardLines(isFinal: isAlone)
+            let recorded = RecordedLines(isFinal: isAlone)
             var failure = PlatformFailure.temporary("the platform's answer leaves the account out")
             var isLeftOut: Bool = false
             let began: Duration = clock.now()
             do {
-                try await request(attempt.users, heard.hear)
+                try await request(attempt.users, recorded.record)
                 isLeftOut = true
             } catch let error as PlatformFailure {
                 failure = error
             }
             let strikes: Int = clock.now() - began < Self.hanging.time ? 1 : Self.hanging.strikes
-            attempt.users = unanswered(of: attempt.users, after: heard.all)
+            attempt.users = unanswered(of: attempt.users, after: recorded.all)
             guard !attempt.users.isEmpty else { continue }
-            // The platform may have charged for them. So the volunteer asks again, and counts that against its limit.
+            // The platform may have charged for the missing accounts. The volunteer retries them, so that its limit
+            // counts the cost.
             if isLeftOut, terms.centsPerUser > 0 { return }
             if isLeftOut, !isAlone { continue }
             try Task.checkCancellation()
@@ -151,18 +153,22 @@ package actor PersistentChecker: Checker {
         }
     }
 
-    /// Notes the progress that the lines show, and returns the users that have none.
+    /// Records the progress that the checker's output shows, and returns the users that it does not mention.
     private func unanswered(of users: [UserReference], after lines: [CheckerLine]) -> [UserReference] {
         var left: [UserReference] = users
         for line in lines {
             switch line {
             case .result(let result):
-                witness = users.first { $0.screenName == result.screenName } ?? witness
+                probeAccount = users.first { $0.screenName == result.screenName } ?? probeAccount
                 left.removeAll { $0.screenName == result.screenName }
-                (stuckSince, hasDroppedCall) = (nil, false)
-            case .step(.page, _): (left, stuckSince, hasDroppedCall) = ([], nil, false)
+                stuckSince = nil
+                hasDroppedBatch = false
+            case .step(.page, _):
+                left = []
+                stuckSince = nil
+                hasDroppedBatch = false
             case .step(.account, let name):
-                witness = users.first { name == nil || $0.screenName == name }
+                probeAccount = users.first { name == nil || $0.screenName == name }
                 left.removeAll { name == nil || $0.screenName == name }
             case .skipped(let name):
                 failed.insert(name.lowercased())
@@ -170,13 +176,17 @@ package actor PersistentChecker: Checker {
             case .remark, .pause: break
             }
         }
-        if left.count < users.count { (failuresInARow, refusalsInARow) = (0, 0) }
+        if left.count < users.count {
+            failuresInARow = 0
+            refusalsInARow = 0
+        }
         return left
     }
 
-    /// Throws what the volunteer has to handle: a rate limit, a failure that may cost money, or the end.
+    /// Decides whether to retry. Throws the failures that the volunteer must handle: rate limits, permanent failures,
+    /// and those that may cost money.
     ///
-    /// - Returns: `false` if these users have failed, and others may still be answered.
+    /// - Returns: `false` to give up these users and go on with others.
     private func isWorthTrying(after failure: PlatformFailure, on users: [UserReference]) throws(PlatformFailure)
         -> Bool
     {
@@ -190,21 +200,26 @@ package actor PersistentChecker: Checker {
         switch failure {
         case .permanent, .listsRefused: throw failure
         case .wait:
-            // The requests that were under way together are refused together.
+            // Concurrent requests are refused together, so they count as one refusal.
             if refusalsInARow == 0 || clock.now() >= lastRefusal + Self.hanging.time {
-                (refusalsInARow, lastRefusal) = (refusalsInARow + 1, clock.now())
+                refusalsInARow = refusalsInARow + 1
+                lastRefusal = clock.now()
             }
             guard refusalsInARow >= Self.refusalsOfEndlessLimit,
                 clock.now() - (stuckSince ?? .zero) > .seconds(terms.windowSeconds)
             else { throw failure }
             throw .permanent("the platform's rate limit does not end")
         case .temporary(let reason, let mayBeCharged):
-            // The wait for a rate limit is no time of failure.
-            if refusalsInARow > 0 { (refusalsInARow, stuckSince) = (0, clock.now()) }
+            // Time spent waiting for a rate limit does not count as an outage.
+            if refusalsInARow > 0 {
+                refusalsInARow = 0
+                stuckSince = clock.now()
+            }
             guard clock.now() - (stuckSince ?? .zero) < Self.patience else {
                 if hasReachedPlatform() { failed.formUnion(users.map { $0.screenName.lowercased() }) }
-                guard hasWitnessAnswered, !hasDroppedCall else { throw .permanent(reason, mayBeCharged: mayBeCharged) }
-                (hasDroppedCall, stuckSince) = (true, nil)
+                guard hasProbeSucceeded, !hasDroppedBatch else { throw .permanent(reason, mayBeCharged: mayBeCharged) }
+                hasDroppedBatch = true
+                stuckSince = nil
                 return false
             }
             if mayBeCharged, terms.centsPerUser > 0 { throw failure }
@@ -216,12 +231,12 @@ package actor PersistentChecker: Checker {
     private func isPlatformUp() async throws -> Bool {
         failuresInARow += 1
         var isUp: Bool = hasReachedPlatform() && failuresInARow < Self.failuresOfOutage
-        if let witness, terms.centsPerUser == 0 {
-            let heard = HeardLines(isFinal: isAlone)
-            // Only the lines matter: a failure leaves none.
-            try? await base.check([witness]) { _ = heard.hear($0) }
-            isUp = heard.all.contains { if case .result = $0 { true } else { false } }
-            hasWitnessAnswered = isUp
+        if let probeAccount, terms.centsPerUser == 0 {
+            let recorded = RecordedLines(isFinal: isAlone)
+            // The error can be ignored, because a failed probe gives no result.
+            try? await base.check([probeAccount]) { _ = recorded.record($0) }
+            isUp = recorded.all.contains { if case .result = $0 { true } else { false } }
+            hasProbeSucceeded = isUp
             if isUp { failuresInARow = 0 }
         }
         if failuresInARow > 0 { try await clock.sleep(Self.pause(after: isUp ? 1 : failuresInARow)) }
@@ -231,8 +246,8 @@ package actor PersistentChecker: Checker {
     private static func pause(after failures: Int) -> Duration { firstPause * (1 << min(max(0, failures - 1), 4)) }
 }
 
-/// The lines of one request.
-private final class HeardLines: Sendable {
+/// Collects the checker's output for one request.
+private final class RecordedLines: Sendable {
     private let lines: Mutex<[CheckerLine]> = Mutex([])
     /// Whether a conditional result becomes final.
     private let isFinal: Bool
@@ -241,9 +256,9 @@ private final class HeardLines: Sendable {
 
     var all: [CheckerLine] { lines.withLock { $0 } }
 
-    /// Keeps a line, and returns it as the volunteer is to get it.
+    /// Records a line and returns it, with a conditional result made final if ``isFinal`` is set.
     @Sendable
-    func hear(_ line: CheckerLine) -> CheckerLine {
+    func record(_ line: CheckerLine) -> CheckerLine {
         lines.withLock { $0.append(line) }
         guard isFinal, case .result(var result) = line, result.followsChecker == true else { return line }
         result.followsChecker = nil

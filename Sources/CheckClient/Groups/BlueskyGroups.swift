@@ -38,7 +38,7 @@ package struct BlueskyGroups: GroupSource {
                 as: .followings(of: owner.did))
         case .list(let actor, let key):
             struct Answer: Decodable { let list: ListView }
-            // With a handle in it, the address of a list finds nothing.
+            // A list's URI must contain the owner's DID. With a handle, Bluesky finds nothing.
             let id: String = try await owner(actor ?? "").did
             let uri: String = "at://\(id)/app.bsky.graph.list/\(key)"
             let list: ListView = try await get(Answer.self, "graph.getList", [("list", uri), ("limit", "1")]).list
@@ -105,7 +105,7 @@ package struct BlueskyGroups: GroupSource {
         return profile
     }
 
-    /// The answer is only taken apart. It is never fetched.
+    /// Resolves a short link to a starter pack. The URL that it leads to is only parsed, never fetched.
     private func pack(behind code: String) async throws -> AccountGroup.Kind {
         struct Answer: Decodable { let url: String }
         let response: PlatformResponse = try await links.send(PlatformRequest(target: "/\(code.percentEncoded)"))

@@ -6,7 +6,8 @@ import enum Values.CommonLimits
 
 /// Reads the follows and blocks between senders and other accounts from Bluesky's public API.
 package actor BlueskyTies {
-    /// An entry of the answer to `getRelationships`. Each field is the address of a record, and is told from the sender's side.
+    /// An entry of the answer to `getRelationships`. Each field is a record's URI, named from the sender's point of
+    /// view.
     private struct Relationship: Decodable {
         /// `nil` in the entry for an actor that was not found.
         let did: String?
@@ -18,7 +19,7 @@ package actor BlueskyTies {
         let blockedByList: String?
     }
 
-    /// What one request has told about one sender and one account.
+    /// The relationship between one sender and one account.
     private struct Tie {
         let sender: Int
         let account: String
@@ -31,7 +32,7 @@ package actor BlueskyTies {
 
     private let checker: BlueskyChecker
     private let clock: PersistentChecker.Stopwatch
-    /// Whether each list that was met blocks its members. A look-up that is under way is shared.
+    /// Caches whether each list is an active block list. Concurrent callers share one look-up.
     private var lists: [String: Task<Bool, any Error>] = [:]
     private var listsFreshSince: Date = .distantPast
 
@@ -40,9 +41,12 @@ package actor BlueskyTies {
         self.clock = clock
     }
 
-    /// Reads the ties of a lease. After a failure of the platform as a whole, the results are those that were read before.
+    /// Reads the ties of a lease. If the platform goes down, returns the results so far together with the failure.
     package func read(_ lease: PrivateLease) async -> (results: PrivateResults, failure: PlatformFailure?) {
-        if let since = lease.freshSince, since > listsFreshSince { (lists, listsFreshSince) = ([:], since) }
+        if let since = lease.freshSince, since > listsFreshSince {
+            lists = [:]
+            listsFreshSince = since
+        }
         let end: Duration = clock.now() + Self.splittingTime
         var found: [String: [Tie]] = [:]
         var failure: PlatformFailure?
@@ -105,7 +109,7 @@ package actor BlueskyTies {
         }
     }
 
-    /// Asks for the halves of a batch that has failed, so that one account does not cost the others their answers.
+    /// Retries a failed batch in halves, so that one bad account does not fail the others.
     private func splitting(_ batch: [String], of sender: String, until end: Duration) async throws(PlatformFailure)
         -> [String: Relationship]
     {
@@ -134,12 +138,12 @@ package actor BlueskyTies {
         }
         let entries: [(String, Relationship)] = answer.relationships.compactMap { entry in entry.did.map { ($0, entry) }
         }
-        // That is how the platform says, with status 200, that it does not know the sender.
-        guard !entries.isEmpty else { throw .temporary("Bluesky tells no ties of the sender") }
+        // For an unknown sender, the platform answers with status 200 and no relationships.
+        guard !entries.isEmpty else { throw .temporary("Bluesky returns no follows or blocks for the sender") }
         return Dictionary(entries) { first, _ in first }
     }
 
-    /// `nil` if it depends on a list that cannot be read.
+    /// Whether either account blocks the other; `nil` if that depends on a list that cannot be read.
     private func hasBlock(_ entry: Relationship) async throws -> Bool? {
         guard entry.blocking == nil, entry.blockedBy == nil else { return true }
         var isKnown: Bool = true
@@ -149,7 +153,8 @@ package actor BlueskyTies {
         return isKnown ? false : nil
     }
 
-    /// The platform goes on naming a list that was deleted, has another purpose now, or whose owner is gone.
+    /// Whether a list still blocks its members. Relationships also name lists that were deleted, are no longer block
+    /// lists, or whose owner is gone.
     private func blocks(_ list: String) async throws -> Bool {
         struct List: Decodable { let purpose: String }
         struct Answer: Decodable { let list: List }

@@ -16,7 +16,7 @@ package enum PlatformFailure: Error, Hashable, CustomStringConvertible {
     case temporary(String, mayBeCharged: Bool = false)
     /// No attempt will succeed until the volunteer does what the text says.
     case permanent(String, mayBeCharged: Bool = false)
-    /// The same for lists only: verdicts may still be given.
+    /// A permanent failure that affects only lists. Verdicts can still be looked up.
     case listsRefused(String)
 
     package var description: String {
@@ -84,7 +84,7 @@ package struct PlatformResponse: Sendable {
         let stated = [untilReset, number("retry-after")].compactMap(\.self).filter { $0 > 0 }.max()
         let doubled: Double = min(
             Limits.unstatedRateLimitSeconds * Double(1 << min(refusals, 10)), Limits.longestUnstatedRateLimitSeconds)
-        // A stated time that was too short once is not believed again.
+        // After a repeated refusal, wait at least for the back-off, because the stated time was too short.
         return min(max(stated ?? doubled, refusals > 0 ? doubled : 0), Limits.longestRateLimitSeconds)
     }
 }
@@ -111,7 +111,7 @@ extension Platform {
         }
     }
 
-    /// What reads the platform's groups, with the same parameters. The caller must close it.
+    /// Creates the reader of the platform's groups, such as followers or lists. The caller must close it.
     ///
     /// - Parameter links: connects to the host of short links, if the platform has one.
     package func groupSource(

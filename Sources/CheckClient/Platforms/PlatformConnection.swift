@@ -10,8 +10,8 @@ import Values
 
 /// A platform's API over HTTP.
 ///
-/// Patience is for a network that has worked. Until the platform has answered once, a failure to reach it becomes
-/// permanent after a few seconds.
+/// Long retries make sense only if the network has worked before. Until the platform has answered once, a failure to
+/// connect becomes permanent after a few seconds.
 package final class PlatformConnection: PlatformAPI {
     private enum Contact {
         case untried
@@ -19,7 +19,7 @@ package final class PlatformConnection: PlatformAPI {
         case answered
     }
 
-    /// The share of an answer's time that connecting may take. It includes the look-up of the name.
+    /// The share of a request's timeout that connecting may take, including DNS.
     private static let connectShare: Double = 0.8
 
     private let base: String
@@ -130,14 +130,14 @@ package final class PlatformConnection: PlatformAPI {
     }
 
     package func close() async {
-        // It fails only if it is closed already.
+        // The only possible error is a second shutdown, which is harmless.
         try? await http.shutdown()
     }
 }
 
 extension PlatformResponse {
-    /// Whether something between here and the platform has answered. The platforms' own answers are JSON, except
-    /// for an unknown path, a rate limit or an outage.
+    /// Whether a proxy, firewall or sign-in page has answered in place of the platform. The platforms' own answers are
+    /// JSON, except for an unknown path, a rate limit or an outage.
     fileprivate var isFromNetwork: Bool {
         let first: UInt8? = body.utf8.first { $0 > UInt8(ascii: " ") }
         switch status {

@@ -28,7 +28,8 @@ struct Lookup: Decodable {
 
     /// Whether a user's list can be read. A protected list is never read, even if the volunteer may see it.
     func account(_ user: UserReference, byID: Bool, _ direction: ListDirection) -> CheckerLine? {
-        let (name, key) = (user.screenName, user.key(byID: byID).lowercased())
+        let name = user.screenName
+        let key = user.key(byID: byID).lowercased()
         guard let account = data?.first(where: { $0.key(byID: byID) == key }), let id = account.id
         else { return outcome(of: name) }
         guard account.protected != true else {
@@ -73,7 +74,8 @@ struct Lookup: Decodable {
         // X also leaves this field out if there is no connection, so only an error tells that it is not known.
         let lacksConnections = errors?.contains { $0.field == "connection_status" } ?? false
         func line(for user: UserReference) -> CheckerLine? {
-            let (name, key) = (user.screenName, user.key(byID: byID).lowercased())
+            let name = user.screenName
+            let key = user.key(byID: byID).lowercased()
             guard let account = accounts[key]?.first else {
                 let verdict = problems[key]?.compactMap(\.verdict).first
                 return verdict.map { .result(CheckResult(screenName: name, verdict: $0)) }
@@ -102,7 +104,7 @@ struct XAccount: Decodable {
     struct Metrics: Decodable {
         let followers: Int?
         let followings: Int?
-        /// X's recordings have the first name, and its specification the second.
+        /// Recorded answers of X call this count `tweet_count`, and its specification calls it `post_count`.
         let tweets: Int?
         let posts: Int?
 
@@ -128,8 +130,10 @@ struct XAccount: Decodable {
 
     var profile: AccountProfile? {
         AccountProfile.with {
-            ($0.displayName, $0.bio) = (displayName?.value, description?.value)
-            ($0.followersCount, $0.followingsCount) = (metrics?.followers, metrics?.followings)
+            $0.displayName = displayName?.value
+            $0.bio = description?.value
+            $0.followersCount = metrics?.followers
+            $0.followingsCount = metrics?.followings
             ($0.postsCount, $0.createdAt) = (
                 metrics?.tweets ?? metrics?.posts, createdAt?.value.flatMap(JSONCoding.moment)
             )

@@ -8,7 +8,7 @@ import struct Values.ScreenName
 /// with an id and one for the others, or for one page of a list.
 package actor XChecker: Checker {
     static let verdictFields: String = "protected,receives_your_dm,connection_status"
-    /// They cost nothing extra.
+    /// X does not charge extra for these fields.
     static let profileFields: String = "public_metrics,description,created_at"
 
     /// Whether results tell who follows the token's owner and whom the owner follows. A cluster must not learn that.
@@ -69,7 +69,7 @@ package actor XChecker: Checker {
             + users.map { $0.key(byID: byID).percentEncoded }.joined(separator: ",")
     }
 
-    /// The account whose token it has.
+    /// Looks up the account that the token belongs to.
     package func owner() async throws -> (id: AccountID, name: ScreenName) {
         struct Answer: Decodable { let data: Viewer? }
         let response: PlatformResponse = try await get("/2/users/me")
@@ -86,7 +86,8 @@ package actor XChecker: Checker {
         return (id, name)
     }
 
-    /// Asks X once. Unless it says no, the answer is yes: a conditional result is safe.
+    /// Whether the token's owner is verified; the answer is cached. In doubt it is `true`, which only makes results
+    /// conditional.
     func isViewerVerified() async throws -> Bool {
         struct Answer: Decodable { let data: Viewer? }
         if let isVerified { return isVerified }
@@ -94,11 +95,11 @@ package actor XChecker: Checker {
             "/2/users/me?user.fields=verified,verified_type,subscription_type")
         if response.status == 429 { _ = try pause(after: response) }
         guard response.status < 500 else { throw PlatformFailure.temporary("X answers \(response.status)") }
-        // An app's token may look accounts up, so the look-up would be paid for.
+        // Stop now: with an app's token, X would charge for look-ups that give no verdict.
         if response.status == 403, response.decoded(as: XProblem.self)?.isAboutAppToken == true {
             throw PlatformFailure.permanent(appTokenRefusal)
         }
-        // The look-up gets the same refusal, and explains it.
+        // The following look-up will be refused too, and reports the reason.
         guard response.status == 200 else { return true }
         let answer: Bool = response.decoded(as: Answer.self)?.data?.mayBeVerified ?? true
         isVerified = answer
@@ -113,7 +114,8 @@ package actor XChecker: Checker {
     private func read(_ job: ListJob, of user: UserReference, byID: Bool, say: @Sendable (CheckerLine) async -> Void)
         async throws
     {
-        let (name, direction) = (user.screenName, job.service.direction)
+        let name = user.screenName
+        let direction = job.service.direction
         let response = try await get(
             job.page.map { Self.target(of: $0, direction) }
                 ?? Self.target(of: [user], byID: byID) + "&user.fields=protected,\(Self.profileFields)")
@@ -184,9 +186,10 @@ package actor XChecker: Checker {
         switch response.status {
         case 401: return .permanent("X refuses the token in \(tokens.path): it has expired or was revoked; \(remedy)")
         case 403:
-            // Without a reason it may come from a gateway on the way, and says nothing about the token.
+            // A 403 without a reason may come from a proxy, so it says nothing about the token.
             guard let detail = (problem?.detail ?? problem?.title ?? problem?.type)?.prefix(200) else { return nil }
-            let (work, scope): (String, String) = (isForList ? "lists" : "look-ups", listScope ?? "users.read")
+            let work: String = isForList ? "lists" : "look-ups"
+            let scope: String = listScope ?? "users.read"
             return denial(
                 "X does not allow \(work) with this token (\(detail)), they need the scope \(scope); \(remedy)")
         default: return nil
@@ -210,10 +213,10 @@ package actor XChecker: Checker {
 }
 
 extension UserReference {
-    /// What a request asks for.
+    /// The id or the name by which the user is looked up.
     func key(byID: Bool) -> String { (byID ? knownID?.text : nil) ?? screenName }
 
-    /// Whether its id was not found, and may be one that a spreadsheet has rounded.
+    /// Whether to retry by name, because the id was not found and a spreadsheet may have rounded it.
     fileprivate func needsName(after line: CheckerLine) -> Bool {
         guard case .result(let result) = line, result.verdict == .nonexistent else { return false }
         return knownID?.mayBeRounded == true && Platform.x.validName(screenName) != nil

@@ -117,7 +117,7 @@ package struct XTokenFile: Sendable {
         guard stored == stale, let refreshToken = stored.refreshToken, let clientID = stored.clientID else {
             return stored
         }
-        // A full disk must show before the refresh token is used up.
+        // Write once before refreshing, to detect a full disk while the refresh token is still valid.
         try write(stored)
         var fresh = try await XToken.request(
             grant: [("grant_type", "refresh_token"), ("refresh_token", refreshToken)], clientID: clientID, at: api,

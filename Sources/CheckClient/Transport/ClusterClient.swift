@@ -24,7 +24,7 @@ public final class ClusterClient: Sendable {
     /// How each node is reached. Routes are only added, so an index stays valid.
     var routes: [NodeRoute] { known.withLock { $0 } }
     private let known: Mutex<[NodeRoute]>
-    /// What the connections to a further node are made with.
+    /// The HTTP configuration for nodes that are discovered later.
     private let configuration: HTTPClient.Configuration
     let proxies: ProxySettings
     private let trust: Trust
@@ -78,7 +78,7 @@ public final class ClusterClient: Sendable {
     }
 
     deinit {
-        // An HTTP client that is released while it runs stops a debug build. A second shutdown does nothing.
+        // A debug build traps if an HTTP client is released without a shutdown. A second shutdown does nothing.
         for route in routes { route.http.shutdown { _ in } }
     }
 
@@ -137,13 +137,14 @@ struct NodeRoute: Sendable {
         if let alias { configuration.dnsOverride = [alias.name: alias.host] }
         configuration.proxy = proxy?.configuration
         configuration.timeout.connect = .seconds(Int64(node.connectSeconds(by: proxy)))
-        (self.node, self.proxy) = (node, proxy)
+        self.node = node
+        self.proxy = proxy
         http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
 }
 
 extension NodeAddress {
-    /// The connect timeout, which includes the look-up of its name or its proxy's.
+    /// The connect timeout. It is longer if a host name or a proxy must be resolved.
     func connectSeconds(by proxy: ProxyServer?) -> Double {
         hostName == nil && proxy == nil ? Limits.connectSeconds : Limits.connectByNameSeconds
     }
@@ -176,7 +177,10 @@ public struct Credential: Hashable, Sendable {
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty,
             token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
-        else { throw .badInput("the token is not of the form ID.SECRET; take the file that the founding node wrote") }
+        else {
+            throw .badInput(
+                "the token is not of the form ID.SECRET; use the file operator.token that the founding node wrote")
+        }
         id = String(parts[0])
         secret = String(parts[1])
     }

@@ -151,7 +151,7 @@ package struct AttemptError: Error {
         if text.contains("failedToValidateHostname") { return "it is issued for another host" }
         if text.contains("Connection refused") { return "connection refused" }
         if text.contains("Network is unreachable") || text.contains("No route to host") {
-            return "no network leads there"
+            return "there is no route to the host"
         }
         if text.hasPrefix("DNS error") { return "the host's name cannot be looked up" }
         if error is DeadlineExceeded || text.contains("deadlineExceeded") || text.contains("Timeout") {

@@ -31,8 +31,8 @@ extension ClusterClient {
         return (reply.answer, reply.isCreated)
     }
 
-    /// The cluster as a node sees it that finds it healthy, or else one that reaches a majority. A node that is cut off
-    /// would call the others dead.
+    /// Gets the cluster's state. Prefers a node that reports it as healthy, and then one that reaches a majority,
+    /// because an isolated node would report all others as dead.
     package func view(digest: Bool = false) async throws(ClientError) -> Verbatim<Cluster> {
         let call: Call<Verbatim<Cluster>> = Call.cluster(digest: digest).verbatim
         var best: Verbatim<Cluster> = try await send(call)
@@ -47,7 +47,7 @@ extension ClusterClient {
         return best
     }
 
-    /// - Parameter place: the one node to try, once.
+    /// - Parameter place: if set, only the node with this index is tried, and only once.
     func exchange<Answer>(_ call: Call<Answer>, onlyAt place: Int? = nil) async throws(ClientError) -> Reply<Answer> {
         var call = call
         if call.takesIdempotencyKey, call.idempotencyKey == nil {
@@ -83,7 +83,8 @@ extension ClusterClient {
     }
 
     private func request<Answer>(_ call: Call<Answer>, at route: NodeRoute, body: [UInt8]?) -> HTTPClientRequest {
-        let (node, alias) = (route.node, route.alias)
+        let node = route.node
+        let alias = route.alias
         var request = HTTPClientRequest(url: (alias?.url ?? node.description) + call.target)
         request.method = HTTPMethod(rawValue: call.method.rawValue)
         request.headers.add(name: "accept", value: "application/json, application/problem+json")
@@ -262,7 +263,7 @@ extension ClusterClient {
     {
         let mark: String = UUID().uuidString
         let response = try await download(call, seconds: Limits.streamSeconds, endMark: mark) { $0 }
-        // A node of an earlier release knows no mark.
+        // A node of an earlier release sends no end mark.
         return WholeBody(
             body: response.body, mark: response.headers.contains(name: EndMark.field) ? Array(mark.utf8) : [],
             client: self)

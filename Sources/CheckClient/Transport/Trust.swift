@@ -3,14 +3,14 @@ import NIOSSL
 
 /// Which certificates a client accepts from a node.
 public enum Trust: Hashable, Sendable {
-    /// Those of the system's authorities, for the node's host. `SSL_CERT_FILE` names another file of authorities, and
-    /// `SSL_CERT_DIR` further folders.
+    /// Certificates for the node's host that the system's authorities have signed. `SSL_CERT_FILE` names another file
+    /// of authorities, and `SSL_CERT_DIR` further folders.
     case system
-    /// Those of the authority in this PEM file (the cluster's `certs/ca.pem`), for the node's host. If a node is addressed
-    /// by name, it may have a public certificate, so the system's authorities are accepted too.
+    /// Certificates signed by the authority in this PEM file (the cluster's `certs/ca.pem`), for the node's host. If a
+    /// node is addressed by name, it may have a public certificate, so the system's authorities are accepted too.
     case authority(file: String)
-    /// Only those of the cluster's authority in this PEM file, for any host. The client asks for the cluster's certificate
-    /// even where a node has a public one. Use it when the addresses come from somebody else.
+    /// Only certificates signed by the cluster's authority in this PEM file, for any host. The client asks for the
+    /// cluster's certificate even where a node has a public one. Use it when the addresses come from somebody else.
     case pinned(file: String)
 
     /// The TLS configuration for connections to `nodes`.
@@ -69,7 +69,8 @@ struct SystemAuthorities: Sendable {
         namedFolders = (environment["SSL_CERT_DIR"] ?? "").split(separator: ":").map(String.init)
     }
 
-    /// The PEM files in the named folders. The system's own folder has what its file has, so it is not read again.
+    /// The PEM files in the named folders. The system's own folder is skipped, because the system's bundle holds the
+    /// same certificates.
     var folderFiles: [String] {
         namedFolders.filter { $0 != Self.usualFolder }.flatMap { folder in
             ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).map { "\(folder)/\($0)" }
@@ -79,17 +80,18 @@ struct SystemAuthorities: Sendable {
     /// The named file, or else the system's. `nil` on a system without authorities, such as a minimal container.
     var file: String? { ([namedFile].compactMap(\.self) + Self.usualFiles).first(where: Self.isReadable) }
 
-    /// For hosts outside the cluster. The named authorities add to the system's, because they may be only the cluster's.
+    /// The TLS configuration for hosts outside the cluster. It always includes the system's authorities, because
+    /// `SSL_CERT_FILE` may hold only the cluster's.
     var configuration: TLSConfiguration {
         let files: [String] = [Self.usualFiles.first(where: Self.isReadable), namedFile].compactMap(\.self)
         var configuration: TLSConfiguration = .makeClientConfiguration()
-        // Only this setting takes a folder.
+        // `trustRoots` accepts a folder, and `additionalTrustRoots` does not.
         configuration.trustRoots = Self.isReadable(Self.usualFolder) ? .file(Self.usualFolder) : .certificates([])
         configuration.additionalTrustRoots = (files.filter(Self.holdsCertificates) + folderFiles).map { .file($0) }
         return configuration
     }
 
-    /// What to do about a certificate that none of them has signed.
+    /// Advice for the user when a certificate is signed by an unknown authority.
     var remedy: String {
         if let namedFile, !Self.holdsCertificates(namedFile) {
             return "SSL_CERT_FILE names \(namedFile), which cannot be read or holds no certificate; give it a PEM file"

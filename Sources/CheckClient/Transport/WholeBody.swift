@@ -1,7 +1,7 @@
 import AsyncHTTPClient
 import NIOCore
 
-/// The pieces of a streamed answer without the mark at its end. It throws if the mark is not there.
+/// A streamed response body without its end mark. Throws if the mark is missing, because the stream was then truncated.
 struct WholeBody: AsyncSequence, Sendable {
     let body: HTTPClientResponse.Body
     let mark: [UInt8]

@@ -16,7 +16,7 @@ package final class PrivateWorker: Sendable {
     private static let longestPause: Duration = .seconds(15)
     /// A node of an earlier release has no such work, and is asked again after this time.
     private static let oldNodePause: Duration = .seconds(60)
-    /// A third of a lease's time.
+    /// The interval at which a lease on a group is renewed: a third of its duration.
     private static let renewal: Duration = .seconds(20)
     private static let reportAttempts: Int = 5
     /// A group whose reading fails so often is left to the next recheck.
@@ -57,7 +57,7 @@ package final class PrivateWorker: Sendable {
         }
     }
 
-    /// - Parameter isFirst: only one loop asks as often as the node allows while there is no work.
+    /// - Parameter isFirst: while there is no work, only the first loop polls as often as the node allows.
     private func loop(isFirst: Bool) async {
         var pause: Duration = .zero
         repeat {
@@ -77,7 +77,7 @@ package final class PrivateWorker: Sendable {
                     pause = failure == nil ? .zero : longer
                 }
             } catch {
-                // Before its registration, the client is not known. The volunteer beside it reports what is wrong.
+                // The client may not be registered yet. The ordinary volunteer reports any lasting error.
                 pause =
                     error.isTransient || error.kind == .unauthenticated ? min(longer, .seconds(5)) : Self.oldNodePause
             }
@@ -202,7 +202,7 @@ package final class PrivateWorker: Sendable {
 }
 
 extension GroupProgress {
-    /// Why it is cut short; `nil` if it is not.
+    /// Why the reading of the group is incomplete; `nil` if it is complete.
     fileprivate var shortfall: String? {
         if case .refused(let reason) = ending { return reason }
         return isCutShort ? "Bluesky gave \(members + hidden) of about \(group.size ?? 0) members" : nil

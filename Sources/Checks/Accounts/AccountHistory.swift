@@ -5,13 +5,14 @@ package struct PastCheck: Hashable, Sendable, PackedRecord {
     package var at: Timestamp
     package var question: Question
     package var verdict: Verdict
-    /// The name under which it found the account.
+    /// The name under which the check found the account.
     package var name: ScreenName?
-    /// Whether it has a list that shows who has left.
+    /// Whether the check read a complete list, so that a missing entry means an unfollow.
     package var isWholeList: Bool
-    /// Whether it found the account gone or opted out.
+    /// Whether the check found the account gone or opted out.
     package var isAbsent: Bool
-    /// Whether it found nobody under the user's name before any check found the account. That says nothing about the account.
+    /// Whether the check found the name unused, before any check had found the account. Such a result describes only
+    /// the name.
     package var isAboutName: Bool = false
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -22,10 +23,10 @@ package struct PastCheck: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Another account in the lists of one user, with the periods in which they had it.
+/// An account in a user's follower or following list, with the periods in which it was listed.
 package struct ListedPeriods: Hashable, Sendable, PackedRecord {
     package var other: Mention
-    /// A start, its end, the next start, and so on. An open period has no end.
+    /// Alternating start and end times. The last period has no end if the account is still listed.
     package var times: [Timestamp]
 
     package func contains(_ time: Timestamp) -> Bool { !times.count { $0 <= time }.isMultiple(of: 2) }
@@ -35,13 +36,13 @@ package struct ListedPeriods: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Which changes of a dataset are wanted.
+/// The period that `dataset changes` reports on.
 package enum ChangePeriod: Sendable {
     case since(Timestamp)
-    /// Those after the answer that one check of the dataset has got for an account, up to the answer of the next.
+    /// From the answer that one check of the dataset got for an account, to the answer that the next check got.
     case between(DatasetCheck, DatasetCheck)
 
-    /// Only checks since then can have found one.
+    /// The earliest time at which a check can have found a change of this period.
     package var start: Timestamp {
         switch self {
         case .since(let time): time
@@ -53,9 +54,9 @@ package enum ChangePeriod: Sendable {
     package var lastStart: Timestamp { if case .between(_, let last) = self { last.startedAt } else { start } }
 }
 
-/// The one history of an account: the checks of all its users, in the order of time (I12).
+/// The history of an account: the checks of all users that have its id, in order of time.
 ///
-/// Each user's shard owns that user's checks, and nobody keeps a copy. A reader fetches them all and merges them here.
+/// Each user's checks are stored only in its own shard. A reader fetches them all and merges them here.
 package struct AccountHistory: Sendable {
     package struct Change: Hashable, Sendable {
         package let at: Timestamp
@@ -66,18 +67,19 @@ package struct AccountHistory: Sendable {
     /// An account has entered or left a list between two readings.
     package typealias ListChange = (period: ClosedRange<Timestamp>, isListed: Bool)
 
-    /// `user` is the place of the check's user among those that were given.
+    /// `user` is an index into the users that were passed to the initializer.
     private let checks: [(user: Int, check: PastCheck)]
-    /// The checks that have shown whether the account was there.
+    /// The checks that show whether the account existed and was visible.
     private let presence: [PastCheck]
 
-    /// - Parameter checksOfUsers: first those of the row's own user. Only its name is the row's.
+    /// - Parameter checksOfUsers: the checks of the row's own user, followed by those of its aliases.
     package init(_ checksOfUsers: [[PastCheck]]) {
         let all: [(user: Int, check: PastCheck)] = checksOfUsers.enumerated()
             .flatMap { user, checks in checks.map { (user, $0) } }
             .enumerated().sorted { ($0.element.1.at, $0.offset) < ($1.element.1.at, $1.offset) }.map(\.element)
         checks = all.filter { $0.user == 0 || !$0.check.isAboutName }
-        // An account that is first found under a name which nobody had may have been deactivated until then.
+        // Keep the "name unused" results of the user that first found the account: it may have been deactivated until
+        // then.
         let finder: Int? = all.first { !$0.check.isAboutName }?.user
         presence = all.filter { $0.check.verdict != .unknown && ($0.user == finder || !$0.check.isAboutName) }
             .map(\.check)
@@ -95,7 +97,8 @@ package struct AccountHistory: Sendable {
 
     // MARK: Rows
 
-    /// Gives an answer for an earlier time what all users had found by then. A user knows only the present state of its aliases.
+    /// Rebuilds an answer for a past time from the checks of all aliases. A shard cannot, because it knows only their
+    /// current state.
     package func setPastState(of answer: inout AccountAnswer, asking questions: [Question]) {
         if let (_, last) = checks.last(where: { $0.check.name != nil }) {
             answer.mention.name = last.name
@@ -116,7 +119,7 @@ package struct AccountHistory: Sendable {
         state.fill(&answer)
     }
 
-    /// Gives an answer the last change of its verdict that any user has seen.
+    /// Sets the answer's previous verdict and time of change from the checks of all aliases.
     package func setLastChange(of answer: inout AccountAnswer) {
         let verdicts: [PastCheck] = verdicts
         guard !verdicts.isEmpty else { return }
@@ -128,7 +131,8 @@ package struct AccountHistory: Sendable {
 
     // MARK: Changes
 
-    /// The times of the checks whose changes belong to a period. For several questions, it goes by the last answer to any.
+    /// The range of check times whose changes belong to a period. With several questions, the latest answer sets each
+    /// bound.
     package func times(in period: ChangePeriod, for questions: [Question], on platform: Platform) -> Range<Timestamp> {
         let endless = Timestamp(milliseconds: .max)
         guard case .between(let previous, let last) = period else { return period.start..<endless }
@@ -160,15 +164,16 @@ package struct AccountHistory: Sendable {
 
     // MARK: Lists
 
-    /// The lists for a question that can show a change since a time: those since then, and back to the last whole one before.
+    /// The list readings that are needed to find changes since a time: all later ones, and back to the last complete
+    /// earlier one.
     package func lists(for question: Question, since: Timestamp) -> [(user: Int, check: PastCheck)] {
         let all: [(user: Int, check: PastCheck)] = checks.filter { $1.question == question && $1.verdict == .listed }
         let start: Int = all.lastIndex { $1.at < since && $1.isWholeList } ?? 0
         return all.count - start < 2 || all.last?.check.at ?? since < since ? [] : Array(all[start...])
     }
 
-    /// Whether the account has entered a list between two readings only because it is back, or has left it because it is gone or has
-    /// opted out. The check that is nearest to a reading says whether it was there.
+    /// Whether this account's own absence explains why it left or re-entered somebody's list. If it was gone or had
+    /// opted out, that is no follow or unfollow. The check nearest in time to the list's reading decides.
     package func explains(_ change: ListChange) -> Bool {
         let start: Timestamp = change.period.lowerBound
         let end: Timestamp = change.period.upperBound
@@ -180,10 +185,10 @@ package struct AccountHistory: Sendable {
             || change.isListed && candidates.contains { $0.at > start && $0.isAbsent }
     }
 
-    /// Between which lists another account has come into the lists or has left them. A short list shows nobody leaving, and the first list
-    /// shows no change.
+    /// Finds between which readings an account entered or left a list. The first reading shows no change, and an
+    /// incomplete one shows no departure.
     ///
-    /// - Parameter periods: for each user that has listed it.
+    /// - Parameter periods: when the account was listed, for each alias of the list's owner.
     package static func changes(
         of periods: [(user: Int, periods: ListedPeriods)], in lists: [(user: Int, check: PastCheck)]
     )

@@ -68,14 +68,14 @@ struct AliasState: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Events between shards about who is who. The Architecture page has the whole exchange.
+/// Events by which shards tell each other which users have which names and ids. See Accounts on the Architecture page.
 package enum AccountEvent: Hashable, Sendable, Coded {
-    /// For the shard of a name, or of `id:ID`: users of the sender that answer to it.
+    /// Tells the shard of a name or of `id:ID` which users of the sending shard have that name or id.
     case pointers([Pointer])
-    /// The answer to a pointer for an id that other users have too.
+    /// The reply to a pointer, if other users have the same id: it names those aliases.
     case aliasLinks([AliasLink])
     case aliasStates([AliasMessage])
-    /// `users` of the receiver have had the id, and must be looked at.
+    /// An account was deleted. `users` are the receiver's users that have had its id, and may have to be erased.
     case deleted(AccountDeletion, users: [Int64])
 
     package struct Pointer: Hashable, Sendable, PackedRecord {
@@ -102,7 +102,7 @@ package enum AccountEvent: Hashable, Sendable, Coded {
     package struct AliasMessage: Hashable, Sendable, PackedRecord {
         var from: Int64
         var to: Int64
-        /// `nil`: the sender is deleted, or has lost the id.
+        /// `nil` if the sending user was deleted, or no longer has the id.
         var state: AliasState?
 
         package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -110,7 +110,7 @@ package enum AccountEvent: Hashable, Sendable, Coded {
         }
     }
 
-    /// The approximate number of rows that the event touches. States count for their size.
+    /// The approximate number of rows that the event touches. An alias state counts as five rows, because it is large.
     var rows: Int {
         switch self {
         case .pointers(let pointers): pointers.count
@@ -120,7 +120,7 @@ package enum AccountEvent: Hashable, Sendable, Coded {
         }
     }
 
-    /// Whether it has names as text, or makes the receiver erase some.
+    /// Whether the event contains account names as text, or makes the receiver erase names.
     var concernsOtherUsers: Bool {
         switch self {
         case .pointers, .aliasLinks: false
@@ -149,13 +149,13 @@ package enum AccountEvent: Hashable, Sendable, Coded {
     }
 }
 
-/// A step of finding out which account a name means.
+/// One step of resolving a name to an account.
 package enum AccountQuery: Hashable, Sendable, Coded {
-    /// For the name's shard: the user with this key, and the pointers to others that may answer to it.
+    /// Asks the name's shard for the user with this key, and for pointers to other users that may have the name.
     case named(ScreenName)
-    /// The user at the end of a pointer, if it has had the name or has the id.
+    /// Asks for the user that a pointer refers to, if that user really has had the name or has the id.
     case pointedAt(uid: Int64, for: ScreenName)
-    /// For every shard: the account that its lists last showed under the name.
+    /// Asks every shard which account its follower and following lists last showed under the name.
     case listed(ScreenName)
 
     private enum Tag: UInt8, CaseTag { case named = 1, pointedAt = 2, listed = 3 }
@@ -182,7 +182,7 @@ package struct AccountMatches: Hashable, Sendable, PackedRecord {
     package var mention: Mention?
     /// The key of the user that was found, and those of its aliases.
     package var keys: [ScreenName] = []
-    /// Those of them that have a list, with a current one first.
+    /// The keys of those users that have a list. One with a current list comes first.
     package var listOwners: [ScreenName] = []
     package var pointers: [UserAddress] = []
     /// Whether the cluster has lists.

@@ -1,6 +1,6 @@
-/// Answers the steps of finding out which account a name means.
+/// Answers the queries that resolve a name to an account.
 struct AccountReader: ShardPart {
-    /// The newest places in lists that are searched for the id of a name.
+    /// How many of a name's newest occurrences in lists are searched for its id.
     private static let searchedPlaces: Int = 250
 
     let stores: Stores
@@ -21,7 +21,7 @@ struct AccountReader: ShardPart {
                 try name.id.map({ $0 == user.account }) ?? currentName.allNames(of: user).contains(name)
             else { break }
             try describe(user, in: &matches)
-        case .listed(let name): matches.mention = try bearer(of: name)
+        case .listed(let name): matches.mention = try lastListedAccount(of: name)
         }
         return matches
     }
@@ -41,8 +41,8 @@ struct AccountReader: ShardPart {
         matches.listOwners = (hasLists ? own : []) + others.map(\.key)
     }
 
-    /// The account with an id that a counting list last showed under the name.
-    private func bearer(of name: ScreenName) throws -> Mention? {
+    /// The account that a valid list last showed under the name, if the entry has an id.
+    private func lastListedAccount(of name: ScreenName) throws -> Mention? {
         let key: NameKey = graph.key(name)
         var best: Mention?
         var end: KeyPlace = .last

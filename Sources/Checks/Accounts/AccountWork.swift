@@ -1,12 +1,12 @@
 import HashRing
 
-/// Keeps users and accounts together (I12): it stores the ids that checks find, takes them back after a revert, and lets
-/// the users with one id know of each other.
+/// Ensures that an account is identified by its id: it stores the ids that checks find, takes them back after a revert,
+/// and lets the users with one id know of each other.
 ///
 /// Users are never merged, because one false id would then join two people for good.
 final class AccountWork: ShardPart {
     let stores: Stores
-    /// The ids of the users below it are announced.
+    /// A cursor: users with a lower uid have had their account id sent to that id's shard.
     private var announced: Int64
     private var savedAnnounced: Int64
 
@@ -65,7 +65,7 @@ final class AccountWork: ShardPart {
         }
     }
 
-    /// A name that was blocked without a known owner means the first account that is found under it.
+    /// If a name was blocked before its owner was known, erases and blocks the first account that is found under it.
     private func eraseIfBlocked(_ uid: Int64, foundAs name: ScreenName) throws {
         guard context.hasJobs, try graph.isBlocked(UserReference(screenName: name)),
             try !graph.deleted.sparesIDs(graph.key(name)), let user = try live(uid), let key = user.name,
@@ -81,7 +81,7 @@ final class AccountWork: ShardPart {
     }
 
     /// Tells the shard of the user's id where the user is. A user that turns out to be a deleted account is erased,
-    /// unless an operator has added it since (I5).
+    /// unless an operator has added it since.
     private func announce(_ user: UserRow) throws {
         guard let id = user.account, let name = user.name else { return }
         if !graph.deleted.isEmpty, case let entry = try graph.deleted.entry(graph.key(id)) {
@@ -156,7 +156,7 @@ final class AccountWork: ShardPart {
         case .id:
             let entry: DeletedNames.Entry = try graph.deleted.entry(pointer.key)
             guard !entry.state.isDeleted else {
-                // The deletion has crossed the pointer.
+                // The account was deleted while the pointer was in flight.
                 let deletion = AccountDeletion(account: entry.state, names: [], isBlocked: entry.isBlocked)
                 return identities.send(deletion, concerning: user)
             }
@@ -167,7 +167,7 @@ final class AccountWork: ShardPart {
         }
     }
 
-    /// Keeps the state of an alias, and answers the first with the user's own.
+    /// Stores the state of an alias. If the alias is new, replies with the user's own state.
     private func take(_ message: AccountEvent.AliasMessage, from alias: UserAddress) throws {
         let user: UserRow? = try live(message.to)
         let known: [UserAddress] = try user.map(identities.aliases)?.map(\.address) ?? []

@@ -27,14 +27,17 @@ struct CurrentName: ShardPart {
 
     /// The account under the last name that is known, also from the user's aliases.
     ///
-    /// - Parameter time: when it was last seen, for a user that nothing says is renamed. That saves reading its checks.
+    /// - Parameter time: when the user was last seen. If it was never renamed, this saves reading its checks.
     func mention(of user: UserRow, asOf: Timestamp? = nil, orSeenAt time: Timestamp? = nil) throws -> Mention {
         var mention: Mention = Mention(name: user.ownName, account: user.account)
         if let time, asOf == nil, !mayHaveNewName(user) {
             mention.at = time
             return mention
         }
-        if let (name, at) = try lastName(of: user, asOf: asOf) { (mention.name, mention.at) = (name, at) }
+        if let (name, at) = try lastName(of: user, asOf: asOf) {
+            mention.name = name
+            mention.at = at
+        }
         for (_, state) in try identities.aliases(of: user)
         where state.mention.at > mention.at && asOf.map({ state.mention.at <= $0 }) ?? true {
             mention = state.mention
@@ -59,7 +62,7 @@ struct CurrentName: ShardPart {
         try user.name?.isID == true ? newName(of: user) : user.name
     }
 
-    /// Whether another account has been found under the name that is the key of this user of `shard`.
+    /// Whether the user's name now belongs to a different account. `shard` is the user's shard.
     func isNameTaken(from user: UserRow, in shard: ShardID) throws -> Bool {
         guard let name = user.name, identities.isInUse else { return false }
         let own: [UserAddress] =
@@ -67,7 +70,7 @@ struct CurrentName: ShardPart {
         return try identities.pointers(from: name).contains { !own.contains($0) }
     }
 
-    /// Whether listings have the account under this name already, because of another user.
+    /// Whether an alias already shows the account under this name, so that listings must skip this user.
     func isListedByAlias(_ user: UserRow, as name: ScreenName) throws -> Bool {
         try identities.aliases(of: user).contains { _, state in
             state.key == name || state.key.isID && user.name.map { state.key < $0 } == true

@@ -8,7 +8,7 @@ struct FoundIdentities: ShardPart {
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
-    /// Takes a new verdict. It is the newest, so no other has to be read.
+    /// Applies the id and name of a new verdict. It is the newest one, so earlier verdicts need not be read.
     func take(_ observed: NameObservation, of user: UserRow) throws {
         guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
@@ -22,7 +22,7 @@ struct FoundIdentities: ShardPart {
                 of: user, hasName: isSilent || user.account == nil || user.name(for: observed.name) == user.ownName)
             user = try users.find(uid: user.uid) ?? user
         }
-        // Nothing says that a row without an id has meant an account that was never seen under the row's name.
+        // This account was never seen under the user's name. Rows that have only that name may mean somebody else.
         if datasets.isInUse, observed.isMissing || observed.name?.other != nil, user.account != nil,
             !user.marks.contains(.foundID), try !nameObservations.hadOwnName(user, before: observed.lease)
         {
@@ -56,7 +56,7 @@ struct FoundIdentities: ShardPart {
         }
         user.past.withdrawnID = id
         try users.saveNameAndPast(of: &user)
-        // The other clients have looked up the name.
+        // Only leases that looked up by id are affected by a wrong id.
         let byID: [Int64] = try tasks.chain(from: user.last).flatMap { try leases.leases(covering: $0.key) }
             .filter(\.isByID).map(\.number)
         guard let first = byID.min() else { return try stores.setAccount(nil, of: &user) }
@@ -79,8 +79,8 @@ struct FoundIdentities: ShardPart {
             .map(\.leaseNumber).max() ?? 0
     }
 
-    /// Takes back an id that only reverted checks have found. Later leases have shown it, so their clients may have looked
-    /// up another account. Their results stop counting, and the user is checked again.
+    /// Takes back an id that only reverted checks have found. Later leases contained that id, so their clients may have
+    /// looked up another account. Their results stop counting, and the user is checked again.
     private func withdrawID(of user: inout UserRow, shownAfter finder: Int64) throws {
         let earlier: Range<Int64> = user.past.doubtedLeases
         let first: Int64 = earlier.isEmpty ? finder + 1 : earlier.lowerBound
@@ -89,7 +89,7 @@ struct FoundIdentities: ShardPart {
         try users.saveNameAndPast(of: &user)
         let former: ScreenName? = user.name?.isID == true ? user.past.formerName : nil
         if let holder = try former.flatMap({ try users.find($0) }) {
-            // The name has a user of its own by now, which takes the rows. This one stays as the account with the id.
+            // Another user has the name by now, and gets the rows. This user keeps the id.
             try marking.passRows(of: user, to: holder)
             user.past.formerName = nil
             try users.saveNameAndPast(of: &user)

@@ -2,11 +2,11 @@ import Coding
 import HashRing
 import ShardStore
 
-/// The pointers and aliases that a shard stores, and what the current log entry has changed about who its users are.
+/// Stores a shard's pointers and aliases, and collects the changes of names and ids during a log entry.
 ///
-/// The other parts only take notes here. ``AccountWork`` acts on them at the end of the entry.
+/// ``AccountWork`` processes those changes at the end of the entry.
 final class Identities {
-    /// What an entry has noted.
+    /// The changes that the current log entry has made.
     struct Notes {
         var nameObservations: [(uid: Int64, observed: NameObservation)] = []
         /// Users whose observations were reverted or restored.
@@ -45,7 +45,8 @@ final class Identities {
         ) STRICT, WITHOUT ROWID;
         """
 
-    /// Whether any user was ever renamed, had aliases or lost its id. Until then, a usual result needs no note.
+    /// Whether any user was ever renamed, had aliases or lost its id. Until then, ordinary results skip this
+    /// bookkeeping.
     private(set) var isInUse: Bool
     private var notes: Notes = Notes()
     private var outgoing: [ShardID: Outgoing] = [:]

@@ -1,4 +1,5 @@
-/// What the observations of one verdict say about who their user is. An id or a name counts only if all of them have it.
+/// The id and name that the observations behind one verdict have found. Each counts only if all observations agree on
+/// it.
 struct NameObservation {
     let account: AccountID?
     let name: FoundName?
@@ -7,7 +8,8 @@ struct NameObservation {
     let lease: Int64
 
     init(_ agreeing: [ObservationRow], lease: Int64) {
-        let (account, name) = (agreeing.last?.account, agreeing.last?.foundName)
+        let account = agreeing.last?.account
+        let name = agreeing.last?.foundName
         self.account = agreeing.allSatisfy { $0.account == account } ? account : nil
         self.name = agreeing.allSatisfy { $0.foundName == name } ? name : nil
         isMissing = agreeing.last?.verdict == .nonexistent
@@ -16,19 +18,20 @@ struct NameObservation {
 }
 
 extension UserRow {
-    /// Whether an observation may say which account this is.
-    fileprivate func trusts(_ said: Observation) -> Bool {
-        !said.isReverted && !past.doubtedLeases.contains(said.leaseNumber)
+    /// Whether the id and name in an observation count: it is not reverted, and was not looked up by a withdrawn id.
+    fileprivate func trusts(_ observation: Observation) -> Bool {
+        !observation.isReverted && !past.doubtedLeases.contains(observation.leaseNumber)
     }
 
     func name(for found: FoundName?) -> ScreenName? { found.flatMap { $0.other ?? ownName } }
 }
 
-/// Derives a user's id from its observations, as verdicts are derived. So a revert takes them back.
+/// Derives a user's id and name from its observations, so that a revert takes them back like a verdict.
 struct NameObservationReader: ShardPart {
     let stores: Stores
 
-    /// The newest verdict of any service for which `find` has a result. Each service is read back to its first.
+    /// The newest verdict of any service for which `find` returns a value. Each service is read backward until one
+    /// matches.
     func newest<Found>(
         of user: UserRow, counting counts: (Observation) -> Bool, _ find: (NameObservation) -> Found?
     ) throws -> (found: Found, at: Timestamp)? {
@@ -51,14 +54,14 @@ struct NameObservationReader: ShardPart {
 
     // MARK: The id
 
-    /// The id that the checks which count have found.
+    /// The newest id that a valid check has found.
     func foundID(of user: UserRow) throws -> AccountID? {
         try newest(of: user, counting: user.trusts, \.account)?.found
     }
 
-    /// Whether a check that counts has found this id, or was given it and found the user's own name.
+    /// Whether a valid check has found this id, or has looked the id up and found the user's own name.
     ///
-    /// - Parameter lease: the number of the lease after which leases have shown the id.
+    /// - Parameter lease: leases with a higher number contained the id.
     func isConfirmed(_ id: AccountID, of user: UserRow, shownAfter lease: Int64) throws -> Bool {
         try newest(of: user, counting: user.trusts) {
             $0.account == id || $0.account == nil && $0.name == .own && $0.lease > lease ? true : nil

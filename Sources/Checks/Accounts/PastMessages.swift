@@ -1,9 +1,9 @@
 import Coding
 
-/// A question about the users of one shard, for a node that puts accounts together. It needs state version 8.
+/// A query about the history of one shard's users. The node merges the answers by account. It needs state version 8.
 package enum PastQuery: Hashable, Sendable, Coded {
-    /// For the shard of these names and ids: the users that may answer to each. A user under the name itself is among them only
-    /// if there are others, or if a row of the dataset has kept it.
+    /// Asks the shard of these names and ids for the users that may have each. The user stored under the name itself is
+    /// included only if there are others, or if the dataset `keptIn` has a row for it.
     case users([ScreenName], keptIn: DatasetID?)
     case states(uids: [Int64], asOf: Timestamp?)
     /// The users' checks since a time, and enough earlier ones to show a change. The answer may end after some of the users.
@@ -15,7 +15,7 @@ package enum PastQuery: Hashable, Sendable, Coded {
 
     private enum Tag: UInt8, CaseTag { case users = 1, states = 2, checks = 3, periods = 4, movedRows = 5 }
 
-    /// Pointers are in no hurry, so a call to one shard waits for those that are on their way.
+    /// Pointers are delivered lazily, so a query for users first waits for those in flight.
     var needs: Needs {
         switch self {
         case .users: Needs(version: StateVersion.jobs, pendingEvents: true)
@@ -96,7 +96,7 @@ package struct UserState: Hashable, Sendable, PackedRecord {
     package var checkedAt: Timestamp?
     /// Whether that check found the account gone or opted out.
     package var isAbsent: Bool
-    /// Whether the account still had that name at its last check, also by its aliases' checks.
+    /// Whether the account still had that name at the last check of the user or of an alias.
     package var hasName: Bool
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

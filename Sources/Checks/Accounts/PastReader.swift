@@ -24,7 +24,8 @@ struct PastReader: ShardPart {
             }
         case .movedRows(let id, let first):
             let (rows, next) = try datasets.tables.rows(of: id, from: first)
-            (result.movedRows, result.next) = (try rows.compactMap(moved), next)
+            result.movedRows = try rows.compactMap(moved)
+            result.next = next
         }
         return result
     }
@@ -45,7 +46,7 @@ struct PastReader: ShardPart {
         guard let name = row.writtenName, row.binding == .bound, let key = row.user?.screenName,
             let user = try users.find(key),
             try !needs.isLost(RowUser(user: row.user, writtenName: name), at: user),
-            // A row with only the name is known to mean the user if that was seen under it.
+            // A row that has only a name is known to mean this user only if a check has seen the user under that name.
             try row.user?.accountID == nil || currentName.allNames(of: user).contains(name)
         else { return nil }
         return MovedRow(writtenName: name, uid: user.uid)
@@ -56,7 +57,8 @@ struct PastReader: ShardPart {
         let last: Observation? = try answers.lastOwnCheck(of: user, asOf: asOf)
         var mention = Mention(name: nil, account: user.account)
         if let (name, at) = try currentName.lastName(of: user, asOf: asOf) {
-            (mention.name, mention.at) = (name, at)
+            mention.name = name
+            mention.at = at
         }
         if let asOf, try answers.isUnidentified(user, at: asOf) { mention.account = nil }
         let isAbsent: Bool = last.map { QuestionAnswer(presenceIn: $0).isAbsent } ?? false
@@ -94,7 +96,7 @@ struct PastReader: ShardPart {
             return found.reversed()
         }
         if user.marks.contains(.foundID) {
-            // Up to an earlier time, no check may have found the account yet.
+            // With `asOf`, it is possible that no check had found the account yet.
             let first: Timestamp? = all.filter { $0.verdict != .nonexistent }.map(\.at).min()
             for index in all.indices where first.map({ all[index].at < $0 }) ?? true { all[index].isAboutName = true }
         }
@@ -104,13 +106,15 @@ struct PastReader: ShardPart {
     private func periods(of uid: Int64, _ question: Question, from first: Int, where isWanted: ([Timestamp]) -> Bool)
         throws -> ([ListedPeriods], next: Int?)
     {
-        // At time 0 no alias has replaced a list, so the history is the user's own.
+        // Asking as of time 0 gives the user's own lists, because no alias had a newer list then.
         guard let user = try users.find(uid: uid), let key = user.name,
             let service = needs.service(for: question, about: user), graph.listServices.contains(service.name),
             let owner = try graph.lists.owner(graph.ownerID(uid, service.name)),
             let history = try ListHistory(owner, in: lists, asOf: Timestamp(milliseconds: 0))
         else { return ([], nil) }
-        var (found, next, read): ([ListedPeriods], Int, Int) = ([], first, 0)
+        var found: [ListedPeriods] = []
+        var next: Int = first
+        var read: Int = 0
         while let chunk = try graph.relations.chunk(of: owner, from: next) {
             guard read < Limits.relationsPerScan else { return (found, next) }
             for other in try chunk.entries.flatMap({ try history.accounts(in: $0, of: graph) }) {
@@ -120,7 +124,8 @@ struct PastReader: ShardPart {
                 let mention = Mention(name: try history.name(of: other)?.name, account: other.account)
                 found.append(ListedPeriods(other: mention, times: times))
             }
-            (next, read) = (chunk.number + 1, read + chunk.entries.count)
+            next = chunk.number + 1
+            read = read + chunk.entries.count
         }
         return (found, nil)
     }

@@ -9,7 +9,7 @@ struct UserKeys: ShardPart {
     func user(forRow named: UserReference) throws -> UserReference {
         guard let (id, holder) = try conflict(of: named) else { return named }
         guard let holder else {
-            // The name may be blocked as that of another account.
+            // The name may be blocked because of an earlier owner. This account is then stored under its id.
             let isSpared: Bool =
                 try context.hasJobs && graph.isBlocked(UserReference(screenName: named.screenName))
                 && graph.deleted.sparesIDs(graph.key(named.screenName))
@@ -21,7 +21,8 @@ struct UserKeys: ShardPart {
         return holder.account == nil || isFree ? named : own
     }
 
-    /// The user that an entry of a list stands for. A list takes no name away from a user.
+    /// The user that an entry of a list stands for. If another account holds the name, the entry is stored under its
+    /// id.
     func user(forListed listed: UserReference) throws -> UserReference {
         guard let (id, holder) = try conflict(of: listed) else { return listed }
         let isOthers: Bool =
@@ -37,8 +38,8 @@ struct UserKeys: ShardPart {
         return holder?.account?.isSameAccount(as: id) == true ? nil : (id, holder)
     }
 
-    /// If the name is known only as a user's former one, that user takes its id as its key. The name can then be looked
-    /// up again, and the user's rows in datasets stay with it. An account that is gone has given up its name too.
+    /// Frees a name whose user was renamed or is gone, so that it can be looked up again. The user gets `id:ID` as its
+    /// key, and keeps its rows in datasets.
     ///
     /// - Returns: whether the name was freed.
     func freeFormerName(for named: UserReference) throws -> Bool {
@@ -50,7 +51,7 @@ struct UserKeys: ShardPart {
         return true
     }
 
-    /// Makes a user with an id give up its name as its key.
+    /// Changes a user's key from its name to `id:ID`.
     func free(_ user: inout UserRow) throws {
         guard let name = user.name, let id = user.account else { return }
         try identities.beginUse()

@@ -27,7 +27,7 @@ struct BucketChoice: ShardPart {
         -> Bucket?
     {
         // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
-        // gets the bucket that an accomplice has made small (N12).
+        // gets the bucket that an accomplice has made small.
         let preferredSize = context.hasVersion3 ? Int.max : allowance
         let hasNoExclusions =
             try context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil

@@ -2,7 +2,8 @@ import Coding
 import HashRing
 import ShardStore
 
-/// The clients whose home is this shard: identity, slots and behaviour. Its rows alone are enough to check I4.
+/// The clients whose home is this shard: identity, slots and behaviour. Its rows alone are enough to check that
+/// `assigned = done + released + held`.
 final class ClientStore {
     let context: ShardContext
     let channels: Channels

@@ -151,7 +151,7 @@ extension ClientStore {
 
 /// Unregistration has three steps. The client becomes *ending* and gets no new slots. Each open slot is closed after
 /// its lease's shard has committed a cancellation. Then the client is unregistered. So a report is either accepted
-/// before the cancellation or refused after it (I3).
+/// before the cancellation or refused after it.
 extension ClientStore {
     /// Starts to end the registration `generation`. Refused if the client has registered again since, for example after
     /// a timeout.

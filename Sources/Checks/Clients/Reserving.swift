@@ -157,7 +157,7 @@ extension ClientStore {
     }
 }
 
-/// Chooses the lane while both have work: three of four successive grants are urgent, starting with the first (N5).
+/// Chooses the lane while both have work: three of four successive grants are urgent, starting with the first.
 struct LaneTurn: Hashable {
     /// Grants since both lanes began to wait, modulo ``period``.
     private(set) var turn = 0

@@ -39,7 +39,7 @@ package indirect enum Command: Hashable, Sendable {
     // The whole shard
     /// Adopts the registry's services and settings. An older version is ignored.
     case configure(DomainConfiguration)
-    /// Writes a digest of all tables into the outcome (I8). It is empty if the digest is ``ShardMachine/dueDigest``.
+    /// Writes a digest of all tables into the outcome. It is empty if the digest is ``ShardMachine/dueDigest``.
     case digest
     /// One bounded step (at most ``Limits/rowsPerEntry`` rows) of the oldest durable job of this shard.
     case jobStep
@@ -94,14 +94,14 @@ package indirect enum Command: Hashable, Sendable {
     case recheck([ScreenName], Marking)
     /// A durable job: rechecks every user whose current verdict is older.
     case recheckOlder(than: Timestamp, Marking)
-    /// One of the two jobs above, whose progress ``Query/job(_:)`` tells. Without a time it marks.
+    /// Like `markUnmarked`, or with a time like `recheckOlder`, but ``Query/job(_:)`` reports its progress.
     case reportedJob(JobID, Marking, olderThan: Timestamp?)
     case deleteUser(ScreenName)
     case graph(GraphCommand)
     case dataset(DatasetCommand)
-    /// Deletes a user, or a name that is none, as the account with this id.
+    /// Deletes the account with this id, under a name that need not have a user.
     case deleteAccount(ScreenName, AccountID)
-    /// Takes the deletion of an account without waiting for its event.
+    /// Applies the deletion of an account now, without waiting for the event from its shard.
     case adoptDeletion(AccountDeletion)
     /// Grants a bucket under `lease`, idempotent by the id; refuses ids that were fenced, cancelled or answered `none`.
     case grant(GrantOrder)

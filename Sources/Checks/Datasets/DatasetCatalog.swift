@@ -16,7 +16,7 @@ final class DatasetCatalog {
     let notes: NotesTable
     private let context: ShardContext
     private let sql: StatementCache
-    /// When the upload that has been silent longest is abandoned.
+    /// The time at which the next inactive upload expires.
     private(set) var nextExpiry: Timestamp?
 
     init(_ context: ShardContext, _ sql: StatementCache) throws {
@@ -31,7 +31,7 @@ final class DatasetCatalog {
         guard replacing || !isTaken else { throw CheckRefusal.datasetExists }
         let entries: Int64 = try sql.value("SELECT count(*) FROM dataset_catalog") ?? 0
         guard entries < Limits.datasets else { throw CheckRefusal.tooManyDatasets }
-        // A dropped dataset leaves its part behind, so its id is not given again.
+        // A dropped dataset keeps its row in `dataset_parts`, so its id is never reused.
         let last: DatasetID? = try sql.value(
             """
             SELECT max(ifnull((SELECT max(id) FROM dataset_catalog), 0), ifnull((SELECT max(id) FROM dataset_parts), 0))
@@ -50,7 +50,7 @@ final class DatasetCatalog {
         return DatasetStep()
     }
 
-    /// Returns the dataset that it replaces, also when it is repeated.
+    /// Makes an upload visible, and returns the id of the dataset that it replaces. Idempotent.
     func publish(_ record: DatasetRecord, replacing: Bool) throws -> DatasetID? {
         let entry: (isUpload: Bool, replaced: DatasetID?)? = try sql.first(
             "SELECT record IS NULL, replaced FROM dataset_catalog WHERE id = ?", record.id
@@ -84,7 +84,8 @@ final class DatasetCatalog {
         noteChecks(in: &terms)
         terms.apply(change, at: context.now)
         noteChecks(in: &terms)
-        (record.terms, record.questions) = (terms, terms.questions)
+        record.terms = terms
+        record.questions = terms.questions
         try save(record)
         return (record.id, terms)
     }
@@ -152,14 +153,14 @@ final class DatasetCatalog {
         }
     }
 
-    /// `nil` while it is being uploaded.
+    /// A dataset's record; `nil` while the dataset is being uploaded.
     func record(_ id: DatasetID) throws -> DatasetRecord? {
         try sql.first("SELECT record FROM dataset_catalog WHERE id = ? AND record IS NOT NULL", id) {
             try $0.record(0) as DatasetRecord
         }
     }
 
-    /// The next datasets by name, as far as one answer holds them.
+    /// One page of the datasets, ordered by name.
     func records(after name: String, limit: Int) throws -> (records: [DatasetRecord], hasMore: Bool) {
         var records: [DatasetRecord] = []
         var bytes: Int = 0

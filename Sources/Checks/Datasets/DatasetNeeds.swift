@@ -1,7 +1,7 @@
-/// Says what the datasets need of a user, and how far it is in each. It writes nothing.
+/// Computes which checks the datasets need for a user, and the user's progress in each. It writes nothing.
 ///
-/// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has an
-/// answer that meets the dataset's terms.
+/// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has
+/// an answer that meets the dataset's terms.
 struct DatasetNeeds: ShardPart {
     let stores: Stores
 
@@ -24,7 +24,7 @@ struct DatasetNeeds: ShardPart {
         return try isInDoubt || part.staleUpTo.map { last.at <= $0 } == true
             || !terms.isFresh(last.at, for: question, on: service.platform)
             || last.row.isSkipped(butFits: terms.maxConnections(in: service))
-            // An alias that did not know of this dataset has had the list skipped.
+            // An alias skipped the list as too long, because it did not know this dataset's higher limit.
             || last.row.list != nil
                 && identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
             || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
@@ -35,7 +35,8 @@ struct DatasetNeeds: ShardPart {
             || isBackWithoutProfile(user, after: last, to: question, in: part)
     }
 
-    /// Whether an alias has found the account since its profile was erased. The check of an alias brings the user no new one.
+    /// Whether a check of an alias shows that the account has returned since its profile was erased. The user then
+    /// needs its own check, because aliases do not share profiles.
     private func isBackWithoutProfile(
         _ user: UserRow, after result: Observation, to question: Question, in part: DatasetPart
     ) throws -> Bool {
@@ -46,7 +47,7 @@ struct DatasetNeeds: ShardPart {
         return !last.isAbsent && last.checkedAt ?? .never > result.at
     }
 
-    /// Every result can bring a profile. A dataset that lacks one asks its first question again.
+    /// Whether this result should have had a profile. A dataset that lacks a profile repeats its first question.
     private func expectsProfile(with result: Observation, to question: Question, in part: DatasetPart) -> Bool {
         part.detailsSince != nil && question == part.questions.first && result.row.showsProfile
     }
@@ -57,8 +58,8 @@ struct DatasetNeeds: ShardPart {
             .filter { $0.questions.contains(question) }
     }
 
-    /// The longest list that is read of a user: the most that a dataset of its account, or a crawl, allows. So one dataset
-    /// never has a list skipped that another needs. `nil` if only the service's limit applies.
+    /// The limit for a user's list: the highest that any of its datasets, or a crawl, allows. So one dataset's limit
+    /// never skips a list that another needs. `nil` if only the service's limit applies.
     func maxConnections(for user: UserRow, in service: Service) throws -> Int? {
         guard let question = Question(answeredBy: service) else { return nil }
         let ofAliases: [DatasetPart] = try identities.aliases(of: user).flatMap(\.state.datasets)
@@ -72,8 +73,8 @@ struct DatasetNeeds: ShardPart {
 
     // MARK: Rows
 
-    /// Whether a new row with the user's name needs a check of whose name it is. It does unless the name was seen lately with
-    /// the user's id. A name that nobody had may have an owner by now, unless no answer is too old.
+    /// Whether a new row with the user's name must wait for a check of who owns the name now. It must, unless the name
+    /// was recently seen with the user's id. An unused name is checked again too, if the dataset has a `maxAge`.
     func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
         guard let name = user.name, !name.isID else { return false }
         guard user.account != nil else {
@@ -85,8 +86,8 @@ struct DatasetNeeds: ShardPart {
         return !terms.questions.allSatisfy { terms.isFresh(mention.at, for: $0, on: name.platform) }
     }
 
-    /// Whether a row's user is not the account that the row names. A revert can take back the id or the name for which the row
-    /// was given to it.
+    /// Whether a row's user is not the account that the row names. That happens when a revert takes back the id or name
+    /// that linked them.
     func isLost(_ row: RowUser, at user: UserRow) throws -> Bool {
         if let id = row.user?.accountID ?? row.writtenName?.id {
             return user.account.map { !id.isSameAccount(as: $0) } ?? (row.writtenName != nil)
@@ -116,7 +117,8 @@ struct DatasetNeeds: ShardPart {
         let lastCheck: QuestionAnswer? = try context.hasReach ? answers.lastCheck(of: user, read: read) : nil
         for question in part.questions {
             let findings: Findings = read[question] ?? Findings()
-            // An earlier answer may be all that the dataset needs, whatever becomes of a check for another dataset.
+            // If an earlier answer is fresh enough, this dataset does not wait for a check that another dataset has
+            // started.
             let isOrdered: Bool =
                 user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
             if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
@@ -147,21 +149,25 @@ struct DatasetNeeds: ShardPart {
         return (standing, figures)
     }
 
-    /// Aliases tell each other only the length of a list. The other figures are then those of the user's own last one.
+    /// The coverage of a user's list. Aliases share only a list's length, so the other figures come from the user's own
+    /// last list.
     private func coverage(of user: UserRow, _ question: Question, _ findings: Findings, _ newer: QuestionAnswer?) throws
         -> Coverage
     {
         var coverage = Coverage()
-        let (row, service) = (findings.decision?.row, service(for: question, about: user))
+        let row = findings.decision?.row
+        let service = service(for: question, about: user)
         if (newer?.verdict ?? row?.verdict) == .skipped {
             coverage.skippedLists = 1
             coverage.expected = row?.details.listSize ?? row?.details.maxConnections.map { $0 + 1 } ?? 0
         } else if let length = newer?.length {
-            (coverage.read, coverage.hidden) = (length, row?.details.hidden ?? 0)
+            coverage.read = length
+            coverage.hidden = row?.details.hidden ?? 0
             coverage.expected = max(row?.details.listSize ?? 0, length + coverage.hidden)
         } else if newer == nil, let row, let list = row.list, let service {
             let id = ListID(owner: graph.ownerID(user.uid, service.name), number: list.number)
-            (coverage.read, coverage.hidden) = (max(0, try graph.lists.list(id)?.size ?? 0), row.details.hidden ?? 0)
+            coverage.read = max(0, try graph.lists.list(id)?.size ?? 0)
+            coverage.hidden = row.details.hidden ?? 0
             // An older volunteer does not send the profile's count.
             coverage.expected = row.details.listSize ?? coverage.read + coverage.hidden
         }

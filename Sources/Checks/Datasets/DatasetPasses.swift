@@ -1,8 +1,8 @@
 import Coding
 
-/// One walk through a shard's rows of a dataset. It asks what the terms want, and counts every account again.
+/// One pass over a dataset's rows in a shard. It creates the tasks that the terms require, and recounts every account.
 struct DatasetPass: NumberedRecord {
-    /// `nil` when it has ended.
+    /// The row at which to continue; `nil` when the pass has ended.
     var nextRow: Int? = 0
     /// The questions that the dataset asks for the first time.
     var newQuestions: [Question] = []
@@ -17,31 +17,32 @@ struct DatasetPass: NumberedRecord {
     }
 }
 
-/// Keeps the datasets of a shard at their terms. New terms, a new period and a new limit each begin a ``DatasetPass``. That is
-/// a durable job, so it goes on after a restart or an election.
+/// Enforces the terms of a shard's datasets. New terms, a scheduled recheck or a changed limit start a ``DatasetPass``.
+/// That is a durable job, so it continues after a restart or an election.
 struct DatasetPasses: ShardPart {
     let stores: Stores
 
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }
 
-    /// Takes terms from the catalog, unless it has them or newer ones.
+    /// Applies terms from the catalog, unless the shard already has this version or a newer one.
     func adopt(_ terms: DatasetTerms, of id: DatasetID) {
         guard var part = datasets.whole(id), terms.version > part.terms?.version ?? 0 else { return }
         if terms.rechecks != part.terms?.rechecks ?? 0, let moment = terms.settings.recheckUpTo {
-            // By this shard's time, because the catalog's may be behind that of the last results.
+            // Use this shard's time, because the catalog's time may be earlier than the last results here.
             part.makeStale(upTo: min(moment, context.now))
         }
         if terms.settings.everySeconds != part.terms?.settings.everySeconds { part.nextPeriod = nil }
         if terms.group?.reading != part.terms?.group?.reading { part.groupReadAt = context.now }
         if terms.stateVersion >= StateVersion.reach { part.hasPrivateData = true }
         let added: [Question] = terms.questions.filter { !part.questions.contains($0) }
-        (part.terms, part.questions) = (terms, terms.questions)
+        part.terms = terms
+        part.questions = terms.questions
         part.detailsSince = terms.hasDetails ? part.detailsSince ?? context.now : nil
         part.nextPeriod = part.nextPeriod ?? terms.period(at: context.now)?.upperBound
         begin(in: part, adding: added)
     }
 
-    /// After a change of the configuration that may change what datasets want, or how they are counted.
+    /// Starts a pass for every dataset, after a change of the configuration that may affect their tasks or counts.
     func beginAll() { for part in datasets.wholeParts { begin(in: part) } }
 
     private func begin(in part: DatasetPart, adding added: [Question] = []) {
@@ -55,13 +56,14 @@ struct DatasetPasses: ShardPart {
 
     var nextPeriod: Timestamp? { datasets.wholeParts.compactMap(\.nextPeriod).min() }
 
-    /// Begins the rechecks that are due. Periods that have passed while the cluster was off make one recheck.
+    /// Starts the scheduled rechecks that are due. Several that were missed during downtime become one.
     func beginDue() throws {
         for var part in datasets.wholeParts where part.nextPeriod.map({ $0 <= context.now }) == true {
             guard let period = part.terms?.period(at: context.now) else { continue }
             try datasets.catalog.noteScheduledCheck(of: part.id, at: period.lowerBound, after: part.scheduledAt)
             part.makeStale(upTo: period.lowerBound)
-            (part.scheduledAt, part.nextPeriod) = (period.lowerBound, period.upperBound)
+            part.scheduledAt = period.lowerBound
+            part.nextPeriod = period.upperBound
             begin(in: part)
         }
     }
@@ -75,7 +77,7 @@ struct DatasetPasses: ShardPart {
         _ = try step(of: part.id)
     }
 
-    /// Goes on with a dataset's pass. The step that finds it ended has the counts of the whole pass.
+    /// Runs one step of a dataset's pass. The last step returns the counts of the whole pass.
     func step(of id: DatasetID) throws -> DatasetStep {
         guard var part = datasets.whole(id) else { throw CheckRefusal.unknownDataset }
         var pass: DatasetPass = part.pass ?? DatasetPass(nextRow: nil)
@@ -94,7 +96,10 @@ struct DatasetPasses: ShardPart {
             datasets.save(part)
         }
         var step = DatasetStep(next: pass.nextRow)
-        if pass.nextRow == nil { (step.requeued, step.running) = (pass.requeued, pass.running) }
+        if pass.nextRow == nil {
+            step.requeued = pass.requeued
+            step.running = pass.running
+        }
         return step
     }
 }

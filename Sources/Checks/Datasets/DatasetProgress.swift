@@ -1,7 +1,7 @@
 import Coding
 import ShardStore
 
-/// How far one account of a dataset is. Its bits are stored: never move them.
+/// The progress of one account in a dataset, as a bit field. The bits are stored: never move them.
 package struct Standing: Hashable, Sendable, CodedByProxy {
     private enum Bit {
         /// The four lowest bits hold the verdict's raw value.
@@ -69,7 +69,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
             if let newValue { proxy |= newValue ? Bit.canWrite : Bit.cannotWrite }
         }
     }
-    /// It has its verdict, and its ties with the senders are not read yet.
+    /// Whether the account has its verdict, but its ties with the senders are not read yet.
     package var waitsForTies: Bool { proxy & Bit.waitsForTies != 0 }
     package func hasFailed(_ question: Question) -> Bool { isOtherAccount || proxy & Bit.failed(question) != 0 }
     var hasAnyFailed: Bool { proxy & Bit.failed != 0 }
@@ -79,7 +79,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// Nothing waits, and a question has failed.
     package var isFailed: Bool { !isWaiting && proxy & Bit.failed != 0 }
     package var isDone: Bool { !isWaiting && !isFailed }
-    /// A result is there, and waits for another client.
+    /// Whether a result waits for another client to confirm it.
     package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
     package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
 }

@@ -1,18 +1,18 @@
 import Coding
 
-/// What an organiser sets about a dataset. What is `nil` stays as it is.
+/// A change of a dataset's options. Properties that are `nil` stay unchanged.
 package struct DatasetChange: Hashable, Sendable, NumberedRecord {
-    /// They are added to the dataset's questions.
+    /// Questions to add to the dataset.
     package var questions: [Question] = []
     package var maxConnections: Int?
     package var maxAgeSeconds: Int?
-    /// 0 means never.
+    /// The interval of scheduled rechecks; 0 turns them off.
     package var everySeconds: Int?
     /// Orders a recheck of the answers up to this time.
     package var recheckUpTo: Timestamp?
     /// Whether the profiles of its accounts are kept.
     package var details: Bool?
-    /// They take the place of the dataset's senders. An empty list removes those.
+    /// Replaces the dataset's senders. An empty list removes them.
     package var senders: Senders?
     package var group: DatasetGroup?
 
@@ -37,17 +37,18 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
     }
 }
 
-/// How fresh and how whole a dataset's answers must be. The catalog decides, and every shard works by its own copy.
+/// A dataset's *terms*: its questions, and how fresh and complete the answers must be. The catalog owns them, and every
+/// shard has a copy.
 ///
-/// A dataset from before state version 8 has none, and starts no work, until it is set or rechecked.
+/// A dataset from before state version 8 has no terms, and starts no work until it is set or rechecked.
 package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// Counts the changes, so that a shard knows the newer of two copies.
     package private(set) var version: Int = 0
-    /// The sum of all changes.
+    /// The current options: all changes merged.
     package private(set) var settings = DatasetChange()
     /// For each question, the time from which `maxAge` counts back.
     private var askedAt: [Timestamp] = []
-    /// The periods of `everySeconds` begin here.
+    /// The time from which scheduled rechecks are counted.
     private var scheduledFrom = Timestamp(milliseconds: 0)
     /// The number of rechecks that were ordered, and the time of the last.
     private(set) var rechecks: Int = 0
@@ -72,7 +73,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     package var hasDetails: Bool { settings.details == true }
     var stateVersion: UInt32 { senders == nil && group == nil ? StateVersion.jobs : StateVersion.reach }
 
-    /// Lets a volunteer's report, a deletion or a revert change the senders or the group. Returns whether it has.
+    /// Applies `body`, and raises the version if anything has changed. Returns whether it has.
     mutating func revise(_ body: (inout DatasetTerms) -> Void) -> Bool {
         let before: DatasetTerms = self
         body(&self)
@@ -97,10 +98,13 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         settings.maxAgeSeconds = change.maxAgeSeconds ?? settings.maxAgeSeconds
         settings.details = change.details ?? settings.details
         if let seconds = change.everySeconds, seconds != settings.everySeconds {
-            (settings.everySeconds, scheduledFrom) = (seconds, now)
+            settings.everySeconds = seconds
+            scheduledFrom = now
         }
         if let moment = change.recheckUpTo {
-            (settings.recheckUpTo, rechecks, recheckedAt) = (moment, rechecks + 1, now)
+            settings.recheckUpTo = moment
+            rechecks = rechecks + 1
+            recheckedAt = now
         }
     }
 
@@ -113,7 +117,9 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         change.senders = change.senders ?? senders.map { Senders($0.all) }
         if change.senders?.all.isEmpty == false { change.questions.append(.dm) }
         var terms: DatasetTerms = self
-        (terms.settings.questions, terms.askedAt, terms.settings.details) = ([], [], nil)
+        terms.settings.questions = []
+        terms.askedAt = []
+        terms.settings.details = nil
         terms.group = nil
         terms.apply(change, at: now, isReplacement: true)
         terms.predecessor = id
@@ -123,7 +129,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// The last recheck that was ordered has made the answers up to this time stale.
     var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }
 
-    /// When the last recheck began, by order or by schedule.
+    /// When the last recheck began, manual or scheduled.
     package func lastRecheck(at time: Timestamp) -> Timestamp? {
         [recheckedAt, lastScheduled(at: time)].compactMap(\.self).max()
     }
@@ -147,12 +153,13 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         timeline = updated
     }
 
-    /// `nil` if no answer is too old. That is the default where a look-up costs money.
+    /// The age at which an answer is checked again. `nil` means never, which is the default where look-ups cost money.
     package func maxAgeSeconds(on platform: Platform) -> Int? {
         settings.maxAgeSeconds ?? platform.usualMaxAgeSeconds
     }
 
-    /// The default is the service's limit where lists cost money, or where an operator has changed it.
+    /// The longest list that is read. Unless the dataset sets it, the service's limit applies if lists cost money or an
+    /// operator has changed that limit.
     package func maxConnections(in service: Service) -> Int {
         let isUsual: Bool = service.settings.maxConnections == ServiceSettings().maxConnections
         let isFree: Bool = service.platform.definition.terms.centsPerUser == 0

@@ -3,12 +3,13 @@ import Coding
 /// One check of a dataset: its upload, a recheck, or a period of its schedule.
 package struct DatasetCheck: Hashable, Sendable, PackedRecord {
     package var startedAt: Timestamp
-    /// It asks again for the answers up to this time, and reuses later ones. `nil` for the usual `maxAge` of each platform.
+    /// Answers up to this time are checked again, and later ones are reused. `nil` means the platform's default
+    /// `maxAge`.
     var staleUpTo: Timestamp?
 
-    /// The time of the result that this check has given to the dataset; `nil` while it waits for one.
+    /// The time of the result that this check has used for an account; `nil` while it waits for one.
     ///
-    /// - Parameter times: those of an account's results for one question, oldest first.
+    /// - Parameter times: the times of the account's results for one question, oldest first.
     func answerTime(among times: [Timestamp], on platform: Platform) -> Timestamp? {
         let stale: Timestamp? = staleUpTo ?? platform.usualMaxAgeSeconds.map { startedAt.adding(seconds: -$0) }
         return times.last { $0 <= startedAt && $0 > stale ?? .never } ?? times.first { $0 > startedAt }
@@ -23,14 +24,14 @@ package struct DatasetCheck: Hashable, Sendable, PackedRecord {
 ///
 /// It is kept from state version 9 on, and passes to the next version of the dataset.
 package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
-    /// The last two, oldest first.
+    /// The last two checks, oldest first.
     package private(set) var checks: [DatasetCheck] = []
     private var questions: [Question] = []
     private var firstAskedAt: [Timestamp] = []
 
     func firstAsked(_ question: Question) -> Timestamp? { zip(questions, firstAskedAt).first { $0.0 == question }?.1 }
 
-    /// Adds the question that the terms ask for the first time, and the check that they have begun.
+    /// Records any new question in the terms, and any check that they have started.
     ///
     /// - Parameter scheduledAt: when the schedule last began a recheck.
     mutating func note(_ terms: DatasetTerms, scheduledAt: Timestamp?) {
@@ -49,7 +50,7 @@ package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
         checks = checks.suffix(1) + [newest]
     }
 
-    /// A new file or a new `maxAge` is a check only if the answers of the last one are too old for it.
+    /// The check that a new file or `maxAge` starts; `nil` if the answers of the last check are still fresh enough.
     private func upload(under terms: DatasetTerms) -> DatasetCheck? {
         guard let start = terms.questions.compactMap(terms.asked).min() else { return nil }
         let stale: Timestamp? = terms.settings.maxAgeSeconds.map { start.adding(seconds: -$0) }
@@ -66,6 +67,6 @@ package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
 }
 
 extension Platform {
-    /// `nil` if no answer is too old, because a look-up costs money.
+    /// The default `maxAge`. It is `nil` where look-ups cost money, so that answers never expire by themselves.
     var usualMaxAgeSeconds: Int? { definition.terms.centsPerUser > 0 ? nil : CommonLimits.datasetMaxAgeSeconds }
 }

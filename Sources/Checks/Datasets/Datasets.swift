@@ -22,11 +22,12 @@ final class Datasets {
     private var changedParts: Set<DatasetID> = []
     private var changedUsers: Set<Int64> = []
     private var changedTasks: [TaskKey] = []
-    /// The tasks that ``UnwantedTasks`` has to look at: those that a dataset has left, and those that a lease has returned.
+    /// Tasks that ``UnwantedTasks`` may withdraw: those of users that left a dataset, and those that came back from a
+    /// lease unfinished.
     private var leftBehind: (left: [(uid: Int64, question: Question)], returned: [TaskKey]) = ([], [])
     /// The users whose answers may no longer meet the terms, although no task of theirs has changed.
     private var doubted: Set<Int64> = []
-    /// Whether a dataset has ever left a leased task behind.
+    /// Whether a task has ever become unwanted while it was leased. Only then must ending leases be examined.
     private var watchesLeases: Bool
 
     init(_ context: ShardContext, channels: Channels, users: UsersTable, identities: Identities) throws {
@@ -44,7 +45,7 @@ final class Datasets {
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
     }
 
-    /// A shard without datasets spends no time on them.
+    /// Whether the shard has any dataset. If not, the bookkeeping for datasets is skipped.
     var isInUse: Bool { !parts.isEmpty }
 
     /// Whether ``reach`` may have rows.
@@ -74,7 +75,8 @@ final class Datasets {
 
     func store(_ rows: [DatasetRow], in id: DatasetID) throws -> DatasetStep {
         let part: DatasetPart = try livePart(id)
-        // Adopting begins after all rows are acknowledged. A late copy must not bring back rows that were erased since.
+        // Adopting begins after all rows are acknowledged. A delayed duplicate of this command must not bring back rows
+        // that were erased since.
         guard part.state == .filling else { return DatasetStep() }
         for row in rows { try tables.insert(row, into: id) }
         save(part)
@@ -160,7 +162,9 @@ final class Datasets {
             try tables.save(part)
             if part.state == .erased { parts[id] = nil }
         }
-        (changedParts, changedUsers, changedTasks) = ([], [], [])
+        changedParts = []
+        changedUsers = []
+        changedTasks = []
     }
 
     private func recount(_ uid: Int64, _ needs: DatasetNeeds) throws {
@@ -219,7 +223,8 @@ final class Datasets {
         noteChange(ofUser: user.uid)
     }
 
-    /// Notes that a dataset no longer has a row of the user. One without terms does not know which tasks are its own.
+    /// Notes that a user has left a dataset, so that its tasks may be withdrawn. A dataset without terms withdraws
+    /// none.
     func noteLeaving(_ uid: Int64, _ part: DatasetPart) {
         leftBehind.left += (part.terms?.questions ?? []).map { (uid, $0) }
     }
@@ -276,7 +281,8 @@ final class Datasets {
         }
     }
 
-    /// Tells every shard that the catalog has dropped a dataset, so that its rows go even if no node asks for it.
+    /// Tells every shard that the catalog has dropped a dataset, so that its rows are erased even if the calling node
+    /// crashes.
     func dropEverywhere(_ id: DatasetID?) throws -> DatasetStep {
         guard let id else { return DatasetStep() }
         try drop(id)
@@ -284,13 +290,14 @@ final class Datasets {
         return DatasetStep(dropped: id)
     }
 
-    /// Changes a dataset's terms in the catalog, and tells every shard, so that they apply even if no node asks for it.
+    /// Changes a dataset's terms in the catalog, and tells every shard, so that they apply even if the calling node
+    /// crashes.
     func change(_ name: DatasetName, by change: DatasetChange) throws {
         let (id, terms) = try catalog.change(name, by: change)
         announce(terms, of: id)
     }
 
-    /// The same for what a volunteer's report, a deletion or a revert changes about its senders or its group.
+    /// Changes a dataset's senders or group after a report, a deletion or a revert, and tells every shard.
     func reviseTerms(of id: DatasetID, _ revise: (inout DatasetTerms) -> Void) throws {
         guard var record = try catalog.record(id), var terms = record.terms, terms.revise(revise) else { return }
         record.terms = terms
@@ -302,7 +309,7 @@ final class Datasets {
         for shard in context.shards { channels.emit(.datasetChanged(id, terms), to: shard) }
     }
 
-    /// Frees the ties that a client holds, when it has left or is no longer vouched for.
+    /// Ends a client's leases on ties, when it has unregistered or is no longer vouched for.
     func endPrivateLeases(of client: ClientID) throws {
         if hasPrivateData { try reach.endLeases(of: client, at: context.now) }
     }

@@ -1,6 +1,6 @@
 import ShardStore
 
-/// What accounts say about themselves, for the datasets that ask for details. A shard does not look into a profile.
+/// Stores display names, bios and counts for the datasets that ask for details. A profile is opaque text here.
 ///
 /// A user has at most one, from its last result. Nothing else refers to it, so erasing it leaves no copy.
 final class Profiles {
@@ -22,7 +22,7 @@ final class Profiles {
         return hasRows == true
     }
 
-    /// Empty if the volunteer has sent none, although it was asked to.
+    /// The user's profile. It is empty if the volunteer was asked for one and sent none.
     func profile(of uid: Int64) throws -> String? {
         try isInUse() ? context.sql.value("SELECT profile FROM profiles WHERE uid = ?", uid) : nil
     }
@@ -55,9 +55,10 @@ extension Datasets {
     }
 }
 
-/// Decides what becomes of the profile that a result brings, or lacks.
+/// Stores or erases a user's profile when a result arrives.
 struct ProfileKeeping: ShardPart {
-    /// A result without a profile leaves one of this age alone: it is probably a second vote of the same check.
+    /// A result without a profile does not overwrite a profile younger than this. It probably only confirms the same
+    /// check.
     private static let sameCheckSeconds: Int = 86_400
 
     let stores: Stores
@@ -70,7 +71,7 @@ struct ProfileKeeping: ShardPart {
         if let profile {
             try datasets.profiles.save(profile, of: uid, from: lease)
         } else if lease.granted <= since {
-            // The lease is older than the wish, so the account is asked again.
+            // The lease was granted before the dataset asked for details, so the account must be checked again.
             datasets.noteDoubt(about: uid)
         } else if try datasets.profiles.savedAt(uid).map({ $0.adding(seconds: Self.sameCheckSeconds) < context.now })
             != false
@@ -79,7 +80,7 @@ struct ProfileKeeping: ShardPart {
         }
     }
 
-    /// Whether any question has found since then that the account is gone, or an alias that it has opted out.
+    /// Whether a check since that time has found the account gone or opted out. For aliases, only an opt-out counts.
     func hasLeft(_ user: UserRow, since time: Timestamp) throws -> Bool {
         try Question.allCases.contains { question in
             let own: Observation? = try observations.findings(of: user, on: question).decision

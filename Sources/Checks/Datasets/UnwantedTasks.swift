@@ -1,4 +1,4 @@
-/// Withdraws the waiting tasks that a dataset has left behind, unless something else asks for them.
+/// Withdraws the waiting tasks that a dataset no longer needs, unless something else asks for them.
 ///
 /// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.
 struct UnwantedTasks: ShardPart {

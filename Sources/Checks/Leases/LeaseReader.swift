@@ -12,7 +12,7 @@ struct LeaseReader: ShardPart {
         case refused(CheckRefusal)
     }
 
-    /// The fence: id, client and secret are compared in the same apply as the action under the lease (I3).
+    /// The fence: id, client and secret are compared in the same apply as the action under the lease.
     ///
     /// A different secret gives `leaseGone`. Either the client has registered with a new secret or the caller is an
     /// impostor. Only the home shard can tell which.
@@ -96,7 +96,8 @@ struct LeaseReader: ShardPart {
         return record
     }
 
-    /// Known answers have no dataset. They go with the others, so that this does not give them away.
+    /// For each user, whether the lease requests its profile. Known answers follow the other users, so that they do not
+    /// stand out.
     private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
         guard datasets.asksForDetails else { return [] }
         let wanted: [Bool] = try uids.map { try datasets.detailsSince(of: $0) != nil }

@@ -27,7 +27,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         client: ClientID, counts: [VerdictCount], conclusive: Int, agreeing: Int, judged: Int, at: Timestamp)
     /// Results of the client were compared with other clients' or with known answers.
     case compared(client: ClientID, Evidence)
-    /// The same while a vouched client is at work.
+    /// Like `compared`, but while a vouched client is active.
     case measured(client: ClientID, Evidence)
     /// From the client's home shard to all shards.
     case trustChanged(client: ClientID, TrustStatus)
@@ -108,7 +108,7 @@ extension OutboxEvent {
         }
     }
 
-    /// Whether nobody waits for it, so that its delivery can wait for other events.
+    /// Whether the event is not urgent, so that its delivery can be batched with others.
     package var isRoutine: Bool {
         if case .compared(_, let evidence) = self { return evidence.isRoutine }
         if case .measured(_, let evidence) = self { return evidence.isRoutine }

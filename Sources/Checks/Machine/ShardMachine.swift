@@ -4,7 +4,7 @@ import ShardStore
 
 /// One shard's state machine. It applies committed entries in order, changes the tables and returns their outcomes.
 ///
-/// Deterministic: two machines that applied the same log have the same tables, regardless of restarts (I8). Not
+/// Deterministic: two machines that applied the same log have the same tables, regardless of restarts. Not
 /// `Sendable`: only the shard's applier uses it, on one thread at a time.
 package final class ShardMachine {
     package let shard: ShardID
@@ -56,10 +56,10 @@ package final class ShardMachine {
     /// Replaces the standard rules.
     package func follow(_ rules: any ShardRules) { context.rules = rules }
 
-    /// Statements run on the shard's file since it was opened (N7).
+    /// Statements run on the shard's file since it was opened.
     package var statements: UInt64 { file.connection.statements }
 
-    /// Rows of the shard's file written, changed and deleted since it was opened (N7).
+    /// Rows of the shard's file written, changed and deleted since it was opened.
     package var rows: UInt64 { file.connection.rows }
 
     /// Applies entries in order and skips those up to ``appliedIndex``. `command` is `nil` for Raft's empty and

@@ -15,6 +15,6 @@ extension ShardRules {
 
     package func answer(_ query: Query, from machine: ShardMachine) throws -> QueryResult { try machine.answer(query) }
 
-    /// When a lease ends, its bucket stays open if any task still waits (I6).
+    /// When a lease ends, its bucket stays open if any task still waits.
     package func mayCloseBucket(waiting: Int) -> Bool { waiting == 0 }
 }

@@ -2,9 +2,12 @@ import ShardStore
 
 /// The tables of a shard's file, in numbered steps that are only ever appended to.
 ///
-/// A *task key* is `queue << 40 | n`.
-/// Here a queue is one service and lane, `n` counts its tasks in order of arrival. A bucket is the range of task keys
-/// that starts at its own key, so that no table repeats which task is in which bucket.
+/// A *task key* is `queue << 40 | n`. A queue is one service and lane, and `n` counts its tasks in order of arrival. A
+/// bucket is the range of task keys that starts at its own key, so that no table repeats which task is in which bucket.
+///
+/// A row of `users` is emptied on deletion, and `tombstones` keeps the keyed hash of its name. `observations` has a row
+/// for each report, with two bytes for each result. `refusals` has lease ids that must never be granted, and
+/// `exclusions` the tasks that a client must not get.
 enum ShardSchema {
     /// `dmcS`: marks a file as a shard's.
     static let migrations = Migrations(

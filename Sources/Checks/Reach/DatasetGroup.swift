@@ -1,6 +1,7 @@
 import Coding
 
-/// The group on Bluesky that a dataset follows, which the API calls its *source*, and how its last reading has ended.
+/// The Bluesky group, such as somebody's followers, that a dataset is kept in sync with. The API calls it the *source*.
+/// A *reading* is one download of its members.
 package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// How a reading has ended. The raw values are stored: never renumber them.
     package enum Ending: UInt8, Sendable, CodedByProxy {
@@ -13,14 +14,14 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
 
     /// In a ``DatasetChange``, `nil` removes the group.
     package internal(set) var kind: AccountGroup.Kind?
-    /// The version of the terms that has set it. A reading of an earlier group is refused.
+    /// The version of the terms in which this group was set. Reports about an earlier group are refused.
     private(set) var edition: Int = 0
-    /// The number of the last reading that has given members. A later reading has a higher number.
+    /// The sequence number of the last reading that returned members.
     private(set) var reading: Int = 0
     /// When the last reading began, or the group was set.
     package private(set) var readAt = Timestamp(milliseconds: 0)
     package private(set) var ending: Ending?
-    /// Why the last reading is not whole, in a volunteer's words.
+    /// Why the last reading was incomplete, as the volunteer has reported it.
     package private(set) var fault: String = ""
     private(set) var readBy: WorkSource?
 
@@ -33,7 +34,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         readAt = now
     }
 
-    /// Whether it names its owner by id, so that a new owner of the name cannot take its place.
+    /// Whether the group's owner is stored by id, so that a later owner of the same name cannot replace it.
     var isBound: Bool { kind?.owner.flatMap { AccountID($0) } != nil }
 
     package func needsReading(since recheck: Timestamp?) -> Bool { recheck.map { readAt < $0 } ?? false }
@@ -46,7 +47,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         if ending != .refused { reading += 1 }
     }
 
-    /// A reverted reading is repeated, and nobody counts as missing from it meanwhile.
+    /// If the last reading was part of the reverted work, schedules a new one. Until then no member counts as missing.
     mutating func revert(_ work: ClientWork) {
         guard readBy?.isPart(of: work) == true else { return }
         readAt = Timestamp(milliseconds: 0)

@@ -7,7 +7,7 @@ struct GroupMembers: ShardPart {
 
     private var tables: ReachTables { datasets.reach }
 
-    /// Returns the users that the dataset has.
+    /// Marks users as seen in a reading of the group. Returns those that already have a row in the dataset.
     func see(_ uids: [Int64], in id: DatasetID, reading: Int) throws -> [Int64] {
         guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
         let members: [Int64] = try uids.filter { try datasets.tables.contains($0, in: id) }
@@ -21,7 +21,7 @@ struct GroupMembers: ShardPart {
         return members
     }
 
-    /// Adds a row for each member that has none, and was never deleted.
+    /// Adds a row for each member that has none. Deleted accounts are skipped.
     func add(_ rows: [DatasetRow], to id: DatasetID, reading: Int) throws {
         guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
         for var row in rows {
@@ -37,7 +37,7 @@ struct GroupMembers: ShardPart {
             {
                 continue
             }
-            // After a restore, the catalog may give a number again.
+            // After a restore, the catalog may hand out a row number that is already used.
             while try datasets.tables.rowUser(row.number, of: id) != nil { row.number += 1 }
             guard let uid = try DatasetMarking(stores: stores).append(row, to: id) else { continue }
             try tables.save(ReachTables.Membership(seen: reading, joined: reading), of: uid, in: id)
@@ -45,7 +45,7 @@ struct GroupMembers: ShardPart {
         }
     }
 
-    /// An account that was deleted without a known id has left only the tombstone of its name.
+    /// Whether the member was deleted. If its id was unknown then, only the tombstone of its name shows that.
     private func isDeleted(_ member: UserReference) throws -> Bool {
         let name: ScreenName = member.screenName
         return try graph.hides(name, member.accountID)
@@ -53,7 +53,7 @@ struct GroupMembers: ShardPart {
                 && !graph.deleted.sparesIDs(graph.key(name))
     }
 
-    /// Whether the last whole reading has not shown the account, and the reason is still open.
+    /// Whether the account was missing from the last complete reading, and it is not yet decided whether it has left.
     private func isMissing(_ uid: Int64, from part: DatasetPart) throws -> Bool {
         guard let group = part.terms?.group, group.ending == .whole else { return false }
         let membership = try tables.membership(of: uid, in: part.id) ?? ReachTables.Membership()
@@ -66,7 +66,7 @@ struct GroupMembers: ShardPart {
         return try isMissing(uid, from: part)
     }
 
-    /// Decides about an account that is missing from the group, as soon as its check allows that.
+    /// Decides whether an account that is missing from the group has left it, once its check has finished.
     func update(_ user: UserRow, in part: DatasetPart) throws {
         guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
         guard user.name?.platform == .bluesky, try isMissing(user.uid, from: part), let question = part.questions.first,
@@ -88,7 +88,7 @@ struct GroupMembers: ShardPart {
         return try datasets.tables.rowUser(row, of: id)?.user?.accountID == nil
     }
 
-    /// A user that takes over rows after a reading was not there to be seen by it.
+    /// Marks a user that has taken over rows as seen in the last reading. Otherwise it would look as if it had left.
     func noteAdoption(of uid: Int64, into part: DatasetPart) throws {
         guard let group = part.terms?.group, group.ending != nil, try tables.membership(of: uid, in: part.id) == nil
         else { return }

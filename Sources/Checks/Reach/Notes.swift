@@ -16,8 +16,8 @@ package struct RowNote: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// The notes of all datasets. They are in the catalog's shard, under the dataset's name and the account's id. So a new
-/// version of the dataset and a new name of the account leave them alone.
+/// The notes of all datasets. They are in the catalog's shard, under the dataset's name and the account's id. So they
+/// survive `--replace` and renames.
 struct NotesTable {
     /// `key` is the keyed hash of the id, by which a deletion names the account.
     static let table: String = """
@@ -37,7 +37,7 @@ struct NotesTable {
         return stored ?? RowNote()
     }
 
-    /// One note for each of the first accounts, as far as one answer holds them.
+    /// The notes of the accounts, in order. The result ends early when it reaches the size limit of an answer.
     func notes(about accounts: [AccountID], in name: DatasetName) throws -> [RowNote] {
         var notes: [RowNote] = []
         var bytes: Int = 0

@@ -5,7 +5,7 @@ struct CatalogLease: PackedRecord {
     let kind: PrivateLeaseRecord.Kind
     let number: Int64
     let client: ClientID
-    /// That of the senders or the group when it was granted.
+    /// The version of the senders or the group at the time of the grant.
     let edition: Int
     let grantedAt: Timestamp
     var deadline: Timestamp
@@ -88,7 +88,7 @@ struct PrivateLeasing: ShardPart {
                 continue
             }
             try tables.lease(uid, under: lease, to: client, fingerprint: fingerprint)
-            // Aliases are one account, and share its result.
+            // Aliases have the same id, which the lease lists only once.
             if !lease.accounts.contains(account) { lease.accounts.append(account) }
             if try TieKeeping(stores: stores).hasUnknownSetting(user), !lease.unknownSettings.contains(account) {
                 lease.unknownSettings.append(account)
@@ -97,7 +97,7 @@ struct PrivateLeasing: ShardPart {
         return lease.accounts.isEmpty ? nil : lease
     }
 
-    /// The work on the dataset's senders or group that nobody holds. Only the catalog's shard has any.
+    /// The next unleased work on the dataset's senders or group. Only the catalog's shard has such work.
     private func dueAtCatalog(in part: DatasetPart) throws -> (PrivateLeaseRecord.Kind, DatasetTerms)? {
         guard context.shard == DatasetID.catalog, let terms = try datasets.catalog.record(part.id)?.terms else {
             return nil
@@ -106,7 +106,7 @@ struct PrivateLeasing: ShardPart {
         let recheck: Timestamp? = terms.lastRecheck(at: context.now)
         if let senders = terms.senders, !held.contains(.senders), !senders.all.contains(where: { $0.state == .deleted })
         {
-            // An account that was away may be back.
+            // A sender that was gone or had opted out may have returned.
             let retry: Timestamp = context.now.adding(seconds: -Limits.senderRetrySeconds)
             if senders.needLookUp(since: recheck) || !senders.unusable.isEmpty && senders.needLookUp(since: retry) {
                 return (.senders, terms)
@@ -123,7 +123,7 @@ struct PrivateLeasing: ShardPart {
         }
     }
 
-    /// The users whose ties the next lease is for. They fill whole requests, as long as more will soon follow.
+    /// The users for the next lease on ties. While more users are expected soon, only full requests are leased.
     private func dueTies(in part: DatasetPart) throws -> [Int64] {
         guard let terms = part.terms, let senders = terms.senders, senders.fingerprint != nil,
             !senders.needLookUp(since: terms.lastRecheck(at: context.now))
@@ -235,7 +235,7 @@ struct PrivateLeasing: ShardPart {
 }
 
 extension DatasetTerms {
-    /// The edition of what a lease of this kind is about.
+    /// The current version of the senders or the group, whichever a lease of this kind reads.
     fileprivate func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
         kind == .senders ? senders?.edition : group?.edition
     }

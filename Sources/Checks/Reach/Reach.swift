@@ -6,9 +6,10 @@ package struct Ties: Hashable, Sendable, PackedRecord {
     package let followsSenders: Int
     /// The senders that follow the account.
     package let followedBySenders: Int
-    /// The senders that block it or that it blocks, directly or by a list.
+    /// The senders that block the account or are blocked by it, directly or by a list.
     package let blocks: Int
-    /// Whether it accepts messages from accounts that it follows. It is read only if its verdict does not tell.
+    /// Whether the account accepts messages from accounts that it follows. It is read only if the verdict does not
+    /// tell.
     package internal(set) var acceptsFollowed: Bool?
 
     package init(followsSenders: Int, followedBySenders: Int, blocks: Int = 0, acceptsFollowed: Bool? = nil) {
@@ -30,7 +31,7 @@ package struct Ties: Hashable, Sendable, PackedRecord {
 
 /// Whether the senders can begin a conversation with an account. This is the one place that has the rule.
 ///
-/// What is `nil` is not known.
+/// A property is `nil` if its value is unknown.
 package struct Reach: Hashable, Sendable {
     package enum Reason: String, Sendable, CaseIterable {
         case open, followsYou, gone, closed, blocked, notFollowing, optedOut
@@ -100,7 +101,7 @@ package struct Reach: Hashable, Sendable {
 }
 
 extension AccountAnswer {
-    /// Whether it depends on the account's ties who can write to it.
+    /// Whether the account's ties are needed to decide who can write to it.
     package var needsTies: Bool {
         verdict == .dm || verdict == .nonDM || verdict == .protected && user.screenName.platform == .x
     }
@@ -114,7 +115,7 @@ extension Int {
 package struct RowEvent: Hashable, Sendable, PackedRecord {
     /// The raw values are stored: never renumber them.
     package enum Kind: UInt8, Sendable, CodedByProxy {
-        /// The answer `canWrite`, the first time that it was found or after the other answer.
+        /// The answer `canWrite` was found for the first time, or has changed.
         case canWrite = 1, cannotWrite = 2
         case joined = 3, left = 4
     }
@@ -127,7 +128,7 @@ package struct RowEvent: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// What only one dataset knows about the account of a row.
+/// The ties and events of a row's account. Unlike verdicts, they are not shared between datasets.
 package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var ties: Ties?
     /// The ``Senders/fingerprint`` of the senders that the ties are with.

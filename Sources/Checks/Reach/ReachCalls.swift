@@ -47,7 +47,7 @@ struct ReachCalls: ShardPart {
         return note
     }
 
-    /// Adds to a row what only its dataset knows about its account.
+    /// Adds the dataset's ties, group flags and events to a row.
     func complete(_ row: inout AnsweredRow, of user: UserRow, in part: DatasetPart) throws {
         guard part.hasPrivateData, let answer = row.answer else { return }
         let (ties, missing) = try TieKeeping(stores: stores).ties(of: user, with: answer, in: part)

@@ -80,7 +80,7 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
         }
     }
 
-    /// In the order of the lease.
+    /// The results for the senders, in the lease's order.
     package var senders: [FoundSender] = []
     package var ties: [AccountTies] = []
     /// The group with the id of its owner.
@@ -101,7 +101,7 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
     }
 }
 
-/// A command about senders, ties, groups or notes. Each needs ``StateVersion/reach``, and may be repeated.
+/// A command about senders, ties, groups or notes. Each needs ``StateVersion/reach``, and is idempotent.
 package enum ReachCommand: Hashable, Sendable, Coded {
     // For every shard
     /// Grants a private lease, if the shard has such work and the client is vouched for.
@@ -109,13 +109,13 @@ package enum ReachCommand: Hashable, Sendable, Coded {
     case report(PrivateLeaseID, ClientID, PrivateReport)
     /// Notes that a reading of the dataset's group has shown these users. The answer has those that are in the dataset.
     case seeMembers(DatasetID, reading: Int, uids: [Int64])
-    /// Adds rows for new members. Each has the uid of its user, or 0 if the node has found none.
+    /// Adds rows for new members. `uids` has each row's user, or 0 if the node has found none.
     case addMembers(DatasetID, reading: Int, [DatasetRow], uids: [Int64])
 
     // For the catalog
     /// Renews the lease on a group, and reserves the numbers of so many new rows.
     case continueReading(PrivateLeaseID, ClientID, newRows: Int)
-    /// What is `nil` stays as it is.
+    /// Changes the note about an account. A value that is `nil` stays unchanged.
     case note(DatasetName, AccountID, contacted: Bool?, text: String?)
 
     private enum Tag: UInt8, CaseTag {
@@ -152,7 +152,7 @@ package enum ReachQuery: Hashable, Sendable, Coded {
     case activity([DatasetID])
     /// Which of these users are in the dataset.
     case members(DatasetID, uids: [Int64])
-    /// For the catalog. The answer may end before the last account.
+    /// Asks the catalog for the accounts' notes. A large answer may cover only the first accounts.
     case notes(DatasetName, [AccountID])
 
     private enum Tag: UInt8, CaseTag { case offer = 1, activity = 2, members = 3, notes = 4 }
@@ -185,13 +185,13 @@ package enum PrivateOffer: UInt8, Sendable, CodedByProxy {
     case work = 3
 }
 
-/// How the private work on a dataset stands, in one shard or in all.
+/// The progress of a dataset's private leases, in one shard or in all.
 package struct PrivateActivity: Hashable, Sendable, PackedRecord {
-    /// The last private lease or report.
+    /// The time of the last private lease or report.
     package var lastAt: Timestamp?
     /// Whether a volunteer is reading the dataset's group.
     package var isReadingGroup: Bool = false
-    /// Whether ties wait or are leased. The counts leave out those of an account's second user.
+    /// Whether any task for ties is unfinished. The dataset's counts cannot tell, because they leave out aliases.
     package var hasOpenTies: Bool = false
     /// The oldest version of the terms that has been applied to all rows.
     package var appliedTerms: Int = .max
@@ -219,7 +219,7 @@ package struct PrivateActivity: Hashable, Sendable, PackedRecord {
 package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     package var offer: PrivateOffer = .notVouched
     package var lease: PrivateLeaseRecord?
-    /// The number of the reading under way, and that of the first row which was reserved.
+    /// The number of the group's current reading, and the first row number that was reserved for new members.
     package var reading: Int = 0
     package var firstRow: Int = 0
     package var members: [Int64] = []

@@ -6,7 +6,8 @@ import ShardStore
 /// Every row belongs to one user and one dataset, and lives in the user's shard. So it follows a renamed account, and is
 /// erased with the user or the dataset.
 struct ReachTables {
-    /// A task of `tie_tasks` may be leased from `due` on, which is the deadline while it is leased. A failed one has none.
+    /// A row of `tie_tasks` may be leased from the time `due` on. While it is leased, `due` is the lease's deadline. If
+    /// it has failed, `due` is NULL.
     static let tables: String = """
         CREATE TABLE ties(
             uid INTEGER NOT NULL, dataset INTEGER NOT NULL, account ANY NOT NULL, senders INTEGER NOT NULL,
@@ -35,7 +36,7 @@ struct ReachTables {
         let account: AccountID
         let fingerprint: Int64
         let source: WorkSource
-        /// The ties are not older than this.
+        /// When their lease was granted. The ties were read after this time.
         let leasedAt: Timestamp
         var ties: Ties
     }
@@ -47,14 +48,15 @@ struct ReachTables {
         let fingerprint: Int64
     }
 
-    /// An account without a row has been in the dataset since before the group's first reading.
+    /// An account's membership in the dataset's group. Accounts that no reading has handled yet have none stored.
     struct Membership {
         /// The last reading that has shown the account, or has found out why it is missing.
         var seen: Int = 0
-        /// The reading that has added its row.
+        /// The number of the reading that added the account to the dataset.
         var joined: Int?
         var hasLeft: Bool = false
-        /// Its row came without an id, and the first reading has not shown it. It never counts as having left.
+        /// Whether the organiser added the row: it had no id, and was not in the first reading. It is never flagged
+        /// `left`.
         var isAdded: Bool = false
     }
 
@@ -213,7 +215,7 @@ struct ReachTables {
         ) { try RowEvent(at: $0[0], kind: $0[1]) }
     }
 
-    /// - Parameter source: the reading of the ties or of the group that it rests on.
+    /// - Parameter source: the report that the event is based on. Reverting that report erases the event.
     func add(_ event: RowEvent, of uid: Int64, in id: DatasetID, fingerprint: Int64? = nil, source: WorkSource? = nil)
         throws
     {

@@ -3,7 +3,7 @@ import Cryptography
 
 /// An account from which an organiser wants to write.
 package struct Sender: Hashable, Sendable, NumberedRecord {
-    /// What its last look-up has found. The raw values are stored: never renumber them.
+    /// The result of the sender's last look-up. The raw values are stored: never renumber them.
     package enum State: UInt8, Sendable, CodedByProxy {
         case notChecked = 0, active = 1, missing = 2, suspended = 3, optedOut = 4
         /// An operator has deleted the account, so its name and id are erased.
@@ -16,7 +16,7 @@ package struct Sender: Hashable, Sendable, NumberedRecord {
     /// Its name at the last look-up.
     package private(set) var name: ScreenName?
     package private(set) var state: State = .notChecked
-    /// The report that gave it its id. Reverting that report takes the id back.
+    /// The report that found the sender's id. Reverting that report removes the id.
     private var boundBy: WorkSource?
 
     package init(_ written: ScreenName) {
@@ -35,10 +35,10 @@ package struct Sender: Hashable, Sendable, NumberedRecord {
     package var platform: Platform { written?.platform ?? .bluesky }
     /// Its present name, as far as that is known.
     package var label: String { name?.folded ?? id?.text ?? written?.folded ?? "a deleted account" }
-    /// What a look-up asks for.
+    /// The id, or else the name, by which the sender is looked up.
     package var actor: String { id?.text ?? label }
 
-    /// Takes the result of a look-up. A sender that has an id keeps it.
+    /// Applies the result of a look-up. A sender's id never changes once it is known.
     package mutating func take(_ found: FoundSender, from source: WorkSource? = nil) {
         guard found.state == .active else {
             state = found.state
@@ -108,10 +108,10 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
     /// When the last look-up began; `nil` if one is needed.
     package private(set) var checkedAt: Timestamp?
     private var checkedBy: WorkSource?
-    /// The version of the terms that has set them. A look-up of earlier senders is refused.
+    /// The version of the terms in which these senders were set. Reports about earlier senders are refused.
     var edition: Int = 0
 
-    /// Of several forms of one account, the first stays.
+    /// If an account is given several times, only its first occurrence is kept.
     ///
     /// - Parameter checkedAt: when they were looked up, if the caller has done that.
     package init(_ senders: [Sender], checkedAt: Timestamp? = nil) {
@@ -126,13 +126,13 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
 
     package func on(_ platform: Platform) -> [Sender] { all.filter { $0.platform == platform } }
 
-    /// The senders that stop the reading of ties.
+    /// The senders that are gone, have opted out or were deleted. No ties are read while there are any.
     package var unusable: [Sender] { all.filter { $0.state != .active && $0.state != .notChecked } }
 
-    /// New senders, of which those that `earlier` has too keep their ids.
+    /// Returns these senders, with the ids that `earlier` already knows for them.
     ///
-    /// - Parameter matchesFormerNames: whether the name under which a sender was first given still means it. That
-    ///   holds for a replaced dataset, as it does for its rows.
+    /// - Parameter matchesFormerNames: whether the name under which a sender was first given still means it. That holds
+    ///   for a replaced dataset, as it does for its rows.
     func keepingIDs(of earlier: Senders?, matchesFormerNames: Bool) -> Senders {
         guard checkedAt == nil else { return self }
         return Senders(
@@ -145,7 +145,7 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
             })
     }
 
-    /// Whether they must be looked up before any tie is read.
+    /// Whether the senders must be looked up before any tie is read.
     package func needLookUp(since recheck: Timestamp?) -> Bool {
         checkedAt.map { $0 < recheck ?? $0 } ?? true
     }

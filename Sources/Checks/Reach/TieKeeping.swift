@@ -4,8 +4,8 @@ struct TieKeeping: ShardPart {
 
     private var tables: ReachTables { datasets.reach }
 
-    /// Brings the account's ties, its task and its changes in line with its verdict and the dataset's senders. Returns its
-    /// standing with the ties counted in.
+    /// Updates an account's stored ties, its task and its events after its verdict or the senders have changed. Returns
+    /// its progress, including that of the ties.
     func update(_ user: UserRow, in part: DatasetPart, standing: Standing) throws -> Standing {
         let senders: Senders? = standing.isOtherAccount ? nil : part.terms?.senders
         let answer: AccountAnswer? = try senders.flatMap { _ in try verdict(of: user) }
@@ -27,7 +27,7 @@ struct TieKeeping: ShardPart {
             try tables.removeTask(of: user.uid, in: part.id)
         }
         standing.canWrite = Reach(of: answer, ties: try stored?.ties ?? tiesOnX(of: user), from: senders).canWrite
-        // Between a new verdict and the new ties, the answer can flip twice. That is no change.
+        // Record a change only when both verdict and ties are current. In between, `canWrite` can flip and flip back.
         if let canWrite = standing.canWrite, let fingerprint, !standing.waits(for: .dm), !standing.waitsForTies {
             try record(canWrite, of: user.uid, in: part.id, fingerprint: fingerprint, source: stored?.source)
         }
@@ -79,7 +79,7 @@ struct TieKeeping: ShardPart {
             && part.terms?.isFresh(stored.leasedAt, for: .dm, on: .bluesky) != false
     }
 
-    /// X tells the ties with the token's owner in the look-up itself.
+    /// On X, the look-up of an account also returns its ties with the token's owner.
     private func tiesOnX(of user: UserRow) throws -> Ties? {
         guard user.name?.platform == .x else { return nil }
         return try observations.findings(of: user, on: .dm).shown?.row.details.ties.map(Ties.init(reported:))

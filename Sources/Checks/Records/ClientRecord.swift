@@ -119,7 +119,7 @@ package struct ClientRecord: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// A client's counters. Always `assigned = done + released + held` (I4).
+/// A client's counters. Always `assigned = done + released + held`.
 package struct ClientStatistics: Hashable, Sendable, PackedRecord {
     /// Buckets granted to it.
     package var bucketsAssigned = 0

@@ -1,6 +1,6 @@
 import HashRing
 
-/// Adds and marks the users that decided lists name (N2).
+/// Adds and marks the users that decided lists name.
 ///
 /// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
 /// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.

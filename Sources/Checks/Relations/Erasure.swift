@@ -1,4 +1,4 @@
-/// Takes deleted users and dropped lists out of the relations (F9, I5).
+/// Takes deleted users and dropped lists out of the relations.
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.
 struct Erasure: ShardPart {
@@ -85,7 +85,7 @@ struct Erasure: ShardPart {
 
     // MARK: Deletions from before lists came into use
 
-    /// Gives a state to the users that have a tombstone but exist again, so that the next job skips them.
+    /// Records deleted users that were added again as not deleted, so that the job that announces deletions skips them.
     func findReturnedUsers(after uid: Int64, _ rows: inout Int) throws -> Int64? {
         let users = try self.users.users(uid + 1...Int64.max, limit: Limits.rowsPerEntry)
         rows += users.count

@@ -20,17 +20,17 @@ package struct FollowFilter: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Some entries of the list that counts for an account. An empty list is one piece without entries.
+/// A part of an account's valid follower or following list. An empty list is one piece without entries.
 package struct FollowPiece: Hashable, Sendable, PackedRecord {
     package var owner: Mention
     /// `followings` or `followers`.
     package var direction: Question
-    /// When the list was reported; for a short one, when the last whole one was.
+    /// When the list was reported. For an incomplete list, the time of the last complete one.
     package var at: Timestamp
-    /// Whether that list shows that accounts with an id have left, too.
+    /// Whether that list was read by id, so that it can also end follows that have an id.
     package var isByID: Bool
     package var entries: [Mention] = []
-    /// Those that only earlier lists have. Each is as old as its mention.
+    /// Entries carried over from earlier lists. Each keeps the time at which it was last seen.
     package var carried: [Mention] = []
 
     package init(owner: Mention, direction: Question, at: Timestamp, isByID: Bool) {
@@ -50,7 +50,7 @@ package struct FollowPiece: Hashable, Sendable, PackedRecord {
     }
 }
 
-/// Reads one page of the lists that count. The work is bounded, so a page can be short.
+/// Reads one page of the valid lists. The work is bounded, so a page can be short.
 struct FollowReader {
     struct Cursor: PackedRecord {
         var owner = OwnerID(rawValue: 0)
@@ -103,24 +103,27 @@ struct FollowReader {
         else { return true }
         let findings = try Findings(of: history.user, for: service.name, asOf: filter.asOf, in: source.observations)
         if cursor.list == 0 {
-            // In the cluster's graph, a list that can no longer be read stays as it was last seen, but it ends with its
-            // account. A dataset has what a new check would find, and its rows say whether an alias has found something newer.
+            // The cluster's graph keeps the last readable list of an account until the account no longer exists. A
+            // dataset's graph uses only the latest result, as a new check would.
             let latest = try findings.lastDecision {
                 filter.dataset == nil
                     ? $0.row.list != nil || $0.row.verdict == .nonexistent : $0.row.verdict != .unknown
             }
             guard let latest, let list = latest.row.list else { return true }
-            (cursor.list, cursor.at) = (list.number, latest.at)
+            cursor.list = list.number
+            cursor.at = latest.at
         }
-        // What a short list lacks must not outweigh another account's list, so it is as old as the last whole one.
+        // An incomplete list gets the time of the last complete one, so that its gaps do not override newer lists of
+        // other accounts.
         let whole: (at: Timestamp, isByID: Bool)? = try history.lastWhole(upTo: cursor.list)
-        // An account whose name is broken was not seen under it, and another one may have it by now.
+        // If the account's handle is broken, this check does not confirm its name. Another account may have that name
+        // by now.
         let isNameless: Bool = findings.decision.map { $0.isByID && $0.row.foundName == nil } ?? false
         var piece: FollowPiece = try FollowPiece(
             owner: source.currentName.mention(
                 of: history.user, asOf: filter.asOf, orSeenAt: isNameless ? nil : cursor.at),
             direction: direction, at: whole?.at ?? Timestamp(milliseconds: 0), isByID: whole?.isByID ?? false)
-        // Older results have no names. Of aliases, the one that came later has the later name.
+        // Results of older clients have no names. Assume that the alias that was added later has the newer name.
         if piece.owner.at.milliseconds == 0 { piece.owner.at = history.user.added }
         defer {
             pieces.append(piece)
@@ -154,12 +157,12 @@ struct FollowReader {
         for other in try history.accounts(in: entry, of: source.graph)
         where try history.isRelated(to: other, while: cursor.list) {
             var mention: Mention = Mention(name: nil, account: other.account)
-            // The list 0 stands for a reverted or a later one, whose name serves only where there is no id.
+            // List 0 means a reverted or later list. Its name is used only for entries without an id.
             if let (name, list) = try history.name(of: other, upTo: cursor.list), list > 0 || other.account == nil {
                 mention.name = name
                 mention.at = try list == cursor.list ? cursor.at : history.start(of: list) ?? mention.at
             }
-            // A short list is as old as the last whole one, so it stands for that one's entries too.
+            // An incomplete list has the time of the last complete one, so that list's entries count as its own.
             let isOwn: Bool = other.lists.contains(cursor.list) || mention.at >= piece.at
             if isOwn { piece.entries.append(mention) } else { piece.carried.append(mention) }
         }

@@ -26,7 +26,7 @@ final class Graph {
 
     /// The owners whose current list may have changed in this log entry.
     private var changed: [OwnerID] = []
-    /// Those whose list may have been skipped, or may no longer be.
+    /// The owners whose list may have become skipped, or stopped being skipped, in this log entry.
     private(set) var skipping: [OwnerID] = []
     /// The leases that have ended in this log entry.
     private var ended: [Lease] = []

@@ -43,10 +43,10 @@ final class ListHistory {
     private let name: ScreenName
     /// All periods, if they were derived from the whole history.
     private var whole: [Period]?
-    /// The lists that were looked at, with `nil` for those that never were valid. Their periods have no end.
+    /// Caches when each list became valid; `nil` for a list that never did. These periods have no end time.
     private var starts: [Int: Period?] = [:]
     private var relationsByLists: [Membership: [Relation]] = [:]
-    /// With `whole`: the lists that make a verdict without the reverted observations.
+    /// The lists that are valid without the reverted observations. Set together with `whole`.
     private var counting: Set<Int> = []
     private var chains: [Membership: [Int]] = [:]
 
@@ -57,7 +57,11 @@ final class ListHistory {
         guard owner.lists > 0, let service = source.graph.service(of: owner.id),
             let user = try source.users.find(uid: owner.id.uid), let name = user.name
         else { return nil }
-        (self.service, self.source, self.owner, self.user, self.name) = (service, source, owner, user, name)
+        self.service = service
+        self.source = source
+        self.owner = owner
+        self.user = user
+        self.name = name
         if try !source.observations.revertMarks.isEmpty && source.graph.lists.hasRevertedLease(owner.id) {
             try readWhole()
         }
@@ -120,7 +124,7 @@ final class ListHistory {
                 && chain(to: list, withIDs: true).contains { $0 >= other.firstWithID && other.lists.contains($0) }
     }
 
-    /// A list, and the counting ones before it back to one that ends relations.
+    /// A list and the valid lists before it, back to the last one that is complete enough to end relations.
     private func chain(to list: Int, withIDs: Bool) throws -> [Int] {
         let key: Membership = Membership(lists: ListSet(list), firstWithID: withIDs ? 0 : .max)
         if let known = chains[key] { return known }
@@ -160,7 +164,8 @@ final class ListHistory {
                 ? isRelated(to: other, while: period.list)
                 : other.lists.contains(period.list)
                     || continues && !period.endsRelations(withIDs: period.list > other.firstWithID)
-            (wasListed, newest) = (isListed, max(newest, period.list))
+            wasListed = isListed
+            newest = max(newest, period.list)
             guard isListed else { continue }
             if continues {
                 relations[relations.count - 1].validTo = period.relation.validTo
@@ -204,7 +209,7 @@ final class ListHistory {
         return nil
     }
 
-    /// Reads the check that brought a list. Returns `nil` unless the list decided it.
+    /// Reads the check that reported a list. Returns `nil` unless this list became the check's verdict.
     private func readPeriod(of number: Int) throws -> Period? {
         checksRead += 1
         guard let list = try source.graph.lists.list(ListID(owner: owner.id, number: number)) else { return nil }

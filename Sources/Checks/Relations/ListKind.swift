@@ -157,7 +157,8 @@ final class ListKind: ResultKind {
             guard let other = try graph.lists.list(id) else { continue }
             let union = list.size + other.size - common
             let isNearlyEqual: Bool = common * 100 >= union * Limits.listAgreementPercent
-            // One follow is a large share of a short list. Two or three count as ordinary only beside twice as many that stay.
+            // In a short list, one new follow exceeds the allowed percentage. So allow one difference, or up to three
+            // if twice as many entries are shared.
             let isOrdinaryChange: Bool =
                 context.hasJobs && union - common <= max(1, min(Limits.ordinaryChanges, common / 2))
             if isNearlyEqual || isOrdinaryChange { similar.append(id.number) }

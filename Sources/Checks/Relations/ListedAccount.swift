@@ -1,4 +1,4 @@
-/// One account in the lists of one owner (I12).
+/// One account in the lists of one owner.
 struct ListedAccount {
     let account: AccountID?
     /// A form without an id has only those of its lists in which its name meant this account.

@@ -28,10 +28,10 @@ struct ReportInProgress {
     var changes: [Int?]
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
-    /// By the row of the report that has brought them.
+    /// The profiles in the report, by row index.
     var profiles: [Int: String] = [:]
     var accounts: [FoundAccount] = []
-    /// What the verdicts of this report confirm about who their users are.
+    /// The ids and names that the verdicts of this report confirm.
     var nameObservations: [(uid: Int64, observed: NameObservation)] = []
     /// Whether every verdict needs a name observation, because some users of the shard are renamed or have aliases.
     var observesAllNames: Bool = false
@@ -75,13 +75,14 @@ struct ReportInProgress {
         return ordered
     }
 
-    /// Whether a verdict with this row may change who its user is. It mutates nothing, but would otherwise copy `self`.
+    /// Whether a verdict from this row may change the user's id or name. It is `mutating` only to avoid a copy of
+    /// `self`.
     mutating func needsNameObservation(_ row: ObservationRow) -> Bool {
         if observesAllNames || row.identifies { return true }
         return row.verdict == .nonexistent ? users.entries[row.position].user?.accountID != nil : false
     }
 
-    /// Notes what the rows that make one verdict confirm. The deciding row is the last.
+    /// Records the id and name on which the rows behind one verdict agree. The deciding row comes last.
     mutating func observeName(_ agreeing: [ObservationRow]) {
         guard let position = agreeing.last?.position, users.entries[position].uid > 0 else { return }
         nameObservations.append((users.entries[position].uid, NameObservation(agreeing, lease: lease.number)))

@@ -71,7 +71,8 @@ struct ReportJudge: ShardPart {
         for row in rows.indices {
             var result = rows[row]
             if let profile = result.details.profile, context.hasJobs {
-                (report.profiles[row], result.details.profile) = (profile, nil)
+                report.profiles[row] = profile
+                result.details.profile = nil
             }
             let unchanged = result.countsInReceipt ? nil : report.receipt
             if kind.accepts(result) {
@@ -129,7 +130,7 @@ struct ReportJudge: ShardPart {
         var observation = ObservationRow(result, at: position)
         if let found = result.accountID, report.users.entries[position].user?.accountID == nil, context.hasDatasets {
             observation.account = found
-            // It was found by its name.
+            // The account was looked up by name, so it has that name.
             if context.hasAccounts, observation.foundName == nil { observation.foundName = .own }
         }
         if observation.foundName != nil, !context.hasAccounts { observation.foundName = nil }
@@ -176,8 +177,8 @@ struct ReportJudge: ShardPart {
         }
     }
 
-    /// A client that does not ask by id may be too old to see that an account has opted out. Its result gives way to what
-    /// a newer one has found in this check or in the last.
+    /// Keeps an opt-out that a newer client has found in this check or the last. A client that does not ask by id may
+    /// be too old to detect opt-outs.
     private func respectOptingOut(
         _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
     ) throws {
@@ -193,14 +194,16 @@ struct ReportJudge: ShardPart {
         guard isOptedOut else { return }
         row.details = ResultDetails(note: "reported as \(row.verdict.name) by a client that cannot see opting out")
         row.details.flags = ["optedOut"]
-        (row.verdict, row.list) = (.protected, nil)
+        row.verdict = .protected
+        row.list = nil
     }
 
-    /// Whether `row` completes a verdict: enough distinct clients agree. Sets the terms for that in the row.
+    /// Whether `row` completes a verdict: enough distinct clients agree. Also stores in the row how many had to agree.
     private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
         -> Bool
     {
-        let (client, redundancy) = (report.lease.client, report.bucket.redundancy)
+        let client = report.lease.client
+        let redundancy = report.bucket.redundancy
         let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
         if report.isFinal { row.isFinal = !row.isConditional && row.verdict != .unknown }
         report.comparison?.setTerms(of: &row, after: others)
@@ -231,7 +234,8 @@ struct ReportJudge: ShardPart {
         return true
     }
 
-    /// The position of a name. A user may have given it up since the lease was granted.
+    /// The position of a name in the bucket. Former names match too, because a user's key may have changed since the
+    /// grant.
     @inline(__always)
     private func position(of name: ScreenName, among users: BucketUsers, hint: Int) throws -> Int? {
         if let position = users.position(of: name, hint: hint) { return position }

@@ -16,7 +16,7 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var screenName: ScreenName
     package var verdict: Verdict
-    /// The user follows the checker, so that a `dm` says nothing about others (N14).
+    /// The user follows the checker, so that a `dm` says nothing about others.
     package var followsChecker: Bool
     /// The id of the account that was checked, if the client sent it.
     package var accountID: AccountID?

@@ -37,7 +37,8 @@ package struct ResultDetails: Hashable, Sendable {
         }
     }
 
-    /// Whether the platform gave far fewer names than the profile counts. Such a list does not show that a name has left.
+    /// Whether the platform gave far fewer names than the profile counts. An entry that is missing from such a list is
+    /// no unfollow.
     var isListShort: Bool { flags.contains("listShort") }
 
     /// Whether the account asks not to be shown to viewers who are logged out.

@@ -23,7 +23,7 @@ struct Redecision: ShardPart {
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
 
-    /// Stores the mark, and decides again on `users`, which were read before.
+    /// Stores the revert's mark, and recomputes the verdicts of `users`, which hold the state before it.
     func apply(_ mark: RevertMark, to lease: Lease, users: [LeasedUser]) throws {
         try observations.revertMarks.save(mark, of: lease)
         var pass: Pass = Pass(lease: lease, service: tasks.service(of: lease.first), isUndo: mark.period.until != nil)
@@ -102,8 +102,8 @@ struct Redecision: ShardPart {
         try buckets.save(&bucket)
     }
 
-    /// A held bucket stands for a set of voters, which has changed. Its users return to the ordinary buckets, where the
-    /// next grant holds those again that still have votes.
+    /// A held bucket groups users that have the same voters, and the revert has changed those. So its users return to
+    /// ordinary buckets, and the next grant regroups them.
     private func release(_ held: inout Bucket, _ pass: Pass) throws {
         var builder = try BucketBuilder(.mixed, queues[held.queue].marking, in: buckets)
         builder.bucket.epoch = context.currentEpoch(of: pass.service)
@@ -118,7 +118,9 @@ struct Redecision: ShardPart {
             bucket.epoch = context.currentEpoch(of: pass.service)
         }
         if bucket.attempts >= context.settings(pass.service).maxAttempts { bucket.attempts = 0 }
-        (bucket.rounds, bucket.unproven, bucket.returned) = (0, 0, 0)
+        bucket.rounds = 0
+        bucket.unproven = 0
+        bucket.returned = 0
         bucket.isolatedSince = nil
         bucket.observed = true
     }

@@ -13,7 +13,7 @@ private struct RevertJob: PackedRecord {
     var isDone = false
     /// Whether one of the leases was for lists.
     var hasLists: Bool = false
-    /// What follows the pass over the leases, if any shard had lists.
+    /// The progress of reviewing discovered users, which follows the pass over the leases if any shard had lists.
     var review: ListReview.Progress?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
@@ -61,7 +61,7 @@ final class RevertJobs: ShardPart {
     /// Starts a revert, or replaces it by its undo. A repeated order is answered with the progress.
     func start(_ order: RevertOrder) throws {
         guard let known = try find(order.work.client, order.id) else {
-            // What the client reports from now on counts, whatever the order's end is.
+            // A revert never covers future reports, even if its period ends in the future.
             var work = order.work
             let end = Timestamp(milliseconds: context.now.milliseconds + 1)
             work.to = min(work.to ?? end, end)
@@ -70,7 +70,10 @@ final class RevertJobs: ShardPart {
         guard known.order != order else {
             // After a restore, the home shard begins the review anew.
             var repeated: RevertJob = known
-            if known.review != nil { (repeated.review, repeated.isDone) = (nil, true) }
+            if known.review != nil {
+                repeated.review = nil
+                repeated.isDone = true
+            }
             return try report(repeated)
         }
         try add(RevertJob(order: order, work: known.work, counts: known.counts))
@@ -79,7 +82,8 @@ final class RevertJobs: ShardPart {
     /// Starts a stage of the review, unless the revert was undone since.
     func start(_ stage: ReviewStage, of order: RevertOrder) throws {
         guard var job = try find(order.work.client, order.id), job.order == order else { return }
-        (job.review, job.isDone) = (ListReview.Progress(stage: stage), false)
+        job.review = ListReview.Progress(stage: stage)
+        job.isDone = false
         try add(job)
     }
 
@@ -158,7 +162,7 @@ final class RevertJobs: ShardPart {
                     && !trust.statuses.contested.contains(source.client)
                     && find(source.client, nil)?.work.includes(source) != true
             }
-            // Where one other client agrees with a liar, that client has probably erred.
+            // A single client that agrees with a liar has probably made a mistake, so two confirmations are needed.
             let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
             if isUnconfirmed { _ = try marker.recheck(user.user, marking, queues.queue(marking)) }

@@ -40,7 +40,7 @@ struct RevertMark: PackedRecord {
     }
 }
 
-/// The marks of a shard: one row per lease and revert. The observations themselves are never changed (I7).
+/// The marks of a shard: one row per lease and revert. The observations themselves are never changed.
 final class RevertMarks {
     static let table = """
         CREATE TABLE revert_marks(

@@ -1,8 +1,10 @@
-/// Withdraws the waiting tasks and the id of a discovered user that no counting list names, and brings them back.
+/// Withdraws the waiting tasks and the id of a discovered user that is no longer in any valid list, and restores them
+/// if it is listed again.
 ///
 /// The user stays, as an unmarked one, and so do all results.
 struct Withdrawals: ShardPart {
-    /// The `revert` of a task that was leased. It is withdrawn when that lease ends, so that no two hold it at once (I1).
+    /// The value of `revert` for a task that is leased now. It is withdrawn only when the lease ends, so that it is
+    /// never leased twice.
     private static let afterLease: Int64 = 0
 
     let stores: Stores
@@ -29,7 +31,7 @@ struct Withdrawals: ShardPart {
         if restored > 0 { channels.emit(.review(.budgetReturned(service, -restored)), to: DiscoveryLedger.budgetShard) }
     }
 
-    /// Notes that a counting list names the user.
+    /// Notes that a valid list contains the user, so that it is not withdrawn.
     func claim(_ user: UserRow, as account: AccountID?) throws {
         if let account, account == user.past.withdrawnID { try found.restoreListedID(of: user) }
         try stores.doubts.clear(user.uid, includingID: account == user.account)
@@ -42,7 +44,7 @@ struct Withdrawals: ShardPart {
         }.map(\.name)
     }
 
-    /// Returns whether a task of the user was withdrawn.
+    /// Queues the user's withdrawn tasks again. Returns whether there were any.
     private func markAgain(_ user: UserRow) throws -> Bool {
         try services(of: user).count { service in
             guard let current = try users.find(uid: user.uid),
@@ -53,7 +55,7 @@ struct Withdrawals: ShardPart {
         } > 0
     }
 
-    /// Withdraws some of what a revert has left in doubt. Returns whether that was all.
+    /// Withdraws one batch of the tasks and ids that only reverted lists support. Returns `true` when none are left.
     func step(of revert: RevertID) throws -> Bool {
         let doubts: [Doubt] = try stores.doubts.first(Limits.rowsPerEntry / 2, of: revert.rawValue)
         try withdraw(doubts, of: revert.rawValue)
@@ -98,7 +100,7 @@ struct Withdrawals: ShardPart {
         try stores.doubts.checkIfEmpty()
     }
 
-    /// The user's task, if only discovery has asked for it, and it has no verdict. One that has failed is taken too.
+    /// The user's waiting or failed task, if only discovery has asked for it and it has no verdict.
     private func discoveredTask(of user: UserRow, in service: ServiceName) throws -> TaskStatus? {
         guard !user.marks.contains(.rechecked), let last = try tasks.latest(of: user, service: service),
             case let status = try tasks.status(of: last),

@@ -76,7 +76,7 @@ final class JobsTable {
     func finish(_ job: Job) throws {
         try sql.run("DELETE FROM jobs WHERE number = ?", job.number)
         count -= 1
-        // Match the numbering of a replica that restarts now (I8).
+        // Match the numbering of a replica that restarts now.
         if count == 0 { nextNumber = 1 }
     }
 }

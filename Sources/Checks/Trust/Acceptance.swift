@@ -1,11 +1,11 @@
 import TrustRules
 
-/// Lets results count that wait for a confirmation, without a new look-up. It takes the need for one out of the stored
+/// Accepts unconfirmed results without a new look-up. It removes the need for a confirmation from the stored
 /// observation, so the verdict is derived like any other.
 ///
 /// - When sampling is turned off, the last result is accepted. If others differ from it, it is flagged `disputed`.
-/// - When a client is vouched for, its results are.
-/// - A trusted client's undisputed result is, when nobody has taken it for two lease durations and the client finds no
+/// - When a client is vouched for, its results are accepted.
+/// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
 struct Acceptance: ShardPart {
     /// One lease's report on one bucket.
@@ -18,7 +18,7 @@ struct Acceptance: ShardPart {
 
     var hasWork: Bool { !trust.reviews.isEmpty }
 
-    /// Goes through the next held buckets that are to be reviewed, also those whose users have failed.
+    /// Reviews the next buckets of unconfirmed results, including those whose users have failed.
     func step() throws {
         var rows: Int = 0
         while rows < Limits.rowsPerEntry, let next = trust.reviews.first {
@@ -29,7 +29,7 @@ struct Acceptance: ShardPart {
         }
     }
 
-    /// Ends the wait of some held users that have reached `maxWaitSeconds`.
+    /// Accepts or fails a batch of unconfirmed results that have waited for `maxWaitSeconds`.
     func endOverdue() throws {
         var rows: Int = 0
         for queue in queues.all where queue.role == .held && context.hasRoots {
@@ -45,7 +45,7 @@ struct Acceptance: ShardPart {
         }
     }
 
-    /// Ends the wait of some results of a client for which the shard has no work.
+    /// Accepts an idle volunteer's overdue results.
     func endLoneWait(for order: GrantOrder) throws {
         guard context.hasRoots, let service = context.service(order.service), service.state == .active,
             let queue = queues.find(Marking(service: order.service, lane: order.lane), role: .held),
@@ -93,10 +93,11 @@ struct Acceptance: ShardPart {
         return positions.count
     }
 
-    /// The observations that make a verdict if the last of them is stored as it is returned, and where that one is.
+    /// The observations that make a verdict once the last one is accepted, and the report that stores it. The last one
+    /// is returned in its accepted form.
     private func decision(in check: Check, of user: UserRow, _ crew: Crew, isOverdue: Bool) -> (Report, [Observation])?
     {
-        func counts(_ said: Observation) -> Bool { said.counts(for: user, asOf: nil) }
+        func counts(_ observation: Observation) -> Bool { observation.counts(for: user, asOf: nil) }
         let all: [Observation] = Quorum(check.tasks.flatMap(\.observations).filter(counts)).votes
         let votes: [Observation] = all.filter { !$0.row.isConditional && !crew.quarantined.contains($0.client) }
         let vouched: Observation? = votes.last { crew.vouched.contains($0.client) && $0.row.verdict != .unknown }
@@ -104,7 +105,8 @@ struct Acceptance: ShardPart {
             context.settings(check.tasks[0].service).trust == .off
             || isOverdue && !votes.isDisputed && votes.contains { crew.trusted.contains($0.client) }
         guard var chosen = vouched ?? (mayAccept ? votes.last : nil) else { return nil }
-        (chosen.row.needsSecond, chosen.row.isFinal) = (false, vouched != nil)
+        chosen.row.needsSecond = false
+        chosen.row.isFinal = vouched != nil
         chosen.row.ignored = all.map(\.client).filter(crew.quarantined.contains)
         if vouched == nil, votes.isDisputed { chosen.row.details.flags.append(AnswerFlag.disputed.rawValue) }
 

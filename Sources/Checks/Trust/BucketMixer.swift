@@ -96,7 +96,7 @@ struct BucketMixer: ShardPart {
         return nil
     }
 
-    /// Whether a waiting user of the bucket is leased as a known answer now (I1). The bucket then waits for that lease,
+    /// Whether a waiting user of the bucket is leased as a known answer now. The bucket then waits for that lease,
     /// and for no later one: a user with a waiting task is not chosen as a known answer.
     private func isBlocked(_ first: TaskKey) throws -> Bool {
         guard context.configuration.stateVersion >= StateVersion.exclusiveKnownAnswers,

@@ -58,7 +58,7 @@ struct MismatchRules: ShardPart {
         if let known = user.account {
             if account.isRounded(from: known) { return user }
             if account == known {
-                // No revert can take it back any more.
+                // An operator has confirmed the id, so a revert can no longer remove it.
                 if !user.marks.isDisjoint(with: [.foundID, .listedID]) {
                     try users.mark(user.uid, [.foundID, .listedID], false)
                 }

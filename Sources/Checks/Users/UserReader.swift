@@ -44,8 +44,8 @@ struct UserReader: ShardPart {
         status.outcome.isWaiting && status.outcome.raised ? .urgent : tasks.lane(of: status.key)
     }
 
-    /// Listings have only valid names, and each once. A user that has none, or whose name another account has taken,
-    /// stands under the name that was found, unless another user does.
+    /// How listings show a user, so that each valid name appears once. A user that has no name, or whose name another
+    /// account has taken, appears under its current name, unless an alias already does.
     private func listed(_ user: UserRow) throws -> UserReference? {
         guard currentName.mayHaveNewName(user) else { return user.reference }
         let name: ScreenName? = try currentName.newName(of: user)
@@ -112,14 +112,19 @@ struct UserReader: ShardPart {
                     || observations.statuses.areContested(row.clients)
             {
                 let findings = try Findings(of: user, for: service, in: observations)
-                (row.flags, row.unconfirmedVerdict) = (findings.flags, findings.unconfirmed?.row.verdict)
+                row.flags = findings.flags
+                row.unconfirmedVerdict = findings.unconfirmed?.row.verdict
             }
             if user.marks.contains(.aliases), let asked = context.service(service),
                 let newer = try nameObservations.aliasAnswer(about: user, from: asked, after: row.validFrom),
                 newer.verdict != row.verdict
             {
-                (row.verdict, row.validFrom, row.flags) = (newer.verdict, newer.checkedAt, newer.flags)
-                (row.conditional, row.clients, row.details) = (false, [], ResultDetails())
+                row.verdict = newer.verdict
+                row.validFrom = newer.checkedAt
+                row.flags = newer.flags
+                row.conditional = false
+                row.clients = []
+                row.details = ResultDetails()
             }
             if let name = try currentName.newName(of: user), name != reference.screenName {
                 row.flags.insert(.renamed)

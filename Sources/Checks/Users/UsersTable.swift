@@ -31,27 +31,27 @@ struct UserRow {
         static let listedID: Marks = Marks(rawValue: 32)
         /// One of its tasks was withdrawn, now or earlier.
         static let withdrawn: Marks = Marks(rawValue: 64)
-        /// An operator has had it checked again by name, so it is not withdrawn.
+        /// An operator has asked for a recheck of this user, so a revert does not withdraw its task.
         static let rechecked: Marks = Marks(rawValue: 128)
-        /// It may have rows that are ``RowBinding/unbound``.
+        /// The user may have rows that are ``RowBinding/unbound``.
         static let unboundRows = Marks(rawValue: 0x100)
         /// An operator or a crawl has asked for its latest task, so that no dataset withdraws it.
         static func ordered(_ question: Question) -> Marks { Marks(rawValue: 0x200 << question.number) }
-        /// Its task was leased when the last dataset that wanted it went.
+        /// The user's task was leased when the last dataset that needed it was removed.
         static func leftBehind(_ question: Question) -> Marks { Marks(rawValue: 0x1000 << question.number) }
     }
 
     var possiblyRenamed: Bool { marks.contains(.mismatch) }
     var reference: UserReference? { name.map { UserReference(screenName: $0, accountID: account) } }
-    /// The name under which it came; `nil` if it came as an id.
+    /// The name under which the user was added; `nil` if it was added by id.
     var ownName: ScreenName? { name?.isID == true ? past.formerName : name }
 }
 
-/// What only a few users have.
+/// A user's former name and withdrawn ids. Few users have any, so they are stored apart.
 struct UserPast: Equatable, PackedRecord {
-    /// The name that it gave up for its id.
+    /// The user's key before it was changed to `id:ID`.
     var formerName: ScreenName?
-    /// The numbers of the leases that may have shown an id which was taken back since. Their results do not count.
+    /// The numbers of the leases that may have contained an id that was later withdrawn. Their results do not count.
     var doubtedLeases: Range<Int64> = 0..<0
     /// The id that only reverted lists have given.
     var withdrawnID: AccountID?
@@ -76,7 +76,7 @@ final class UsersTable {
     private let cache: BucketCache
     private let sql: StatementCache
     private(set) var nextUID: Int64
-    /// The answer of ``hasNameless()``, while it is known.
+    /// The cached result of ``hasNameless()``.
     private var knowsNameless: Bool?
 
     init(_ context: ShardContext, queues: TaskQueues, cache: BucketCache) throws {
@@ -184,7 +184,7 @@ final class UsersTable {
 
     /// Keeps the user's id for good, so that no revert takes it back, and clears `possiblyRenamed`.
     func keepAccount(of user: inout UserRow) throws {
-        // Older replicas go on counting the user.
+        // Before state version 8 the count was not lowered here, and all replicas must agree.
         if user.possiblyRenamed, context.countsKeptAccounts { totals.possiblyRenamed -= 1 }
         try writeAccount(&user, user.account, isFound: false)
     }

@@ -10,14 +10,15 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
     package var mention: Mention
     /// The answer to `dm`.
     package var verdict: Verdict?
-    /// The first check of those in a row that found this verdict.
+    /// Since when the checks have found this verdict without interruption.
     package var since: Timestamp?
     /// The verdict before `since`.
     package var previousVerdict: Verdict?
     /// The lengths of the lists that were read.
     package var followings: Int?
     package var followers: Int?
-    /// For an earlier time: the lists that an alias had read last, whose lengths are not known. A node adds them, so they are not encoded.
+    /// With `asOf`: the questions whose newest list was read for an alias, so that its length is unknown. The node sets
+    /// this, so it is not encoded.
     var listsOfAliases: Set<Question> = []
     /// The oldest of the last checks for the questions.
     package var checkedAt: Timestamp?
@@ -56,10 +57,10 @@ package struct AccountAnswer: Hashable, Sendable, PackedRecord {
 struct QuestionAnswer: Hashable, Sendable, PackedRecord {
     var verdict: Verdict?
     var checkedAt: Timestamp?
-    /// For `dm`: the first check of those in a row that found the verdict, and the verdict before.
+    /// For `dm`: since when the checks have found this verdict, and the verdict before it.
     var since: Timestamp?
     var previousVerdict: Verdict?
-    /// When that was last found.
+    /// When the previous verdict was last found.
     var previousAt: Timestamp?
     /// The length of the list.
     var length: Int?
@@ -81,11 +82,13 @@ struct QuestionAnswer: Hashable, Sendable, PackedRecord {
             if earlier.row.verdict == shown.row.verdict { start = earlier.at }
             return earlier.row.verdict != shown.row.verdict
         }
-        (since, previousVerdict, previousAt) = (start, previous?.row.verdict, previous?.at)
+        since = start
+        previousVerdict = previous?.row.verdict
+        previousAt = previous?.at
     }
 
-    /// The newer of this answer and that of an alias. Its last change is the one that its own user has seen: the account's is
-    /// in ``AccountHistory``.
+    /// The newer of this answer and an alias's. Its last change covers only that one user; ``AccountHistory`` covers
+    /// the whole account.
     func orNewer(_ other: QuestionAnswer) -> QuestionAnswer {
         guard let otherTime = other.checkedAt else { return self }
         guard let ownTime = checkedAt else { return other }

@@ -1,11 +1,11 @@
-/// A dataset's account at one time. Its row in the table, its node and its lists in the graph, and the dataset's counts all go by it.
+/// The state of a dataset's account at one time. The table, the graph and the counts are all derived from it.
 ///
-/// Datasets ask different questions at different times, but an account has one state. So a check that finds it gone or opted out
-/// replaces the older answers to the other questions.
+/// Datasets ask different questions at different times, but an account has one state. So a check that finds it gone or
+/// opted out replaces the older answers to the other questions.
 struct AccountState {
     /// The last answer to each question of the dataset.
     var answers: [Question: QuestionAnswer] = [:]
-    /// The last check, for any question, that has shown whether the account is there.
+    /// The last check, for any question, that has shown whether the account exists and is visible.
     var lastCheck: QuestionAnswer?
 
     func fill(_ row: inout AccountAnswer) {
@@ -39,19 +39,20 @@ struct AccountState {
 }
 
 extension QuestionAnswer {
-    /// What a result says about whether its account is there.
+    /// Keeps only what a result says about whether its account exists and is visible.
     init(presenceIn result: Observation) {
         let flags: [AnswerFlag] = result.row.details.flags.compactMap { AnswerFlag(rawValue: $0) }
         self.init(
             verdict: result.row.verdict, checkedAt: result.at, flags: Set(flags).intersection([.optedOut, .demo]))
     }
 
-    /// Whether it found the account gone or opted out. The made-up answers to two questions need not agree, so they never do.
+    /// Whether the account was gone or had opted out. Always `false` for demo results, which may differ between
+    /// questions.
     var isAbsent: Bool {
         (verdict == .nonexistent || verdict == .suspended || flags.contains(.optedOut)) && !flags.contains(.demo)
     }
 
-    /// What becomes of an older answer that found the account, if this one did not.
+    /// If this check found the account absent, the answer that replaces an older one in which it was present.
     func absence(replacing older: QuestionAnswer) -> QuestionAnswer? {
         guard isAbsent, !older.isAbsent, let at = checkedAt, older.checkedAt ?? at < at else { return nil }
         return QuestionAnswer(
@@ -61,6 +62,6 @@ extension QuestionAnswer {
 }
 
 extension Timestamp {
-    /// Before every check.
+    /// A time that is earlier than every check.
     package static let never = Timestamp(milliseconds: 0)
 }

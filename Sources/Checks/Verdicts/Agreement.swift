@@ -40,7 +40,7 @@ struct Quorum {
         for observation in earlier { replaceVote(by: observation) }
     }
 
-    /// Counts the task's next observation. Conditional results never decide (N14).
+    /// Counts the task's next observation. Conditional results never decide.
     ///
     /// - Returns: the agreeing observations, with this one last, if they make a verdict.
     mutating func add(_ observation: Observation, redundancy: Int) -> [Observation]? {

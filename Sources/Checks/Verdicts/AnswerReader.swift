@@ -48,7 +48,8 @@ struct AnswerReader: ShardPart {
             answer.mention = Mention(name: written ?? user.ownName, account: nil)
         }
         answer.mention.account = answer.user.accountID
-        // A client that asks by id has said so if the account has no name now. An older one says nothing.
+        // A result without a name means a broken handle only if the client asked by id. Older clients never send a
+        // name.
         let isNameless: Bool = last.map { $0.isByID && $0.row.foundName == nil && $0.at > answer.mention.at } ?? false
         if answer.mention.at > .never, !isNameless { answer.currentName = answer.mention.name }
         if let name = written ?? user.ownName, !name.isID, answer.currentName ?? name != name {
@@ -77,7 +78,8 @@ struct AnswerReader: ShardPart {
         }.max { $0.at < $1.at }
     }
 
-    /// Whether the user was only a name at that time. The account that a later check found under it may have had another name then.
+    /// Whether no check had found the user's account by that time. The account that was found later may have had
+    /// another name then.
     func isUnidentified(_ user: UserRow, at time: Timestamp) throws -> Bool {
         try user.marks.contains(.foundID)
             && Question.allCases.allSatisfy {
@@ -112,7 +114,8 @@ struct AnswerReader: ShardPart {
             if findings.state != .failed, !findings.isDisputed { answer.flags.insert(.notChecked) }
             return answer
         }
-        (answer.verdict, answer.checkedAt) = (shown.row.verdict, shown.at)
+        answer.verdict = shown.row.verdict
+        answer.checkedAt = shown.at
         if question == .dm { try answer.takeChange(of: findings) }
         answer.length = try length(of: shown, by: user, in: question.service(on: platform))
         return answer

@@ -97,7 +97,7 @@ final class ObservationStore {
     }
 
     /// A user's verdicts for one service or all, oldest first. They are derived from the observations, so a recheck
-    /// or a revert adds to the history and overwrites nothing (I7).
+    /// or a revert adds to the history and overwrites nothing.
     ///
     /// - Parameter only: ignores every other verdict, which then closes nothing.
     func history(of user: UserRow, service: ServiceName? = nil, only: Verdict? = nil) throws -> [VerdictRecord] {

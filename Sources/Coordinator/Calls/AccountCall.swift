@@ -1,19 +1,19 @@
 import Checks
 import HashRing
 
-/// The account that a name or `id:ID` means (I12).
+/// The account that a name or `id:ID` means.
 package struct AccountLocation: Hashable, Sendable {
     /// The keys of its users. The first is the one to show, or the name that was asked for if there is no user.
     package var keys: [ScreenName]
     /// The user whose lists are the account's.
     package var listOwner: ScreenName
-    /// The name by which lists without ids know it.
+    /// The name by which list entries without an id refer to the account.
     package var name: ScreenName
     package var account: AccountID?
     /// The account as a check or a list has last seen it; `nil` if no user has the name, and no list an id for it.
     package var lastSeen: Mention?
 
-    /// A name that means nothing but itself.
+    /// The location of a name that has no known account or aliases.
     package init(_ name: ScreenName) {
         keys = [name]
         listOwner = name
@@ -30,12 +30,12 @@ package struct AccountCall: OperatorCall {
     package typealias Answer = AccountLocation
     enum Step { case named, drained, followed, searched }
 
-    /// When the lists of all shards are asked for the id of a name.
+    /// In which case all shards search their lists for the name's id.
     package enum Search: Sendable { case never, withoutUser, withoutID }
 
     package private(set) var name: ScreenName
     let search: Search
-    /// What the lists have said, while the user with that id is looked for.
+    /// The account that was found in lists, kept while its user is looked up.
     private var fromLists: AccountLocation?
     private var own: AccountMatches = AccountMatches()
     private var others: [AccountMatches] = []
@@ -63,7 +63,7 @@ package struct AccountCall: OperatorCall {
         case .drained: return begin(in: &node)
         case .named:
             own = try Self.matches(in: reply)
-            // The pointers of ids are in no hurry.
+            // Pointers for ids are delivered lazily, so first wait for those in flight.
             if name.isID, !isDrained {
                 isDrained = true
                 return node.drain(toward: node.shard(of: name), then(.drained))
@@ -89,7 +89,8 @@ package struct AccountCall: OperatorCall {
         var found: AccountLocation = location
         if var asListed = fromLists {
             if found.account != nil {
-                (asListed.keys, asListed.listOwner) = (found.keys + asListed.keys, found.listOwner)
+                asListed.keys = found.keys + asListed.keys
+                asListed.listOwner = found.listOwner
             }
             return finish(asListed, in: &node)
         }
@@ -102,9 +103,12 @@ package struct AccountCall: OperatorCall {
         guard found.account == nil, let last = listed.max(by: { $0.rank < $1.rank }), let id = last.account else {
             return finish(found, in: &node)
         }
-        (found.account, found.lastSeen) = (id, last)
+        found.account = id
+        found.lastSeen = last
         guard own.keys.isEmpty else { return finish(found, in: &node) }
-        (fromLists, name, others) = (found, ScreenName(id: id), [])
+        fromLists = found
+        name = ScreenName(id: id)
+        others = []
         begin(in: &node)
     }
 
@@ -130,13 +134,14 @@ package struct AccountCall: OperatorCall {
         }
         found.listOwner = same.flatMap(\.listOwners).first ?? found.key
         found.name = name.isID ? mention.name ?? name : name
-        (found.account, found.lastSeen) = (mention.account, mention)
+        found.account = mention.account
+        found.lastSeen = mention
         return found
     }
 }
 
 extension Mention {
-    /// The later one wins. The id only makes the choice the same on every node.
+    /// Orders mentions by time. The id breaks ties, so that every node chooses the same one.
     fileprivate var rank: (Timestamp, String) { (at, account?.text ?? "") }
 }
 

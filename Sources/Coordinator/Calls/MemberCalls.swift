@@ -71,7 +71,7 @@ package struct JoinCall: CoordinatorCall, Operation {
             if let old = node.registry.member(named: member.name), old.node != member.node,
                 node.health(of: old.node) != .dead
             {
-                throw .conflict("a member named \(member.name) is running; only one that is dead is replaced")
+                throw .conflict("a member named \(member.name) is running; stop it first, or choose another name")
             }
             member.secretDigest = newcomer.tokenDigest
             node.admit(.joinBySecret(member), then(.joined))
@@ -205,7 +205,7 @@ package struct MoveCall: OperatorCall {
             try reply.expect(registry: .current)
             guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
             guard member.state == .active, !member.isLeaving else {
-                throw .conflict("the node is \(member.state.rawValue): only an active one takes shards")
+                throw .conflict("the node is \(member.state.rawValue): only an active node can take shards")
             }
             node.propose(.pin(shard, member.node), then(.pinned))
         case .pinned:

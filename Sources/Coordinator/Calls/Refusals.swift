@@ -45,8 +45,8 @@ package struct Loss: Error, Hashable, Sendable, PackedRecord {
     var refusal: Refusal {
         switch reason {
         case .noLeader, .overloaded: .unavailable(outcome, retryAfterSeconds: Limits.busyRetrySeconds)
-        case .tooLarge: .invalidFields(field: "body", detail: "too much for one command")
-        case .fault: .internalError("the shard's store failed")
+        case .tooLarge: .invalidFields(field: "body", detail: "too large for one log entry; send it in smaller parts")
+        case .fault: .internalError("the shard's store failed; see the node's log")
         }
     }
 
@@ -90,7 +90,8 @@ extension Refusal {
     static let unexpectedReply = Refusal.internalError("unexpected reply from a shard")
 
     /// No row of a report is of the schema of its lease's service.
-    package static let wrongSchema = Refusal.invalidFields(field: "results", detail: "rows of another schema")
+    package static let wrongSchema = Refusal.invalidFields(
+        field: "results", detail: "the rows do not match the service's schema (verdicts or lists)")
 
     static let invalidCursor = Refusal.invalidRequest(field: "cursor", detail: "not a cursor of this listing")
     static let operatorsOnly = Refusal.forbidden("only an operator may do this")

@@ -69,7 +69,7 @@ struct ShardRecovery: Duty {
     private func retry(in node: inout NodeContext) { node.wake(after: Limits.recoveryRetry, then(.rested)) }
 }
 
-/// Checks once a minute for tasks that have waited longer than `maxWaitSeconds` (N8), and raises an alarm per service.
+/// Checks once a minute for tasks that have waited longer than `maxWaitSeconds`, and raises an alarm per service.
 /// Runs on the registry's leader. It only reads, so an idle cluster writes nothing.
 struct WaitWatch: Duty {
     enum Step { case due, counted }

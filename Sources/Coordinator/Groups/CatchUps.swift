@@ -1,10 +1,10 @@
 import Consensus
 
 /// What a leader knows about the replicas that are behind: learners that are not caught up, and followers that need a
-/// snapshot (I13).
+/// snapshot.
 ///
 /// A snapshot is useful only together with the entries after it. So the leader holds them in its log from the start of
-/// the copy until the replica has caught up. It also notices a replica that comes no closer. Time is counted in checks,
+/// the copy until the replica has caught up. It also notices a replica that makes no replication progress. Time is counted in checks,
 /// as in ``DiskWatch``.
 struct CatchUps: Sendable {
     /// Where a replica's snapshot is.
@@ -100,7 +100,7 @@ struct CatchUps: Sendable {
 
     // MARK: Progress
 
-    /// The replicas that come no closer, in order of their ids.
+    /// The replicas that make no replication progress, in order of their ids.
     var stalled: [(replica: ReplicaID, seconds: Int)] {
         records.filter(\.value.isStalled).map { ($0.key, $0.value.idleSeconds) }.sorted { $0.0 < $1.0 }
     }

@@ -268,12 +268,14 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
             .forbidden("an operator has removed the node of this name: it returns only with a join token")
         case .unknownSecret: .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
         case .endedSecret:
-            .forbidden("the cluster secret ended with a compromised node: give every node a new one")
+            .forbidden("the cluster secret was revoked when a compromised node was removed: give every node a new one")
         case .tooOld:
             .conflict("this node's program is too old for the cluster's state version: install the members' version")
-        case .nameTaken: .conflict("a member has that name")
+        case .nameTaken: .conflict("a member has that name already: choose another")
         case .badName:
-            .conflict("a node's name is 1 to \(Registry.Member.longestName) letters, digits and . - _, no sign first")
+            .conflict(
+                "a node's name is 1 to \(Registry.Member.longestName) letters, digits and . - _, and begins with a letter or digit"
+            )
         case .otherKey: .forbidden("a member has this node's id or key: start it with its own, or with an empty folder")
         case .tooManyMembers: .conflict("there are already \(Limits.members) members")
         case .tooManyJoinTokens: .conflict("there are already \(Limits.joinTokens) open join tokens")

@@ -99,8 +99,10 @@ extension ServiceChange {
         guard settings.leaseSeconds > settings.maxLeaseSeconds else { return nil }
         return named.contains(.leaseSeconds)
             ? .invalidFields(
-                field: "leaseSeconds", detail: "It is at most maxLeaseSeconds, which is \(settings.maxLeaseSeconds).")
+                field: "leaseSeconds",
+                detail: "It must be at most maxLeaseSeconds, which is \(settings.maxLeaseSeconds).")
             : .invalidFields(
-                field: "maxLeaseSeconds", detail: "It is at least leaseSeconds, which is \(settings.leaseSeconds).")
+                field: "maxLeaseSeconds", detail: "It must be at least leaseSeconds, which is \(settings.leaseSeconds)."
+            )
     }
 }

@@ -2,7 +2,7 @@ import Checks
 import HashRing
 
 // Admission control. A leader does not log a client's command that the shard would refuse, because anybody could
-// otherwise fill every replica's disk (I11). Apply repeats the check, because the shard may change in between.
+// otherwise fill every replica's disk. Apply repeats the check, because the shard may change in between.
 
 /// A leader's credential cache: clients at their home shard, and lease holders at the lease's shard. Their commands are
 /// proposed without an admission query.

@@ -4,17 +4,17 @@ import ShardStore
 
 /// A temporary database that says which mentions are one account, and under which name the graph and the changes show it.
 ///
-/// An account is its id (I12). Its *label* is the last name that was seen for it, or `id:ID` if that name was seen
+/// An account is its id. Its *label* is the last name that was seen for it, or `id:ID` if that name was seen
 /// with another id since. A name without an id means the account that last had it, unless it is seen after a rename.
 final class AccountDirectory {
-    /// Work goes through a table range by range, so that no statement takes long.
+    /// The batch size for updates, so that no statement runs for long.
     static let rowsAtOnce: Int = 2000
 
     let sql: StatementCache
     /// The number of the last mention.
     private(set) var count: Int = 0
 
-    /// - Parameter tables: further ones, which may refer to `mentions`.
+    /// - Parameter tables: SQL for additional tables, which may refer to `mentions`.
     init(in folder: String, tables: String) throws {
         // The `key` of a mention is `id:ID`, or a name without an id.
         sql = try .scratch(
@@ -31,14 +31,14 @@ final class AccountDirectory {
         var mention: Mention = answer.mention
         if mention.account == nil { mention.at = answer.checkedAt ?? mention.at }
         let id: Int = try add(mention)
-        // A name that nobody has is no longer that of the account which lists once showed under it.
+        // The name is unused now, so it must not resolve to an account that older lists showed under it.
         if mention.account == nil, answer.verdict == .nonexistent, let name = mention.name {
             try noteHolder(id, of: name.folded, at: mention.at.milliseconds)
         }
         return id
     }
 
-    /// Returns the number that all mentions with this id have, or with this name and no id.
+    /// Adds a mention and returns its account's number. Accounts are matched by id, or by name if there is no id.
     @discardableResult
     func add(_ mention: Mention) throws -> Int {
         let key: String = mention.key
@@ -93,12 +93,12 @@ final class AccountDirectory {
 }
 
 extension Mention {
-    /// The same for all mentions of an account that have its id.
+    /// Identifies the account: `id:ID`, or its name if the id is unknown.
     var key: String { account.map { ScreenName(id: $0).folded } ?? name?.folded ?? "" }
 }
 
 extension StatementCache {
-    /// A database for one export. Its open file stays usable without a name, so nothing is left after a crash.
+    /// A temporary database. Its file is unlinked once it is open, so nothing is left after a crash.
     static func scratch(in folder: String, tables: String) throws -> StatementCache {
         let path: String = "\(folder)/export-\(UUID().uuidString).db"
         defer { unlink(path) }

@@ -30,7 +30,7 @@ struct AccountFinder: Sendable {
         try await access.run(QueryCall.past(query, of: shard))
     }
 
-    /// The users that may answer to each name or `id:ID`. Pointers are only hints, so the caller looks at their states.
+    /// The users that may have each name or `id:ID`. Pointers are only hints, so the caller looks at their states.
     func find(_ names: [ScreenName], keptIn dataset: DatasetID? = nil, asOf: Timestamp? = nil) async throws -> [Found] {
         var found: [Found] = []
         for start in stride(from: 0, to: names.count, by: CommonLimits.rowsPerEntry) {
@@ -46,7 +46,7 @@ struct AccountFinder: Sendable {
         return found
     }
 
-    /// Leaves out the accounts that have no user.
+    /// Looks accounts up by id. Ids without a user are missing from the result.
     func accounts(_ ids: [AccountID], asOf: Timestamp? = nil) async throws -> [AccountID: Account] {
         var accounts: [AccountID: Account] = [:]
         for (id, found) in try await zip(ids, find(ids.map { ScreenName(id: $0) }, asOf: asOf)) {
@@ -62,7 +62,8 @@ struct AccountFinder: Sendable {
         return accounts
     }
 
-    /// The history of each account, given as its users, as far as it shows the changes since a time.
+    /// The history of each account, far enough back to find its changes since a time. An account is given as the list
+    /// of its users.
     func histories(of accounts: [[UserAddress]], since: Timestamp, asOf: Timestamp? = nil) async throws
         -> [AccountHistory]
     {
@@ -71,7 +72,7 @@ struct AccountFinder: Sendable {
         return accounts.map { users in AccountHistory(users.map { checks[$0] ?? [] }) }
     }
 
-    /// Each user's checks since a time, and the earlier ones that show what those have changed.
+    /// Each user's checks since a time, with enough earlier ones to compare them with.
     func checks(of users: [UserAddress], since: Timestamp, asOf: Timestamp? = nil) async throws -> [UserAddress:
         [PastCheck]]
     {

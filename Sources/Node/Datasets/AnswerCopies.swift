@@ -1,16 +1,17 @@
 import Checks
 import Coordinator
 
-/// Keeps the copies of the answer tables that were viewed last, for as long as they are true.
+/// A cache of the most recently viewed answer tables.
 ///
-/// A copy is read again when any shard has applied an entry, so nothing that changes a table has to tell the copies. There is one exception. While a large
-/// dataset is being checked, no copy would ever be used twice. It then serves for a while, and says since when it is behind.
+/// A copy is invalid once any shard has applied an entry, so writers need not notify the cache. The exception is a
+/// large dataset that is being checked, where no copy would ever be used twice. A stale copy is then served for a
+/// while, with its age.
 actor AnswerCopies {
-    /// What changes when an answer table does.
+    /// The cache key: it changes whenever the answer table may have changed.
     private struct State: Equatable {
         let record: DatasetRecord
         let progress: DatasetProgress
-        /// `nil` during an upgrade, while the shards cannot say it.
+        /// `nil` during an upgrade, while some nodes do not know the query.
         let appliedIndexes: [UInt64]?
     }
 
@@ -23,13 +24,13 @@ actor AnswerCopies {
         var cost: Duration?
     }
 
-    /// Each has 8 MiB of cache.
+    /// The number of copies that are kept. Each uses 8 MiB of page cache.
     private static let capacity: Int = 2
-    /// A table that is read faster than this is never served behind.
+    /// A table that is copied faster than this is never served stale.
     private static let quick: Duration = .seconds(1)
-    /// A slower one may be behind for so many times its reading.
+    /// A slower table may be served stale for this multiple of the time that copying it took.
     private static let patience: Int = 5
-    /// After this time and its patience, a copy is erased, and with it the cells of people who were deleted since.
+    /// A copy is erased after this time plus its allowed staleness, so that deleted people's cells do not remain in it.
     private static let lifetime: Duration = .seconds(60)
 
     private var entries: [Entry] = []
@@ -50,7 +51,7 @@ actor AnswerCopies {
             {
                 return (try await entry.copy.value, isPresent(entry) ? nil : entry.readAt)
             }
-            // A dataset has one reading at a time, and a node no more than it can keep.
+            // Only one copy of a dataset is made at a time, and no more at once than the cache can hold.
             let running: [Entry] = entries.filter { $0.cost == nil }
             guard
                 let other = running.first(where: {
@@ -63,8 +64,9 @@ actor AnswerCopies {
     }
 
     private static func isRecentEnough(_ entry: Entry, for state: State) -> Bool {
-        let (before, now): (DatasetProgress, DatasetProgress) = (entry.state.progress, state.progress)
-        // A deletion shows at once, and so does the last answer.
+        let before: DatasetProgress = entry.state.progress
+        let now: DatasetProgress = state.progress
+        // Never serve a stale copy after a deletion, or when the last answer has just arrived.
         guard entry.state.record == state.record, before.rows == now.rows,
             before == now || now.accounts(where: \.isWaiting) > 0
         else { return false }
@@ -91,7 +93,7 @@ actor AnswerCopies {
         entries =
             [entry] + (others.filter { $0.cost == nil } + others.filter { $0.cost != nil }).prefix(Self.capacity - 1)
         Task { [begun = entry.begun] in
-            // It holds no copy while it waits, so that one which is replaced is erased at once.
+            // Hold no reference to the copy while sleeping, so that a replaced copy is erased at once.
             if let cost = await noteEnd(ofReadingAt: begun) {
                 try? await Task.sleep(for: Self.lifetime + cost * Self.patience)
             }

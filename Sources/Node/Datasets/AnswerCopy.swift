@@ -11,7 +11,7 @@ actor AnswerCopy {
         var only: RowFilter.Answers?
         var flags: Set<AnswerFlag> = []
         var changedSince: Timestamp?
-        /// In lower case.
+        /// The text to search for, in lower case.
         var text: String?
     }
 
@@ -22,7 +22,7 @@ actor AnswerCopy {
         let cells: JoinedCells
     }
 
-    /// A column with more values than this offers no choice.
+    /// A column with more distinct values than this gets no filter menu.
     private static let choicesPerColumn: Int = 50
     private static let longestChoice: Int = 200
     private static let rowsAtOnce: Int = 1000

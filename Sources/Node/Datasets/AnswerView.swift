@@ -19,7 +19,8 @@ struct AnswerView: Sendable {
     /// The matching rows at these positions, with the counts of all.
     func page(_ positions: Range<Int>, scratchFolder: String) async throws -> DatasetView {
         let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
-        var (view, groups) = (DatasetView(), Groups())
+        var view = DatasetView()
+        var groups = Groups()
         try await copy.scan(conditions) { rows in
             for row in rows where keeps(row) {
                 view.matching += 1
@@ -32,7 +33,8 @@ struct AnswerView: Sendable {
             .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.account) }
         }
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
-        (view.headings, view.groups) = (copy.keys, groups.largest)
+        view.headings = copy.keys
+        view.groups = groups.largest
         let added: [String] = copy.table.addedNames
         view.added = Dictionary(uniqueKeysWithValues: zip(added, copy.keys.suffix(added.count)))
         return view
@@ -93,7 +95,7 @@ private final class RowOrder {
     private let sql: StatementCache
     private let wanted: Int
     private var added: Int = 0
-    /// Enough rows come before this key, so that those from it on are not stored.
+    /// Rows with this key or a greater one are not stored, because enough rows sort before it.
     private var bound: [UInt8]?
     private var last: (key: [UInt8], number: Int) = ([0], -1)
 
@@ -105,7 +107,7 @@ private final class RowOrder {
         )
     }
 
-    /// The numbers must rise.
+    /// Rows must be added in ascending order of `number`.
     func add(_ key: [UInt8], number: Int) throws {
         // No key is empty, so that each comes after `last`.
         let key: [UInt8] = key + [0]
@@ -129,7 +131,7 @@ private final class RowOrder {
 
 /// Counts verdicts by the value of a column.
 private struct Groups {
-    /// Values that are told apart, and those of them that are shown. All others are counted together.
+    /// How many distinct values are counted, and how many are shown. The rest are counted as one group.
     private static let (counted, shown): (Int, Int) = (10_000, 100)
     private static let longestValue: Int = 500
 
@@ -148,7 +150,8 @@ private struct Groups {
     var largest: [DatasetView.Group] {
         let all: [DatasetView.Group] = counts.map { value, counts in
             var group = DatasetView.Group()
-            (group.value, group.rows) = (value, counts.reduce(0, +))
+            group.value = value
+            group.rows = counts.reduce(0, +)
             group.byCanWrite = byCanWrite[value]
             for verdict in Values.Verdict.allCases where counts[Int(verdict.rawValue)] > 0 {
                 group.byVerdict[verdict.name] = counts[Int(verdict.rawValue)]

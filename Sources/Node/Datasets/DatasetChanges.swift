@@ -23,7 +23,8 @@ struct DatasetChanges: Sendable {
     private let period: ChangePeriod
     private let finder: AccountFinder
 
-    /// - Parameter since: `nil` for the changes between the dataset's last two checks. If only one is known, it is the start of that.
+    /// - Parameter since: `nil` for the changes between the dataset's last two checks, or since the start of its only
+    ///   check.
     init(of record: DatasetRecord, since: Timestamp?, with access: DatasetAccess) async throws {
         self.record = record
         finder = AccountFinder(access: access)
@@ -81,11 +82,13 @@ struct DatasetChanges: Sendable {
         }
     }
 
-    /// They have no check of their own. The dataset's last check causes them, or an earlier one of another dataset.
+    /// From when on the changes `canWrite`, `joined` and `left` belong to the period. They come from the dataset's last
+    /// check, or from an earlier check that another dataset started.
     private func startOfPrivateChanges(of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>)
         -> Timestamp
     {
-        // The dataset's earlier check may have looked a leaving member up twice. That second look-up is still its own.
+        // The previous check may have looked a leaving member up twice. The second look-up must not count for this
+        // period.
         let left: Timestamp? = row.privateChanges.last { $0.change == "left" && $0.at < period.lastStart }?.at
         let first: Timestamp = max(times.lowerBound, Timestamp(milliseconds: (left?.milliseconds ?? 0) + 1))
         let firstCheck: Timestamp? = first < times.upperBound ? history.firstCheck(in: first..<times.upperBound) : nil
@@ -112,7 +115,7 @@ struct DatasetChanges: Sendable {
             }
         }
         return listed.sorted { $0.key < $1.key }.flatMap { _, periods -> [ListChange] in
-            // Its name is that of the last list which had it.
+            // Use the name from the last list that contained the account.
             let mentions: [Mention] = periods.map { user, entry in
                 let seen: Timestamp? = lists.last { $0.user == user && entry.contains($0.check.at) }?.check.at
                 return Mention(name: entry.other.name, account: entry.other.account, at: seen ?? .never)
@@ -152,7 +155,7 @@ struct DatasetChanges: Sendable {
     }
 }
 
-/// A temporary database that puts changes into the order of time. A follow that both its accounts' lists show comes once.
+/// A temporary database that sorts changes by time. A follow that appears in both accounts' lists is returned once.
 private final class SortedChanges {
     let directory: AccountDirectory
     private var count: Int = 0

@@ -7,13 +7,15 @@ extension DatasetAccess {
     func changeNote(about account: AccountID, in record: DatasetRecord, contacted: Bool?, text: String?) async throws
         -> RowNote
     {
-        // An old cluster must say that it is old, also about an unknown account.
+        // Ask first, so that a cluster with old nodes answers 409 and not 404.
         let known: RowNote = try await ask(.notes(record.name, [account]), patiently: false).notes.first ?? RowNote()
         let users: [UserAddress] = try await users(withIDs: [account]).flatMap(\.self)
         let present: Set<UserAddress> = try await members(among: users) { shard, uids in
             try await ask(.members(record.id, uids: uids), of: shard)
         }
-        guard !present.isEmpty else { throw Refusal.notFound("the dataset has no account with this id") }
+        guard !present.isEmpty else {
+            throw Refusal.notFound("the dataset has no account with this id; use an id from its column accountID")
+        }
         guard contacted != nil || text != nil else { return known }
         return try await perform(.note(record.name, account, contacted: contacted, text: text)).notes.first ?? known
     }

@@ -11,7 +11,7 @@ final class FollowCollection {
     private var lastNode: Int = 0
     /// The last edge that ``nextEdges()`` returned. No name is empty.
     private var lastEdge: (source: String, target: String) = ("", "")
-    /// The last edge whose ends are among the nodes; `nil` when all are.
+    /// The last edge whose two accounts were added as nodes; `nil` when that is done for all edges.
     private var declaredEdge: (source: String, target: String)? = ("", "")
 
     private var sql: StatementCache { directory.sql }
@@ -39,9 +39,9 @@ final class FollowCollection {
 
     // MARK: Collecting
 
-    /// Adds a node that is there without edges too. The first values of an account stay.
+    /// Adds a node that is exported even without edges. If an account is added twice, its first values are kept.
     ///
-    /// - Parameter lists: those that its row counts.
+    /// - Parameter lists: the lists that the account's row in the table counts.
     func declare(_ answer: AccountAnswer, values: [String], lists: [Question] = []) throws {
         let id: Int = try directory.add(answer)
         try sql.run("INSERT OR IGNORE INTO declared VALUES(?, ?)", id, values.encoded())
@@ -68,10 +68,11 @@ final class FollowCollection {
         }
     }
 
-    /// Takes what the accounts' own checks have found. One that is gone or has opted out has no edges, although older lists still
-    /// have it. If a list has shown it since, it is back.
+    /// Applies the accounts' own checks. An account that is gone or has opted out loses its edges, unless a newer list
+    /// contains it.
     ///
-    /// - Parameter rowsDecide: only a check brings a declared account back, as in its row.
+    /// - Parameter rowsDecide: if set, a newer list does not bring back an account that has a row; only its own check
+    ///   does.
     func addChecks(from finder: AccountFinder, asOf: Timestamp?, rowsDecide: Bool) async throws {
         for first in stride(from: 0, through: directory.count, by: Self.rowsAtOnce) {
             let accounts: [(id: AccountID?, isDeclared: Bool)] = try sql.all(

@@ -89,7 +89,7 @@ package struct FollowGraph: Sendable {
         return count
     }
 
-    /// What a picture of the dataset's own accounts needs.
+    /// The data for the console's picture of the follows among the dataset's accounts.
     func network() async throws -> DatasetNetwork {
         guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
         let folder: String = access.environment.scratchFolder
@@ -128,7 +128,7 @@ package struct FollowGraph: Sendable {
         try await collection.resolve()
     }
 
-    /// - Parameter kinds: those of the dataset's own columns; `nil` for one that is empty.
+    /// - Parameter kinds: the data types of the dataset's own columns; `nil` for an empty column.
     private func attributes(ofKinds kinds: [GraphWriter.Kind?]) -> [GraphWriter.Attribute] {
         let own: [String] = dataset?.headings ?? []
         var all: [GraphWriter.Attribute] = Self.answerAttributes.map {

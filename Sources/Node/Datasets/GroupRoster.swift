@@ -21,7 +21,7 @@ package final class GroupRoster {
                 """)
     }
 
-    /// - Parameter row: of the answer table that the group's pages make.
+    /// - Parameter row: a member, as a row of the answer table that was made from the group's pages.
     package func add(_ row: TableRow) throws {
         guard let user = row.user, let id = user.accountID, let answer = row.earlier else { return }
         let fields: [[String]] = [
@@ -52,7 +52,7 @@ package final class GroupRoster {
             line, Self.pageSize, read: Self.row)
     }
 
-    /// A name counts only for an account without an id, since it may have passed to another one.
+    /// Finds a member by id. The name is used only if there is no id, because names can change owners.
     private func number(of account: NamedAccount) throws -> Int? {
         guard let id = account.accountID else {
             return try sql.value("SELECT number FROM members WHERE name = ?", account.screenName.withoutVariant.folded)
@@ -65,8 +65,10 @@ package final class GroupRoster {
         let name: ScreenName = try ScreenName(stored[2] as String) ?? ScreenName(id: id)
         let fields: [[String]] = try [[String]](encoded: stored[3] as [UInt8])
         var answer = EarlierAnswer(verdict: fields[1][0], checkedAt: fields[1][1], changedAt: "", previousVerdict: "")
-        (answer.currentName, answer.flags) = (fields[1][2], fields[1][3])
-        (answer.details, answer.reach) = (fields[2].isEmpty ? nil : fields[2], fields[3].isEmpty ? nil : fields[3])
+        answer.currentName = fields[1][2]
+        answer.flags = fields[1][3]
+        answer.details = fields[2].isEmpty ? nil : fields[2]
+        answer.reach = fields[3].isEmpty ? nil : fields[3]
         return TableRow(
             line: try stored[0], cells: fields[0].map { Cell($0) }, user: NamedAccount(screenName: name, accountID: id),
             earlier: answer)

@@ -8,11 +8,11 @@ import Tables
 ///
 /// Only follows from the dataset's own accounts count.
 final class NetworkSummary {
-    /// More accounts are no longer a picture, and more lines make a browser slow.
+    /// With more accounts the picture is unreadable, and with more lines a browser is slow.
     private static let (drawnAccounts, drawnFollows): (Int, Int) = (2000, 100_000)
     private static let ranked: Int = 15
-    /// A column colours the picture if its values are few and short, and most cells share theirs. So a file with the
-    /// picture has no addresses or notes, which differ from person to person.
+    /// A column can colour the picture only if its values are few, short and mostly repeated. That keeps personal data,
+    /// such as addresses or notes, out of an exported picture.
     private static let (columns, valuesPerColumn, longestValue): (Int, Int, Int) = (40, 50, 200)
 
     private let record: DatasetRecord
@@ -105,14 +105,15 @@ final class NetworkSummary {
         try chooseFollows(among: Dictionary(uniqueKeysWithValues: zip(chosen.map(\.id), 0...)))
     }
 
-    /// Of too many follows it takes an even share.
+    /// Chooses the follows to draw. If there are too many, it samples them evenly.
     private func chooseFollows(among places: [Int: Int]) throws {
         func forEachPair(_ take: (Int, Int) -> Void) throws {
             try sql.forEach("SELECT source, target FROM edges") { row in
                 if let source = places[try row[0]], let target = places[try row[1]] { take(source, target) }
             }
         }
-        var (all, seen): (Int, Int) = (0, 0)
+        var all: Int = 0
+        var seen: Int = 0
         try forEachPair { _, _ in all += 1 }
         try forEachPair { source, target in
             seen += 1
@@ -146,7 +147,8 @@ final class NetworkSummary {
         let (id, values): (String, [String]) = try (row[1], [String](encoded: row[3] as [UInt8]))
         var account = DatasetNetwork.Account()
         (account.name, account.accountID, account.followedBy) = try (row[0], id.isEmpty ? nil : id, row[2])
-        (account.verdict, account.followers) = (values[0].isEmpty ? nil : values[0], Int(values[1]))
+        account.verdict = values[0].isEmpty ? nil : values[0]
+        account.followers = Int(values[1])
         if flags(in: values).contains(.listSkipped) { account.hasSkippedList = true }
         account.canWrite = values[3].isEmpty ? nil : values[3]
         account.cells = Array(values.dropFirst(4))

@@ -3,11 +3,11 @@ import Checks
 import Coordinator
 import Tables
 
-/// How the work on a dataset's senders, ties and group stands, and what holds it up.
+/// The progress of reading a dataset's senders, ties and group, and the reasons why it waits.
 struct PrivateProgress {
     /// After its last lease or report, a vouched volunteer counts as present for so long.
     private static let presenceSeconds: Int = 15
-    /// A vouched volunteer that is at work begins to read a group within this time after a recheck.
+    /// How long after a recheck an active vouched volunteer may take to start reading the group.
     private static let arrivalSeconds: Int = 5
 
     let terms: DatasetTerms
@@ -16,9 +16,10 @@ struct PrivateProgress {
 
     private var recheck: Timestamp? { terms.lastRecheck(at: now) }
 
-    /// Whether the dataset's rows are about to change with its group. It is not done then, whatever its counts say.
+    /// Whether a reading of the group may still change the dataset's rows. The dataset is then not done, whatever its
+    /// counts say.
     ///
-    /// A group that nobody reads does not hold the dataset up: ``waits(_:)`` tells of it.
+    /// If no volunteer reads the group, the dataset can finish, and ``waits(_:of:)`` reports that.
     var isUpdatingMembers: Bool {
         guard let group = terms.group else { return false }
         let isAboutToBegin: Bool =
@@ -59,7 +60,7 @@ struct PrivateProgress {
         if !work.isEmpty, !isAttended {
             note(
                 .noVouchedVolunteer, accounts: withoutTies,
-                "Only a volunteer that you vouch for may \(work.joined(separator: " and ")), and none is at work. Run "
+                "Only a volunteer that you vouch for may \(work.joined(separator: " and ")), and none is running. Run "
                     + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
             )
         }
@@ -73,9 +74,9 @@ extension DatasetAccess {
         try await privateProgress(of: records, patiently: true).contains { $0?.activity.hasOpenTies == true }
     }
 
-    /// `nil` for a dataset without senders and without a group.
+    /// The progress of each dataset's private work; `nil` for one without senders or a group.
     ///
-    /// Read it before the counts. If it says that no group is being applied, they then include the last reading.
+    /// Call this before reading the counts. If it shows no reading in progress, the counts then include the last one.
     func privateProgress(of records: [DatasetRecord], patiently: Bool = false) async throws -> [PrivateProgress?] {
         let ids: [DatasetID] = records.filter { $0.terms?.senders != nil || $0.terms?.group != nil }.map(\.id)
         var activities: [DatasetID: PrivateActivity] = [:]
@@ -92,7 +93,7 @@ extension DatasetAccess {
 }
 
 extension Sender {
-    /// Why nobody can write from this account.
+    /// Why this account cannot be used as a sender.
     package var fault: String {
         switch state {
         case .notChecked, .active: "the sender \(label) is not looked up yet"

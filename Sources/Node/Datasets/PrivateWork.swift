@@ -10,7 +10,7 @@ struct PrivateWork: Sendable {
     /// The caller, who must be authenticated.
     let client: ClientID
 
-    /// Senders and groups come first, because other work waits for them.
+    /// Gets a private lease. Senders and groups come first, because other work waits for them.
     func take() async throws -> (lease: PrivateLeaseRecord?, isVouched: Bool) {
         let offer: PrivateOffer = try await access.ask(.offer(client), patiently: false).offer
         guard offer == .work || offer == .nothingNow else { return (nil, offer != .notVouched) }

@@ -3,7 +3,7 @@ import Tables
 
 /// A value of `from` or `source` that cannot be used. The commands and the routes both read these options here.
 package struct InvalidReachOption: Error, CustomStringConvertible {
-    /// It continues a sentence that begins with the option's name.
+    /// The rest of an error message that begins with the option's name.
     package let description: String
 
     /// The word that removes the senders or the group.
@@ -13,14 +13,17 @@ package struct InvalidReachOption: Error, CustomStringConvertible {
 extension Senders {
     /// Reads accounts that are separated by commas, each in any form that a cell may have.
     ///
-    /// - Parameter isForDataset: on X the sender is the owner of a token, which a cluster does not have.
+    /// - Parameter isForDataset: if set, senders on X are refused, because they need a token that a cluster does not
+    ///   have.
     package init(list: String, isForDataset: Bool) throws(InvalidReachOption) {
         var senders: [Sender] = []
         for text in list == InvalidReachOption.none ? [] : list.split(separator: ",", omittingEmptySubsequences: false)
         {
             guard let account = AccountCell.account(in: String(text)) else {
                 throw InvalidReachOption(
-                    description: "takes accounts, with commas between them; \(TableError.quoted(String(text))) is none")
+                    description:
+                        "takes accounts, with commas between them; \(TableError.quoted(String(text))) is not an account"
+                )
             }
             guard account.platform == .bluesky || !isForDataset else {
                 throw InvalidReachOption(

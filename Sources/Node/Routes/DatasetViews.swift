@@ -4,7 +4,7 @@ import Coordinator
 import HTTPServer
 import Tables
 
-/// What the console shows of a dataset: its table as somebody wants it, its network, and how its work goes.
+/// The routes behind a dataset's page in the console: its filtered table, its network and its progress.
 extension Endpoints {
     private static let viewedRows: Int = 25
 
@@ -29,7 +29,8 @@ extension Endpoints {
 
     private func view(_ operation: ViewDataset, _ call: Call) async throws -> Answer {
         let dataset: DatasetPace = try await pace(of: operation.name, call)
-        let (record, folder): (DatasetRecord, String) = (dataset.record, environment.scratchFolder)
+        let record: DatasetRecord = dataset.record
+        let folder: String = environment.scratchFolder
         let conditions = try AnswerCopy.Conditions(operation, of: record)
         let copy: AnswerCopy
         var outdatedSince: Timestamp?
@@ -38,7 +39,7 @@ extension Endpoints {
             var rows = DatasetRows(of: record, with: access(call))
             try await copy.add(rows.next()?.map(\.row) ?? [])
         } else {
-            // Others use the copy too, so it is never made of stale reads.
+            // The copy is shared with other callers, so it is always read with full consistency.
             (copy, outdatedSince) = try await answerCopies.copy(
                 of: record, dataset.progress, mayBeBehind: operation.format == nil,
                 with: DatasetAccess(environment, caller: call.caller))
@@ -48,7 +49,8 @@ extension Endpoints {
             let first: Int = operation.offset ?? 0
             var page: DatasetView = try await view.page(
                 first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
-            (page.accountColumn, page.outdatedSince) = (copy.keys[record.accountColumn], outdatedSince?.date)
+            page.accountColumn = copy.keys[record.accountColumn]
+            page.outdatedSince = outdatedSince?.date
             return Answer(200, page)
         }
         if format == .xlsx, dataset.progress.rows >= TableLimits.sheetRows,
@@ -84,7 +86,8 @@ extension AnswerView {
             return column
         }
         self.init(of: copy)
-        (self.conditions, isDescending) = (conditions, operation.descending)
+        self.conditions = conditions
+        isDescending = operation.descending
         sortColumn = try operation.sort.map { try column($0, in: "sort") }
         groupColumn = try operation.by.map { try column($0, in: "by") }
         guard let wanted = try? JSONCoding.decode([String: String].self, from: Array((operation.cells ?? "{}").utf8))

@@ -42,7 +42,7 @@ package struct Endpoints: Sendable {
 
 extension MalformedCall {
     static func invalidPath(_ format: String) -> Self { Self(.notFound("The name in the path is invalid: \(format).")) }
-    static let tooManyUsers = Self(.tooLarge("One request may carry \(CommonLimits.usersPerRequest) users."))
+    static let tooManyUsers = Self(.tooLarge("One request may carry at most \(CommonLimits.usersPerRequest) users."))
 }
 
 extension [VerdictCount] {

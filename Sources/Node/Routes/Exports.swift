@@ -32,7 +32,7 @@ extension Endpoints {
         -> Answer
     {
         guard operation.asOf == nil else {
-            throw MalformedCall(.invalidRequest("asOf belongs to an export of follows or relations.", field: "asOf"))
+            throw MalformedCall(.invalidRequest("asOf works only in an export of follows or relations.", field: "asOf"))
         }
         if let service = operation.service {
             return try await stream(format, [{ try await call.run(ListingCall(.export(service), $0)) }])

@@ -64,7 +64,7 @@ extension Endpoints {
         if let view { clusterGauges.show(view, by: figures.node) }
     }
 
-    /// Each limit, and how it was measured or derived (requirement N9).
+    /// Each limit, and how it was measured or derived.
     private func limits(_ settings: ClusterSettings) -> [(name: String, value: Int, unit: String, source: String)] {
         let service = ServiceSettings()
         return [
@@ -167,7 +167,7 @@ extension Stats {
     }
 }
 
-/// Storage counters since the node started (requirement N7).
+/// Storage counters since the node started.
 package struct StoreFigures: Sendable {
     package var statements: Int64 = 0
     /// Rows written, changed and deleted.

@@ -90,7 +90,8 @@ extension Endpoints {
         }
     }
 
-    /// Takes the new names and the ids of accounts out of the names that no user has, and returns the keys of their users.
+    /// Resolves names that are no user's key, such as new names and ids. Removes those from `unknown`, and returns
+    /// their users' keys.
     private func takeKeys(of unknown: inout [ScreenName], _ call: Call) async throws -> [ScreenName] {
         let names: [ScreenName] = Set(unknown).sorted()
         var keys: [ScreenName: ScreenName] = [:]
@@ -107,7 +108,7 @@ extension Endpoints {
 
     private static let accountsAtOnce: Int = 64
 
-    /// `nil` during an upgrade, while the shards keep no progress.
+    /// The id for a new job; `nil` during an upgrade, while the shards do not track progress.
     private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID? {
         guard environment.registry()?.stateVersion ?? 0 >= StateVersion.longHistories else { return nil }
         guard let chosen else { return JobID(proxy: .random(in: 1 ... .max)) }
@@ -161,7 +162,7 @@ extension Endpoints {
             guard users?.contains(where: { $0.platform == platform }) ?? !isRevoked else { continue }
             let detail =
                 registry.service(name) == nil && registry.stateVersion < StateVersion.datasets
-                ? "The service \(name) comes when every node has the new program; finish the upgrade."
+                ? "The service \(name) is available only when every node has the new program; finish the upgrade."
                 : "The service \(name) is missing, revoked or of another kind; name a service instead of a question."
             throw MalformedCall(HTTPProblem(slug: .conflict, detail: detail))
         }

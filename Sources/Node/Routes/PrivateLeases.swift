@@ -5,7 +5,7 @@ import HTTPServer
 
 /// The work of vouched clients: senders, ties and groups.
 extension Endpoints {
-    /// When a client asks again. Most clients are never vouched for, so they ask seldom.
+    /// How long a client waits before it polls again. Most clients are never vouched for, so they poll rarely.
     private static let retrySeconds: (vouched: Double, others: Double) = (1, 10)
 
     var privateLeases: [Route] {

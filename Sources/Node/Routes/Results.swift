@@ -14,7 +14,7 @@ extension Endpoints {
 
     private func report(_ operation: ReportResults, _ call: Call) async throws -> Receipt {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
-            throw MalformedCall(.tooLarge("One report may carry \(HTTPLimits.rowsPerReport) rows."))
+            throw MalformedCall(.tooLarge("One report may carry at most \(HTTPLimits.rowsPerReport) rows."))
         }
         let takesProfiles: Bool = environment.registry()?.stateVersion ?? 0 >= StateVersion.profiles
         var report = ReportRows(capacity: given.count, takesIDs: knowsAccounts, takesProfiles: takesProfiles)

@@ -66,7 +66,7 @@ extension Endpoints {
 /// Validates the rows of `POST /v1/known`.
 private struct KnownImport {
     let schema: Values.Service.Schema
-    /// Those of the services that get the answers.
+    /// The platforms of the services that get the answers.
     let platforms: [Platform]
     var batch = ImportBatch()
     /// One for each valid row of the batch.

@@ -8,13 +8,13 @@ struct UserListing {
     /// Its service is replaced by each of ``services``.
     let filter: UserFilter
 
-    /// Begins the cursors of every service but the first, and is followed by the service's position. A cursor of the
-    /// coordinator begins with its version, which is far lower.
+    /// The first byte of a cursor into any service but the first; the service's index follows. It cannot be confused
+    /// with a coordinator's cursor, which begins with a small version number.
     private static let laterService: UInt8 = 0xFF
 
     func page(_ page: PageRequest) async throws -> Listing<UserListItem> {
         if services.all.count == 1 { return try await list(services.all[0], page) }
-        return try await filter.state == nil && filter.lane == nil ? sideBySide(page) : inTurn(page)
+        return try await filter.state == nil && filter.lane == nil ? mergedPage(page) : concatenatedPage(page)
     }
 
     private func list(_ service: ServiceName, _ page: PageRequest) async throws -> Listing<UserListItem> {
@@ -24,7 +24,7 @@ struct UserListing {
     }
 
     /// Without a filter on tasks every service lists the same users. Each row is taken from its own service's page.
-    private func sideBySide(_ page: PageRequest) async throws -> Listing<UserListItem> {
+    private func mergedPage(_ page: PageRequest) async throws -> Listing<UserListItem> {
         var listing = try await list(services.all[0], page)
         for service in services.all.dropFirst() {
             let places = listing.items.indices.filter {
@@ -56,7 +56,7 @@ struct UserListing {
     }
 
     /// With a filter on tasks a service lists only users of its platform. The listings follow each other.
-    private func inTurn(_ page: PageRequest) async throws -> Listing<UserListItem> {
+    private func concatenatedPage(_ page: PageRequest) async throws -> Listing<UserListItem> {
         var (position, cursor) = (0, page.cursor)
         if let bytes = page.cursor, bytes.count >= 2, bytes[0] == Self.laterService, bytes[1] < services.all.count {
             (position, cursor) = (Int(bytes[1]), bytes.count == 2 ? nil : Array(bytes.dropFirst(2)))

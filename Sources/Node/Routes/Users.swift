@@ -45,7 +45,8 @@ extension Endpoints {
         ]
     }
 
-    /// Whether every node knows that an account is its id. This node's copy of the registry may be a moment behind.
+    /// Whether the cluster's state version identifies accounts by id. This node's copy of the registry may lag
+    /// slightly.
     var knowsAccounts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.accounts }
 
     private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {

@@ -21,7 +21,7 @@ extension Route.Body {
         }
     }
 
-    private var tooLarge: HTTPProblem { .tooLarge("The body of this call may have \(limit) bytes.").closing() }
+    private var tooLarge: HTTPProblem { .tooLarge("The body of this call may have at most \(limit) bytes.").closing() }
 
     /// Whether a body of that type is read by the route itself, row by row.
     func isStream(_ type: MediaType) -> Bool {

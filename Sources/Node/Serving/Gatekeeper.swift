@@ -121,7 +121,7 @@ final class Gatekeeper: Sendable {
         exchange.policy = policy
         guard verdict.isAllowed else {
             throw .rateLimited(
-                "A client may send \(perSecond) requests a second.", retryAfterSeconds: policy.waitSeconds)
+                "A client may send at most \(perSecond) requests a second.", retryAfterSeconds: policy.waitSeconds)
         }
     }
 
@@ -151,7 +151,8 @@ final class Gatekeeper: Sendable {
         exchange.policy = policy
         guard verdict.isAllowed else {
             throw HTTPProblem.rateLimited(
-                "One source may send \(perMinute) registrations a minute.", retryAfterSeconds: policy.waitSeconds
+                "One network address may send at most \(perMinute) registrations a minute.",
+                retryAfterSeconds: policy.waitSeconds
             ).closing()
         }
     }
@@ -185,7 +186,7 @@ final class Gatekeeper: Sendable {
         let missing = bytes - HTTPLimits.uncountedBody - exchange.heldBytes
         guard missing > 0 else { return }
         guard bodies.take(missing, for: exchange.peer.source) else {
-            throw .unavailable("The node's memory for request bodies is full.")
+            throw .unavailable("The node's memory for request bodies is full. Try again shortly.")
         }
         exchange.heldBytes += missing
     }

@@ -2,7 +2,7 @@ import Synchronization
 
 /// A message queue for one consumer that works in batches. A producer that finds the consumer idle must wake it.
 ///
-/// The lock is held for an append or a swap, never across I/O (requirement N11). The queue has no limit of its own. It
+/// The lock is held for an append or a swap, never across I/O. The queue has no limit of its own. It
 /// is bounded because pending requests are limited and each causes a bounded number of messages.
 package final class Mailbox<Message: Sendable>: Sendable {
     private struct State: Sendable {

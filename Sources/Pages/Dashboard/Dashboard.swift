@@ -11,10 +11,12 @@ package struct ConsoleSetup: Sendable {
     let hasOwnVolunteer: Bool
 
     package init(bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool) {
-        (self.bluesky, self.shortLinks, self.hasOwnVolunteer) = (bluesky, shortLinks, hasOwnVolunteer)
+        self.bluesky = bluesky
+        self.shortLinks = shortLinks
+        self.hasOwnVolunteer = hasOwnVolunteer
     }
 
-    /// The same for scripts.
+    /// These settings as `data-` attributes, for the page's scripts.
     var attributes: HTML {
         "data-bluesky=\"\(bluesky.base)\" data-short-links=\"\(shortLinks.base)\" data-node-works=\"\(String(hasOwnVolunteer))\""
     }
@@ -90,7 +92,8 @@ package enum Dashboard {
             do {
                 page = try await visit.source.isOperator ? content(visit) : pageWithoutToken(visit)
             } catch let problem as HTTPProblem where problem.slug == .notFound {
-                (status, page.sections) = (404, [.note(problem.detail)])
+                status = 404
+                page.sections = [.note(problem.detail)]
             }
             return page.answer(status, isSignedIn: visit.source.isSignedIn, asking: hosts)
         }

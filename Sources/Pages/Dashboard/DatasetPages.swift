@@ -5,7 +5,7 @@ import Values
 
 /// The list of datasets with the form for a new one, and the page of one dataset.
 struct DatasetPages {
-    /// What the address of a dataset's page may say about its view. Only `answers.js` reads it.
+    /// The query parameters that hold a table's filters and sort order. Only `answers.js` reads them.
     static let viewParameters: [QueryParameter] = [
         "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
@@ -123,7 +123,8 @@ struct DatasetPages {
 
     /// `network.js` draws the picture.
     private static func network(_ progress: ProgressSections) -> HTML {
-        let (name, path): (String, String) = (progress.dataset.name, "/v1/datasets/\(progress.dataset.name)")
+        let name: String = progress.dataset.name
+        let path: String = "/v1/datasets/\(progress.dataset.name)"
         let content: HTML =
             progress.dataset.questions == ["dm"]
             ? "<p>This has not been asked yet.</p>"
@@ -147,7 +148,8 @@ struct DatasetPages {
     /// `changes.js` fills the table.
     private static func changes(_ progress: ProgressSections) -> HTML {
         let dataset: Dataset = progress.dataset
-        let (path, every): (String, Int) = ("/v1/datasets/\(dataset.name)", dataset.everySeconds ?? 0)
+        let path: String = "/v1/datasets/\(dataset.name)"
+        let every: Int = dataset.everySeconds ?? 0
         var choices: [(seconds: Int, label: String)] = periods.map { ($0, $1) }
         if !choices.contains(where: { $0.seconds == every }) {
             choices.append((every, "Every \(HTML.duration(Double(every)))"))

@@ -1,4 +1,4 @@
-/// Many accounts that one address names.
+/// A set of accounts that a URL identifies, such as somebody's followers or a starter pack.
 package struct AccountGroup: Hashable, Sendable {
     /// An owner is a name or an id, as the address has it.
     package enum Kind: Hashable, Sendable {
@@ -28,13 +28,14 @@ package struct AccountGroup: Hashable, Sendable {
         let parts: [String] = path.joined(separator: "/")[...].withoutQuery.split(separator: "/").map(String.init)
         for platform in Platform.allCases {
             guard let kind = platform.definition.group(ofPage: parts, at: host) else { continue }
-            (self.platform, self.kind) = (platform, kind)
+            self.platform = platform
+            self.kind = kind
             return
         }
         return nil
     }
 
-    /// A few words that tell it from other groups.
+    /// A short description of the group, for titles and default names.
     package var label: String {
         switch kind {
         case .followers(let owner): "followers of \(owner)"

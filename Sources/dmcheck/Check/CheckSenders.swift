@@ -20,7 +20,7 @@ struct CheckSenders {
 
     /// The senders with their ids and present names; `nil` without `--from`.
     ///
-    /// - Throws: if nobody can write from one of them.
+    /// - Throws: if a sender does not exist, is suspended or has opted out.
     func find() async throws -> Senders? {
         guard let given = source.senders, !given.all.isEmpty else { return nil }
         var onBluesky: ArraySlice<FoundSender> = try await findOnBluesky(given.on(.bluesky))[...]

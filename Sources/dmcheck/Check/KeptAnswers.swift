@@ -14,13 +14,13 @@ struct KeptAnswers: Sendable {
     private let isUpdate: Bool
     /// The platforms on which the check has a sender.
     private let senderPlatforms: Set<Platform>
-    /// Whether a row keeps its verdict, and needs its ties all the same.
+    /// Whether any row keeps its verdict but still needs its ties read.
     private(set) var needTies: Bool = false
     private let youngAfter: Timestamp?
-    /// `nil` also with a graph, since a table does not have the lists.
+    /// The value of `--limit`; `nil` with `--graph`, because the earlier table has no lists that could be kept.
     private let limit: Int?
     private var rows: Int = 0
-    /// The rows that cost money: how many have no answer, and the answered ones that are not young.
+    /// Of the rows that cost money: how many have no answer, and the ages of the answers that are too old.
     private var unanswered: Int = 0
     private var answered: [Age] = []
     /// The youngest answer that the limit lets the run ask for again.
@@ -30,7 +30,7 @@ struct KeptAnswers: Sendable {
         let time: Timestamp
         let row: Int
 
-        /// A row under whose name nobody was found comes first: nothing shows whether the name was corrected since.
+        /// A row whose account was not found counts as oldest, because the user may have corrected its name since.
         init(of answer: AccountAnswer, row: Int) {
             time = (answer.user.accountID == nil ? nil : answer.checkedAt) ?? Timestamp(milliseconds: 0)
             self.row = row
@@ -41,7 +41,8 @@ struct KeptAnswers: Sendable {
 
     /// - Parameter readAfter: the answers that are younger come from a group's pages.
     init(_ command: CheckCommand, readAfter: Timestamp?, now: Timestamp) {
-        (questions, needsDetails) = (command.source.questions, command.source.details)
+        questions = command.source.questions
+        needsDetails = command.source.details
         isUpdate = command.update != nil
         senderPlatforms = Set(command.source.senders?.all.map(\.platform) ?? [])
         youngAfter = [readAfter, command.maxAge.map { now.adding(seconds: -$0.seconds) }].compactMap(\.self).min()
@@ -61,9 +62,9 @@ struct KeptAnswers: Sendable {
         }
     }
 
-    /// Divides the limit, once all rows are counted.
+    /// Decides which old answers the limit allows to check again. Call it after all rows are counted.
     mutating func finish() {
-        // Nobody knows beforehand what a list costs.
+        // The cost of a list is not known in advance, so the whole limit goes to unanswered rows first.
         let left: Int = questions == [.dm] || unanswered == 0 ? max(0, (limit ?? 0) - unanswered) : 0
         lastAsked = answered.sorted().prefix(left).last
         answered = []
@@ -80,7 +81,8 @@ struct KeptAnswers: Sendable {
             && answer(of: row)?.needsTies == true
     }
 
-    /// Only a new look-up can tell whether an account that a group lacks has left it or is gone.
+    /// Whether an answer is recent enough to keep. In an update, an account that is missing from the group is always
+    /// looked up, to learn whether it has left or is gone.
     private func isYoung(_ answer: AccountAnswer) -> Bool {
         guard let youngAfter, let checkedAt = answer.checkedAt else { return false }
         return checkedAt > youngAfter && !(isUpdate && answer.flags.contains(.left))
@@ -90,7 +92,7 @@ struct KeptAnswers: Sendable {
         limit != nil && row.user?.screenName.platform.definition.terms.centsPerUser ?? 0 > 0
     }
 
-    /// `nil` also if details are asked for and missing. The entries of a Bluesky group have no counts.
+    /// The row's earlier answer; `nil` if it lacks anything that this check asks for, such as details.
     private func wholeAnswer(of row: TableRow) -> AccountAnswer? {
         guard let answer = answer(of: row) else { return nil }
         // Bluesky tells ties only by id, and X only in a look-up.
@@ -109,8 +111,8 @@ struct KeptAnswers: Sendable {
         row.earlier?.details.flatMap(AccountProfile.init(cells:))
     }
 
-    /// A row that is flagged `failed` or `notChecked`, with what the file had in place of what is missing; `nil` for other
-    /// rows, and if the file adds nothing.
+    /// Fills the gaps of a `failed` or `notChecked` row with the file's earlier answer. Returns `nil` for other rows,
+    /// and if the file adds nothing.
     func completing(_ checked: AnswerRow, from row: TableRow) -> AnswerRow? {
         let gaps: Set<AnswerFlag> = [.notChecked, .failed]
         guard var answer = checked.answer, !answer.flags.isDisjoint(with: gaps), let earlier = Self.statement(of: row)
@@ -152,7 +154,8 @@ struct KeptAnswers: Sendable {
             let checkedAt = Timestamp(earlier.checkedAt)
         else { return nil }
         var answer = AccountAnswer(user: user, flags: row.earlierFlags)
-        (answer.currentName, answer.checkedAt) = (ScreenName(earlier.currentName), checkedAt)
+        answer.currentName = ScreenName(earlier.currentName)
+        answer.checkedAt = checkedAt
         (answer.verdict, answer.previousVerdict) = (
             Verdict(name: earlier.verdict), Verdict(name: earlier.previousVerdict)
         )

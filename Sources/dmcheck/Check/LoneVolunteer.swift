@@ -5,7 +5,8 @@ import Values
 
 import enum Values.Platform
 
-/// A check's volunteer for one platform. It is new in every run, so it also gets what an earlier one gave back.
+/// The volunteer that `dmcheck check` runs for one platform. It has a new identity in every run, so no cool-down from
+/// an earlier run applies.
 final class LoneVolunteer: Sendable {
     private struct State {
         var isRunning: Bool = true
@@ -19,9 +20,10 @@ final class LoneVolunteer: Sendable {
 
     /// How long one answer of a platform may take. A platform that hangs must be given up within two minutes.
     static let answerSeconds: Double = 15
-    /// An idle volunteer asks again every second, so after this time the node has nothing that it may give to it.
+    /// An idle volunteer polls every second, so after this long without a lease no work is left for it.
     private static let idleTime: Duration = .milliseconds(2500)
-    /// A platform that gives no ties for this long is given up. A rate limit is waited for beyond the platform's window.
+    /// How long reading ties may fail before it is given up. The limit for a rate limit is longer than the platform's
+    /// window.
     private static let tiesPatience: (failure: Duration, rateLimit: Duration) = (.seconds(45), .seconds(600))
     /// Different remarks that are kept for the summary.
     private static let keptRemarks: Int = 3
@@ -74,8 +76,9 @@ final class LoneVolunteer: Sendable {
         let profile = Profile(screenName: "check", using: &generator)
         var configuration = VolunteerConfiguration(
             keyPrefix: "check", seed: generator.next(), platform: terms, limit: limit)
-        (configuration.isAlone, configuration.requestsPerSecond) = (true, pace)
-        // The node need not ration its only volunteer: the platform says when it has had enough.
+        configuration.isAlone = true
+        configuration.requestsPerSecond = pace
+        // The node need not limit its only volunteer, because the platform's rate limit does.
         configuration.capability = Capability(usersPerWindow: 1_000_000, windowSeconds: 1)
         do {
             let client = try ClusterClient(
@@ -94,7 +97,8 @@ final class LoneVolunteer: Sendable {
         }
     }
 
-    /// Ties need a client that is vouched for. It is a second one, because such a client is given again what it gave back.
+    /// Creates a separate, vouched client for ties. The main client is not vouched for, or it would get back the
+    /// accounts that it has given up on.
     private func tieReader() async throws -> PrivateWorker? {
         guard readsTies, let bluesky = checker.bluesky else { return nil }
         var generator = SystemRandomNumberGenerator()
@@ -129,13 +133,14 @@ final class LoneVolunteer: Sendable {
         keep("\(title) does not tell who follows the senders: \(failure); run the same command again later")
     }
 
-    /// Has it report its results and end. A second request would make it end at once, so there is only one.
+    /// Asks the volunteer to report its results and stop. Only the first call counts, because a second request would
+    /// stop it at once.
     func stop() {
         let isFirst: Bool = state.withLock { !exchange(&$0.isAskedToStop, with: true) }
         if isFirst { stops.continuation.yield() }
     }
 
-    /// Stops it if all is answered, or if only the accounts are left that it has given back.
+    /// Stops the volunteer if everything is answered, or if only accounts that it has given back remain.
     func stopIfFinished(_ load: Workload) {
         let isExhausted: Bool = state.withLock { state in
             if load.underWay > 0, state.idleSince != nil { state.idleSince = .now }
@@ -160,7 +165,7 @@ final class LoneVolunteer: Sendable {
                     ? "--limit is reached; each name in a list counts too, so go on with a limit above the longest list"
                     : "--limit is reached; the same command checks the next accounts on X")
         }
-        // It comes once, and its remedy must not be crowded out.
+        // This notice comes only once, so it is kept even if the list of remarks is full.
         if case .listsRefused = notice { state.withLock { $0.remarks.insert("\(title): \(notice)", at: 0) } }
         if case .rowRefused = notice { keep("\(notice)") }
         if case .listGivenBack = notice { keep("\(notice)") }

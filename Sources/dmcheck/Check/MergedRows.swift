@@ -2,13 +2,13 @@ import Checks
 import Node
 import Tables
 
-/// What the rows of an earlier answer table say once a new reading of their group is merged in.
+/// Merges a new reading of a group into the rows of its earlier answer table.
 struct MergedRows {
     let roster: GroupRoster
     let platform: Platform
-    /// Nobody has left a group that was cut short.
+    /// Whether the group was read completely. If not, no row is newly flagged `left`.
     let isWhole: Bool
-    /// Whether a member takes the answer of its page. Otherwise the check looks it up.
+    /// Whether members take their verdicts from the group's pages. Otherwise the check looks them up.
     let usesPages: Bool
     /// The headings of the pages' own cells: the account first, then perhaps its display name and its bio.
     let pageHeadings: [String]

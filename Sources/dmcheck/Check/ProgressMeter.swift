@@ -2,7 +2,8 @@ import CheckClient
 import Foundation
 import Values
 
-/// The progress line of a check. Its share and its time left go by requests, since one list can outweigh all verdicts.
+/// The progress line of a check. Percentage and time left are based on requests, because one list can take longer than
+/// all verdicts.
 struct ProgressMeter {
     /// A log gets a line for each tenth of the work, once a check has taken this many seconds.
     private static let secondsUntilLog: Double = 5
@@ -22,19 +23,23 @@ struct ProgressMeter {
 
     mutating func show(_ loads: [(volunteer: LoneVolunteer, load: Workload)]) {
         let elapsed: Double = (ContinuousClock.now - began) / .seconds(1)
-        var (sum, done, left, times): (Workload, Double, Double, [Double?]) = (Workload(), 0, 0, [])
+        var sum: Workload = Workload()
+        var done: Double = 0
+        var left: Double = 0
+        var times: [Double?] = []
         for (volunteer, load) in loads {
             let outlook: Outlook = volunteer.outlook
             let requests: Double = outlook.requestsLeft(
                 verdicts: load.unfinished - load.unfinishedLists, lists: load.unfinishedLists,
                 on: volunteer.platform.definition.terms)
             sum.add(load)
-            (done, left) = (done + Double(outlook.requests), left + requests)
+            done = done + Double(outlook.requests)
+            left = left + requests
             guard let ties = load.ties else {
                 if load.unfinished > 0 { times.append(outlook.seconds(for: requests, after: elapsed)) }
                 continue
             }
-            // Ties take their turns at the platform's pace, between the other requests.
+            // Requests for ties share the platform's rate limit with the other requests.
             let tiesLeft: Double = ties.requests(for: ties.unfinished)
             sum.add(Workload(finished: ties.finished, unfinished: ties.unfinished))
             done += ties.requests(for: ties.finished)

@@ -8,7 +8,7 @@ import struct CheckClient.AccountProfile
 struct ReadableAnswers {
     private typealias Column = (heading: String, cell: (AnswerRow) -> String)
 
-    /// In code points. The whole texts are in a file.
+    /// Names and bios are truncated to these lengths, in code points. An output file has the full texts.
     private static let nameLength: Int = 24, bioLength: Int = 40
 
     let questions: [Question]
@@ -54,7 +54,7 @@ struct ReadableAnswers {
         }
     }
 
-    /// The flags that the meaning has not told.
+    /// The flags that the column with the verdict's meaning does not already express.
     private static func notes(on row: AnswerRow) -> String {
         (row.answer?.verdict == nil ? row.flags : row.flags.subtracting([.followingOnly, .conditional, .optedOut])).text
     }

@@ -27,7 +27,7 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
         }
     }
 
-    /// The platform that it asks, if that is known.
+    /// The platform that a built-in checker asks; `nil` for other checkers.
     var platform: PlatformTerms? {
         switch self {
         case .platform(let platform): platform.definition.terms
@@ -42,7 +42,7 @@ package enum CheckerChoice: ExpressibleByArgument, Hashable, Sendable {
         let addresses = PlatformAddresses(environment: environment)
         switch self {
         case .platform(let platform):
-            // A bad file should show before a lease is taken.
+            // Detect a bad token file before a lease is taken.
             if let tokenFile { _ = try XTokenFile(path: tokenFile).read() }
             let api = WatchedPlatform(try PlatformConnection(base: addresses[platform], proxies: addresses.proxies))
             let base: any Checker = platform.checker(
@@ -66,7 +66,9 @@ extension PrivateWorker {
         guard let bluesky = (checker as? PersistentChecker)?.bluesky else { return nil }
         let links = PlatformAddresses(environment: environment).connectToLinks
         return PrivateWorker(client: client, checker: bluesky, links: links) { failure, lasting in
-            if lasting > .seconds(30) { warn("the work on senders and groups waits: \(failure)") }
+            if lasting > .seconds(30) {
+                warn("cannot read senders and groups at the moment, and keeps trying: \(failure)")
+            }
         }
     }
 }
@@ -85,7 +87,7 @@ struct PlatformAddresses: Sendable {
         try PlatformConnection(base: blueskyLinks, proxies: proxies)
     }
 
-    /// The requests a second that a host of one's own allows; `nil` for the platform's published limit.
+    /// The rate limit from `DMCHECK_BLUESKY_RATE` or `DMCHECK_X_RATE`, in requests a second; `nil` if it is not set.
     func rate(of platform: Platform) throws(CommandFailure) -> Int? {
         let name: String = "DMCHECK_\(platform.rawValue.uppercased())_RATE"
         guard let text = environment[name], !text.isEmpty else { return nil }

@@ -62,8 +62,8 @@ struct ClientCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List groups of clients that agree with each other and not with others.",
             discussion: """
-                Such clients may belong to one person, or share a faulty checker. While two camps are at work, both are \
-                listed. Numbers do not say which is right: vouch for a volunteer that you know.
+                Such clients may belong to one person, or share a faulty checker. If two groups contradict each other, both are \
+                listed. The larger group need not be right: vouch for a volunteer that you know.
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -84,7 +84,7 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Vouch: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Vouch for a client: its results decide, settle disputes and measure the others.")
+            abstract: "Vouch for a client: its results count as correct, and other clients are compared with them.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -192,13 +192,13 @@ struct ClientRegisterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The profile file.", valueName: "file"), completion: .file())
     var profile: String
 
-    @Option(help: "Users that it can check in a window.")
+    @Option(help: "How many users the client can check in one rate limit window.")
     var usersPerWindow: Int?
 
     @Option(help: "The window's length in seconds.")
     var windowSeconds: Int?
 
-    @Option(help: "Leases that it wants to hold at once.")
+    @Option(help: "How many leases the client wants to hold at once.")
     var maxBuckets: Int?
 
     @Option(help: ArgumentHelp("A service that it works for; may be repeated.", valueName: "name"))

@@ -50,7 +50,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
 
     struct Authority: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Get the cluster's ca.pem from a node that proves the secret.",
+            abstract: "Get the cluster's ca.pem from a node that proves that it knows the secret.",
             discussion: "The options may come from DMCHECK_JOIN and DMCHECK_CLUSTER_SECRET_FILE, as for dmcheck start.")
 
         @Option(help: ArgumentHelp("Peer addresses of members, with commas.", valueName: "host:port"))
@@ -59,7 +59,8 @@ struct ClusterSecretCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("The file with the cluster secret.", valueName: "file"), completion: .file())
         var clusterSecretFile: String?
 
-        @Option(help: ArgumentHelp("The file to write (standard output).", valueName: "file"), completion: .file())
+        @Option(
+            help: ArgumentHelp("The file to write (default: standard output).", valueName: "file"), completion: .file())
         var out: String?
 
         @Flag(help: "Print JSON.")

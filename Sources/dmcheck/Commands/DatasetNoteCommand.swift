@@ -6,7 +6,7 @@ import Values
 extension DatasetCommand {
     struct Note: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Note that you have written to an account, or a text about it.",
+            abstract: "Mark an account as contacted, or write a note about it.",
             discussion: """
                 The dataset's table then ends with the columns contactedAt and note. Without an option, the note is shown.
                 """)
@@ -14,7 +14,9 @@ extension DatasetCommand {
         @Argument(help: "The dataset.")
         var name: String
 
-        @Argument(help: "The account's id, its name, or the address of its profile. A name of digits needs its @.")
+        @Argument(
+            help: "The account's id, its name, or the address of its profile. Put @ before a name that has only digits."
+        )
         var account: String
 
         @Flag(exclusivity: .exclusive, help: "Whether you have written to it.")
@@ -33,7 +35,7 @@ extension DatasetCommand {
 
         func validate() throws {
             guard label != nil else {
-                throw ValidationError("'\(account)' is no account; write \(ScreenName.writtenFormat).")
+                throw ValidationError("'\(account)' is not an account; write \(ScreenName.writtenFormat).")
             }
         }
 

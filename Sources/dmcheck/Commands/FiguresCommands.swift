@@ -6,7 +6,7 @@ struct CountsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "counts", abstract: "Count users by state and by verdict.")
 
-    @Option(help: "The service (the question dm on every platform).")
+    @Option(help: "The service (default: those that answer dm, on every platform).")
     var service: String?
 
     @OptionGroup var cluster: ClusterOptions
@@ -41,7 +41,7 @@ struct CountsCommand: AsyncParsableCommand {
 
 struct LimitsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "limits", abstract: "List the cluster's limits and their sources.")
+        commandName: "limits", abstract: "List the cluster's limits, each with its reason.")
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -92,10 +92,10 @@ struct ExportCommand: AsyncParsableCommand {
             its owner to the names in it.
             """)
 
-    @Option(help: "The service (for users: dm on each platform; else all).")
+    @Option(help: "The service (default: for users, those that answer dm; otherwise all).")
     var service: String?
 
-    @Option(help: "What to write (users; follows for graphml).")
+    @Option(help: "What to write (default: users, or follows with --format graphml).")
     var what: ExportSubject?
 
     @Option(help: "The output format.")

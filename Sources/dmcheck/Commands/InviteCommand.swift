@@ -15,7 +15,7 @@ struct InviteCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("How long it lasts, as in 12h or 7d.", valueName: "age"))
         var expires = LengthOfTime.day
 
-        @Flag(help: "Vouch for those who use it: their results decide, and measure the other volunteers.")
+        @Flag(help: "Vouch for everybody who uses the link, so that their results count as correct.")
         var vouch: Bool = false
 
         @OptionGroup var secret: SecretOutput
@@ -39,7 +39,7 @@ struct InviteCommand: AsyncParsableCommand {
             guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
             Terminal.printError(
                 "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because spot checks are off. "
-                    + "For strangers, turn it on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
+                    + "If strangers take part, turn them on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
             )
         }
 

@@ -55,7 +55,8 @@ struct KnownImport {
                 // A wrong known answer would count against honest clients.
                 if let verdict = source.verdict, !given.isEmpty, given != verdict {
                     throw CommandFailure(
-                        "line \(row.line) has another verdict than \(verdict); to use it, give --known verdict")
+                        "line \(row.line) has another verdict than \(verdict); to use the file's verdicts, give --known verdict"
+                    )
                 }
                 let verdict = source.verdict ?? Tables.InvalidRow.shown(given)
                 rows.append(

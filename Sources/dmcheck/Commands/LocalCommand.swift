@@ -34,7 +34,7 @@ struct LocalCommand: AsyncParsableCommand {
     @OptionGroup var demonstration: Demonstration.Options
 
     func run() async throws {
-        guard count > 0 else { throw ValidationError("--count is at least 1.") }
+        guard count > 0 else { throw ValidationError("--count must be at least 1.") }
         SignalMask.clear()
         let cluster = ClusterFolder(path: dir, basePort: Int(basePort))
         let nodes = numbers.map { cluster.node(Int($0)) }

@@ -14,7 +14,7 @@ struct OperatorCommand: AsyncParsableCommand {
         subcommands: [Create.self, List.self, Revoke.self])
 
     /// What a command says when its node is stopped.
-    private static let later = "this node is stopped: committed after its next start"
+    private static let later = "this node is stopped, so the change is committed after its next start"
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -22,7 +22,8 @@ struct RevertCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        let (from, to) = (period.from?.text, period.to?.text)
+        let from = period.from?.text
+        let to = period.to?.text
         guard dryRun else { return try await progress.follow(.revert(client: id, from: from, to: to), cluster) }
         try await cluster.show(.revertDryRun(client: id, from: from, to: to)) { counts in
             TextTable.facts([
@@ -130,13 +131,14 @@ extension Revert {
 
 struct OriginCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "origin", abstract: "Show who reported a user's verdict, and which others may have the same cause."
+        commandName: "origin",
+        abstract: "Show who reported a user's verdict, and how many other verdicts rest on the same client."
     )
 
     @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
     var name: String
 
-    @Option(help: "The service (the question dm on the user's platform).")
+    @Option(help: "The service (default: the one that answers dm on the user's platform).")
     var service: String?
 
     @Option(help: PointInTime.help("Trace the verdict of this time"))

@@ -6,7 +6,7 @@ import enum Values.Platform
 
 struct ServiceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "service", abstract: "Manage services, the kinds of check.",
+        commandName: "service", abstract: "Manage services. A service is one question on one platform.",
         subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self, Discover.self])
 
     struct List: AsyncParsableCommand {

@@ -14,7 +14,7 @@ struct UsersCommand: AsyncParsableCommand {
 
     /// The `--service` and `--priority` options.
     struct Lane: ParsableArguments {
-        @Option(help: "The service (the question dm on each user's platform).")
+        @Option(help: "The service (default: the one that answers dm on each user's platform).")
         var service: String?
 
         @Option(help: "normal or urgent.", completion: .list(["normal", "urgent"]))
@@ -25,7 +25,8 @@ struct UsersCommand: AsyncParsableCommand {
     struct Questions: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "dm, followings or followers, with commas; instead of --service (dm).", valueName: "questions"))
+                "dm, followings or followers, with commas; instead of --service (default: dm).", valueName: "questions")
+        )
         var ask: String?
 
         func validate(with lane: Lane) throws {
@@ -114,7 +115,7 @@ struct UsersCommand: AsyncParsableCommand {
         @Option(help: "Only names with this prefix.", transform: TypedName.prefix)
         var prefix: String?
 
-        @Flag(help: "Only those under whose name a client found another account.")
+        @Flag(help: "Only users for which a client has reported a different account id.")
         var possiblyRenamed = false
 
         @OptionGroup var rows: RowLimit
@@ -204,7 +205,9 @@ struct UsersShowCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard !events || asOf == nil else { throw ValidationError("--events shows all times; leave --as-of out.") }
+        guard !events || asOf == nil else {
+            throw ValidationError("--events shows the whole history; leave --as-of out.")
+        }
     }
 
     func run() async throws {

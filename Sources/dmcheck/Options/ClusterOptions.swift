@@ -112,7 +112,7 @@ struct RowLimit: ParsableArguments {
     var limit: Int?
 
     func validate() throws {
-        guard (limit ?? 1) > 0 else { throw ValidationError("--limit is at least 1.") }
+        guard (limit ?? 1) > 0 else { throw ValidationError("--limit must be at least 1.") }
     }
 }
 

@@ -9,7 +9,7 @@ struct VolunteerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The volunteer's profile; created if missing (one per cluster in ~/.local/state/dmcheck).",
+            "The volunteer's profile; created if missing (default: one per cluster in ~/.local/state/dmcheck).",
             valueName: "file"),
         completion: .file())
     var profile: String?
@@ -58,7 +58,7 @@ struct VolunteerOptions: ParsableArguments {
     }
 
     func validate(with node: NodeOptions) throws {
-        if let name, !Profile.isScreenName(name) { throw ValidationError("--name is 1-15 letters, digits and _.") }
+        if let name, !Profile.isScreenName(name) { throw ValidationError("--name must be 1-15 letters, digits and _.") }
         guard let link else {
             if profile == nil, node.urls == nil, localNode(node).urls.isEmpty { throw noNode }
             return

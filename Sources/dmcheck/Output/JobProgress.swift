@@ -8,7 +8,7 @@ extension ClusterOptions {
         async throws
     {
         let answer: Verbatim<Answer> = try await connected { client in
-            Terminal.progress("looking at the users")
+            Terminal.progress("scanning the users")
             defer { Terminal.endProgress() }
             let first: Verbatim<Answer> = try await client.begin(call.verbatim)
             guard let running = job(first.value), case .object(var fields) = first.json else { return first }

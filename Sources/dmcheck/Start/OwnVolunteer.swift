@@ -7,7 +7,7 @@ import Values
 
 /// The volunteer of `dmcheck start --work`. It uses the node's API like any other, and its profile is in the data folder.
 struct OwnVolunteer: Sendable {
-    /// After it has failed, as without a network, it begins again.
+    /// The pause before the volunteer restarts after a failure, such as a lost network.
     private static let pause: Duration = .seconds(15)
     private static let platform: Platform = .bluesky
 
@@ -35,7 +35,8 @@ struct OwnVolunteer: Sendable {
                 try await run()
             } catch {
                 if !Task.isCancelled {
-                    logger.warning("the node's volunteer begins again shortly", metadata: ["cause": "\(error)"])
+                    logger.warning(
+                        "the node's volunteer has stopped, and restarts shortly", metadata: ["cause": "\(error)"])
                 }
             }
         } while (try? await Task.sleep(for: Self.pause)) != nil
@@ -47,7 +48,8 @@ struct OwnVolunteer: Sendable {
         var configuration = VolunteerConfiguration(
             keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
             saved: saved.found, platform: Self.platform.definition.terms)
-        (configuration.leaseSeconds, configuration.requestsPerSecond) = (Limits.shortLeaseSeconds, pace)
+        configuration.leaseSeconds = Limits.shortLeaseSeconds
+        configuration.requestsPerSecond = pace
         let outcome: VolunteerOutcome = try await ClusterClient.with(node.operatorsClient()) {
             [configuration] owner in
             let invite: String? = try await invite(for: profile, from: owner)
@@ -71,7 +73,8 @@ struct OwnVolunteer: Sendable {
                         logger.warning("the node's volunteer is not vouched for", metadata: ["cause": "\(error)"])
                     }
                 }
-                // It ends with the node, which takes no report then. The next start resumes its leases.
+                // The volunteer is stopped together with the node, so it cannot send a last report. The next start
+                // resumes its leases.
                 return await run.run(stops: AsyncStream<Void> { $0.finish() })
             }
         }

@@ -24,7 +24,8 @@ struct TermsTests {
             try await office.add("people?ask=dm,followers", ["h1.example"])
             try await office.work(in: &sky)
             let shown = try await office.show("people")
-            #expect(coverage(shown) == [1032, 1200, 168, 0] && shown["maxConnections"] == 50_000)
+            #expect(coverage(shown) == [1032, 1200, 168, 0])
+            #expect(shown["maxConnections"] == 50_000)
             #expect(shown["byQuestion"]["dm"] == ["done": 1, "failed": 0, "waiting": 0])
             #expect(try await office.graph("people").edges.count == 1032)
         }
@@ -77,14 +78,16 @@ struct TermsTests {
             let checked = try await office.table("first")[0]["checkedAt"]
             office.pass(days: 6)
             let young = try await office.add("young?ask=dm,followings", ["h1.example"])
-            #expect(young["reused"] == 1 && young["oldestReusedAt"] == checked)
+            #expect(young["reused"] == 1)
+            #expect(young["oldestReusedAt"] == checked)
             #expect(try await office.work(in: &sky) == 1)
             #expect(try await office.table("young")[0]["checkedAt"] == checked)
 
             office.pass(days: 2)
             #expect(try await office.add("patient?maxAgeSeconds=999999", ["h2.example"])["waiting"] == 0)
             let old = try await office.add("old", ["h2.example"])
-            #expect(old["waiting"] == 1 && old["reused"] == 0)
+            #expect(old["waiting"] == 1)
+            #expect(old["reused"] == 0)
             #expect(try await office.work(in: &sky) == 1)
         }
     }
@@ -98,7 +101,9 @@ struct TermsTests {
                 #expect(try await office.work(in: &sky) == lookUps)
             }
             let set = try await office.call(.PATCH, "datasets/people", ["ask": "followers", "everySeconds": 0]).json
-            #expect(set["questions"] == ["dm", "followers"] && set["waiting"] == 2 && set["nextRecheckAt"].isNull)
+            #expect(set["questions"] == ["dm", "followers"])
+            #expect(set["waiting"] == 2)
+            #expect(set["nextRecheckAt"].isNull)
             office.pass(days: 3)
             #expect(try await office.work(in: &sky) == 2)
             #expect(try await office.node.api.operate(.PATCH, "/v1/datasets/people", ["ask": "likes"]).status == 422)
@@ -145,7 +150,9 @@ struct TermsTests {
             sky.addPerson("h1.example")
             try await office.add("new?maxAgeSeconds=0", ["h1.example"])
             let waiting = try await office.table("new")[0]
-            #expect(waiting["accountID"] == "" && waiting["verdict"] == "" && waiting["flags"] == "notChecked")
+            #expect(waiting["accountID"] == "")
+            #expect(waiting["verdict"] == "")
+            #expect(waiting["flags"] == "notChecked")
             try await office.work(in: &sky)
             try await office.add("old?replace=true", ["h1.example"])
             #expect(try await office.table("new")[0]["accountID"].string == sky.people[6].id)
@@ -222,8 +229,10 @@ struct TermsTests {
             try await office.work(in: &sky)
             try await office.call(.POST, "datasets/people/rechecks", [:])
             let second = try await office.add("people?replace=true", ["h1.example"])
-            #expect(second["waiting"] == 1 && second["maxConnections"] == 90_000)
-            #expect(second["nextRecheckAt"] == first["nextRecheckAt"] && !first["nextRecheckAt"].isNull)
+            #expect(second["waiting"] == 1)
+            #expect(second["maxConnections"] == 90_000)
+            #expect(second["nextRecheckAt"] == first["nextRecheckAt"])
+            #expect(!first["nextRecheckAt"].isNull)
             #expect(try await office.work(in: &sky) == 1)
             #expect(try await office.add("people?replace=true", ["h1.example"])["waiting"] == 0)
         }
@@ -273,7 +282,8 @@ struct TermsTests {
             try await office.call(.POST, "clients/\(office.volunteer.id)/revert", [:])
             try await office.node.settled { try await office.show("second")["failed"] == 1 }
             let row = try await office.table("second")[0]
-            #expect(row["verdict"] == "" && row["flags"] == "failed")
+            #expect(row["verdict"] == "")
+            #expect(row["flags"] == "failed")
             try await office.add("second?replace=true", ["h2.example"])
             office.pass(seconds: 3601)
             try await office.work(in: &sky)

@@ -67,14 +67,16 @@ final class XCheckerTests: Sendable {
     func appToken() async throws {
         let x = XStandIn()
         let run = try await PlatformRun(checker(x, token: "app"), "open")
-        #expect(run.finalReason.contains("dmcheck login x") && run.failure?.mayBeCharged == false)
+        #expect(run.finalReason.contains("dmcheck login x"))
+        #expect(run.failure?.mayBeCharged == false)
         #expect(await x.lookups == 0)
     }
 
     @Test("answers without receives_your_dm end the work")
     func missingField() async throws {
         let run = try await PlatformRun(checker(XStandIn()), "blank1", "blank2")
-        #expect(run.finalReason.contains("receives_your_dm") && run.failure?.mayBeCharged == true)
+        #expect(run.finalReason.contains("receives_your_dm"))
+        #expect(run.failure?.mayBeCharged == true)
     }
 
     @Test(
@@ -89,7 +91,8 @@ final class XCheckerTests: Sendable {
             users: [UserReference(screenName: "list5")], page: ListJob.Page(accountID: "5", cursor: nil, size: 9))
         let failure = await #expect(throws: PlatformFailure.self) { try await checker.list(job) { _ in } }
         let reason: String = failure?.description ?? ""
-        #expect(failure == .listsRefused(reason) && reason.contains(remedy))
+        #expect(failure == .listsRefused(reason))
+        #expect(reason.contains(remedy))
         #expect(try await PlatformRun(checker, "open").verdicts == [.dm])
     }
 
@@ -98,7 +101,8 @@ final class XCheckerTests: Sendable {
         let unpaid = PlatformResponse(
             status: 403, body: #"{"title":"Client Forbidden","reason":"client-not-enrolled"}"#)
         let first = try await PlatformRun(checker(XStandIn(faults: [unpaid])), "open")
-        #expect(first.finalReason.contains("project") && !first.finalReason.contains("dmcheck login"))
+        #expect(first.finalReason.contains("project"))
+        #expect(!first.finalReason.contains("dmcheck login"))
         let secretive = PlatformResponse(status: 401, body: #"{"error":"unauthorized_client"}"#)
         let second = try await PlatformRun(checker(XStandIn(faults: [secretive]), token: Self.login, now: 100), "open")
         #expect(second.finalReason.contains("Native App"))
@@ -122,9 +126,12 @@ final class XCheckerTests: Sendable {
     func partialErrors() async throws {
         let checker = try checker(XStandIn())
         let run = try await PlatformRun(checker, "failing", "blank_locked", "open")
-        #expect(run.verdicts == [.dm] && run.lines.count == 2 && run.failure == nil)
+        #expect(run.verdicts == [.dm])
+        #expect(run.lines.count == 2)
+        #expect(run.failure == nil)
         let alone = try await PlatformRun(checker, "blank", "gone")
-        #expect(alone.lines.first == .skipped(screenName: "blank") && alone.verdicts == [.nonexistent])
+        #expect(alone.lines.first == .skipped(screenName: "blank"))
+        #expect(alone.verdicts == [.nonexistent])
     }
 
     @Test(
@@ -133,7 +140,8 @@ final class XCheckerTests: Sendable {
     func broken(status: Int, body: String) async throws {
         let run = try await PlatformRun(
             checker(XStandIn(faults: [PlatformResponse(status: status, body: body)])), "open")
-        #expect(run.lines.isEmpty && run.isTemporaryFailure)
+        #expect(run.lines.isEmpty)
+        #expect(run.isTemporaryFailure)
         #expect(run.failure?.mayBeCharged == (status == 200))
     }
 
@@ -141,9 +149,11 @@ final class XCheckerTests: Sendable {
     func rateLimit() async throws {
         let checker = try checker(XStandIn(remaining: 1))
         let last = try await PlatformRun(checker, "open")
-        #expect(last.lines.first == .pause(seconds: 601) && last.verdicts == [.dm])
+        #expect(last.lines.first == .pause(seconds: 601))
+        #expect(last.verdicts == [.dm])
         let refused = try await PlatformRun(checker, "open")
-        #expect(refused.failure == .wait(seconds: 601) && refused.lines.isEmpty)
+        #expect(refused.failure == .wait(seconds: 601))
+        #expect(refused.lines.isEmpty)
     }
 
     @Test("a used-up credit ends the work", arguments: [(402, "CreditsDepleted"), (429, "UsageCapExceeded")])
@@ -161,7 +171,8 @@ final class XCheckerTests: Sendable {
         ])
     func badToken(token: String, reason: String) async throws {
         let run = try await PlatformRun(checker(XStandIn(), token: token), "open", "locked", "gone")
-        #expect(run.finalReason.contains(reason) && run.finalReason.contains("dmcheck login x"))
+        #expect(run.finalReason.contains(reason))
+        #expect(run.finalReason.contains("dmcheck login x"))
         #expect(run.lines.isEmpty)
     }
 
@@ -178,7 +189,8 @@ final class XCheckerTests: Sendable {
         }
         let token = try file.read()
         let mode = try FileManager.default.attributesOfItem(atPath: file.path)[.posixPermissions] as? Int
-        #expect(token.refreshToken == "refresh-2" && mode == 0o600)
+        #expect(token.refreshToken == "refresh-2")
+        #expect(mode == 0o600)
     }
 
     @Test("an expired token is refreshed first, and an outage of the token endpoint does not lose it")
@@ -187,7 +199,9 @@ final class XCheckerTests: Sendable {
         let checker = try checker(x, token: Self.login, now: 100)
         let (first, second) = (try await PlatformRun(checker, "open"), try await PlatformRun(checker, "open"))
         let token = try file.read()
-        #expect(first.isTemporaryFailure && second.verdicts == [.dm] && token.expiresAt == 7300)
+        #expect(first.isTemporaryFailure)
+        #expect(second.verdicts == [.dm])
+        #expect(token.expiresAt == 7300)
     }
 
     @Test("over HTTP the token is sent, and a lost answer counts as charged")
@@ -196,7 +210,8 @@ final class XCheckerTests: Sendable {
             let checker = try checker(PlatformConnection(base: stub.address.description, seconds: 3600))
             let run = try await PlatformRun(checker, "open")
             await checker.close()
-            #expect(run.isTemporaryFailure && run.failure?.mayBeCharged == true)
+            #expect(run.isTemporaryFailure)
+            #expect(run.failure?.mayBeCharged == true)
             #expect(stub.requests.map { $0.headers["authorization"] } == ["Bearer access-0"])
         }
     }
@@ -206,7 +221,8 @@ final class XCheckerTests: Sendable {
         let checker = try checker(PlatformConnection(base: StubNode.nobody().description, seconds: 3600))
         let run = try await PlatformRun(checker, "open")
         await checker.close()
-        #expect(run.isTemporaryFailure && run.failure?.mayBeCharged == false)
+        #expect(run.isTemporaryFailure)
+        #expect(run.failure?.mayBeCharged == false)
     }
 
     @Test("an answer that never ends is a temporary failure")
@@ -215,7 +231,8 @@ final class XCheckerTests: Sendable {
             let checker = try checker(PlatformConnection(base: stub.address.description, seconds: 0.3))
             let run = try await PlatformRun(checker, "open")
             await checker.close()
-            #expect(run.isTemporaryFailure && run.lines.isEmpty)
+            #expect(run.isTemporaryFailure)
+            #expect(run.lines.isEmpty)
         }
     }
 }
@@ -241,7 +258,9 @@ struct XLoginTests {
     @Test("the code is exchanged for a token that can be refreshed")
     func granted() async throws {
         let token = try await logIn(outcome: "code=the%20code")
-        #expect(token.accessToken == "access-1" && token.refreshToken == "refresh-1" && token.clientID == "my:app")
+        #expect(token.accessToken == "access-1")
+        #expect(token.refreshToken == "refresh-1")
+        #expect(token.clientID == "my:app")
     }
 
     @Test("a refusal is reported")

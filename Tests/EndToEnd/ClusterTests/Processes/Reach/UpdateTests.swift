@@ -37,7 +37,8 @@ extension RealNodes {
                     #expect(rows.count == had.union(group).count)
                     #expect(Self.ids(rows, flagged: "new") == group.subtracting(had))
                     let left = had.subtracting(group).filter { truth[$0]?["isShown"] == true }
-                    #expect(Self.ids(rows, flagged: "left") == left && !left.isEmpty)
+                    #expect(Self.ids(rows, flagged: "left") == left)
+                    #expect(!left.isEmpty)
                     #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
                     // The sender is looked up too.
                     #expect(asked.joined().ranges(of: "actors=").count == had.subtracting(group).count + 1)
@@ -88,7 +89,8 @@ extension RealNodes {
                     let rows = Self.rows(of: "mine.ndjson", in: world)
                     #expect(rows.count == lines.count)
                     #expect(rows.suffix(2).map { $0.flags.contains("added") } == [true, !isMember])
-                    #expect(Self.ids(rows, flagged: "left").isEmpty && Self.ids(rows, flagged: "new").isEmpty)
+                    #expect(Self.ids(rows, flagged: "left").isEmpty)
+                    #expect(Self.ids(rows, flagged: "new").isEmpty)
                     #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
                 }
             }
