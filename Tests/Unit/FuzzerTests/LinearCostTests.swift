@@ -12,8 +12,11 @@ struct LinearCostTests {
     private static let limit = 24.0
     /// Below this many nanoseconds a ratio is only noise.
     private static let noise = 3_000_000.0
-    /// The same for each byte. An input of megabytes pays for fresh memory, which a smaller one reuses. Quadratic cost is
-    /// far above it.
+    /// An input that costs fewer nanoseconds per byte passes without a ratio. An input of megabytes pays for page faults on
+    /// fresh memory, while the smaller one reuses memory, so a fast linear decoder can exceed ``limit``.
+    ///
+    /// This raises ``noise`` only above 100 kB, and allows 126 ms for 4 MiB. Quadratic cost cannot hide there: reading such
+    /// a body again for each of its 4,096 kibibytes, even at 10 bytes a nanosecond, would take 1.7 seconds.
     private static let noisePerByte = 30.0
     private static let runs = 5
 
