@@ -73,8 +73,8 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     package var number: Int
     /// `nil` if the row names no account.
     package var user: UserReference?
-    /// The name in the file, if the row's user is stored under another key. Only the row's shard sets and keeps it.
-    var writtenName: ScreenName?
+    /// The name in the file, if the row's user is stored under another key. It is not part of the row's encoding.
+    package var writtenName: ScreenName?
     var binding: RowBinding = .bound
     /// When a later file or the dataset's group added the account. `nil` if it came with the first upload, or before state version 9.
     var addedAt: Timestamp?
@@ -93,6 +93,12 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     func known(as uid: Int64) -> DatasetRow {
         var row: DatasetRow = self
         row.binding = .known(uid: max(1, uid))
+        return row
+    }
+
+    func written(as name: ScreenName) -> DatasetRow {
+        var row: DatasetRow = self
+        row.writtenName = name
         return row
     }
 

@@ -30,6 +30,8 @@ struct DatasetCalls: ShardPart {
                 case .change(let name, let change): try self.change(name, by: change)
                 case .storeKnown(let id, let rows, let uids):
                     try datasets.store(zip(rows, uids).map { $0.known(as: $1) }, in: id)
+                case .storeAliases(let id, let rows, let names):
+                    try datasets.store(zip(rows, names).map { $0.written(as: $1) }, in: id)
                 case .adoptUnder(let terms, let id, let lane):
                     try marking.adoptNextRows(of: id, asking: terms.questions, under: terms, lane: lane)
                 case .pass(let id, let terms): try pass(through: id, under: terms)

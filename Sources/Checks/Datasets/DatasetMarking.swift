@@ -47,6 +47,12 @@ struct DatasetMarking: ShardPart {
     }
 
     private func adopt(_ row: DatasetRow, lane: Lane, into part: inout DatasetPart) throws {
+        // The row shares the user of another name, so adding that user does not test the row's own name.
+        if context.hasReach, let name = row.writtenName, try graph.isBlocked(UserReference(screenName: name)),
+            try !graph.deleted.sparesIDs(graph.key(name))
+        {
+            return try leaveOut(row, of: &part)
+        }
         guard case .known(let uid) = row.binding else { return try adopt([row], lane: lane, into: &part) }
         try adopt(row, at: uid, lane: lane, into: &part)
     }

@@ -27,6 +27,8 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case erase(DatasetID)
     /// Stores rows whose users the node has found, with the uid of each.
     case storeKnown(DatasetID, [DatasetRow], uids: [Int64])
+    /// Stores rows that share the user of an earlier row with the same id, with the name that the file has in each.
+    case storeAliases(DatasetID, [DatasetRow], writtenNames: [ScreenName])
     /// Like `adopt`, for a dataset with terms.
     case adoptUnder(DatasetTerms, DatasetID, Lane)
     /// Takes the terms, and goes on with the pass that they begin. An event and a job would do it too, but later.
@@ -40,13 +42,13 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .storeKnown: StateVersion.jobs
         case .change(_, let change): change.stateVersion
         case .adoptUnder(let terms, _, _), .pass(_, let terms): terms.stateVersion
-        case .reach: StateVersion.reach
+        case .reach, .storeAliases: StateVersion.reach
         }
     }
 
     private enum Tag: UInt8, CaseTag {
         case begin = 1, keep = 2, publish = 3, abandon = 4, remove = 5, store = 6, adopt = 7, recheck = 8, erase = 9
-        case change = 10, storeKnown = 11, adoptUnder = 12, pass = 13, reach = 14
+        case change = 10, storeKnown = 11, adoptUnder = 12, pass = 13, reach = 14, storeAliases = 15
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -62,6 +64,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .erase(let id): writer.put(Tag.erase, id)
         case .change(let name, let change): writer.put(Tag.change, name, Counted(change))
         case .storeKnown(let id, let rows, let uids): writer.put(Tag.storeKnown, id, rows, uids)
+        case .storeAliases(let id, let rows, let names): writer.put(Tag.storeAliases, id, rows, names)
         case .adoptUnder(let terms, let id, let lane): writer.put(Tag.adoptUnder, Counted(terms), id, lane)
         case .pass(let id, let terms): writer.put(Tag.pass, id, Counted(terms))
         case .reach(let command): writer.put(Tag.reach, command)
@@ -81,6 +84,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .erase: self = try .erase(reader.take())
         case .change: self = try .change(reader.take(), reader.take(Counted<DatasetChange>.self).value)
         case .storeKnown: self = try .storeKnown(reader.take(), reader.take(), uids: reader.take())
+        case .storeAliases: self = try .storeAliases(reader.take(), reader.take(), writtenNames: reader.take())
         case .adoptUnder:
             self = try .adoptUnder(reader.take(Counted<DatasetTerms>.self).value, reader.take(), reader.take())
         case .pass: self = try .pass(reader.take(), reader.take(Counted<DatasetTerms>.self).value)

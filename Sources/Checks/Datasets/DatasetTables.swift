@@ -163,7 +163,8 @@ struct DatasetTables {
     func insert(_ row: DatasetRow, into id: DatasetID) throws {
         try sql.run(
             "INSERT OR IGNORE INTO dataset_rows VALUES(?, ?, ?)", Self.key(id, row.number),
-            RowUser(user: row.user, binding: row.user == nil ? .bound : row.binding).encoded(), row.cells)
+            RowUser(user: row.user, writtenName: row.writtenName, binding: row.user == nil ? .bound : row.binding)
+                .encoded(), row.cells)
     }
 
     /// The rows that one step may handle, and the number of the row after them.

@@ -1,4 +1,5 @@
 import Checks
+import Coding
 import DequeModule
 import HashRing
 
@@ -22,7 +23,9 @@ package struct DatasetRowsCall: OperatorCall {
     }
 
     var needs: Needs {
-        if reading != nil { return Needs(version: StateVersion.reach) }
+        if reading != nil || rows.contains(where: { $0.writtenName != nil }) {
+            return Needs(version: StateVersion.reach)
+        }
         if rows.contains(where: { $0.knownUser != nil }) { return Needs(version: StateVersion.jobs) }
         return Needs(
             version: rows.contains { $0.user?.screenName.isID == true } ? StateVersion.accounts : StateVersion.datasets)
@@ -37,7 +40,8 @@ package struct DatasetRowsCall: OperatorCall {
         }
         for (shard, rows) in byShard {
             unsent[shard] =
-                Self.commands(of: rows.filter { $0.knownUser == nil })
+                Self.commands(of: rows.filter { $0.knownUser == nil && $0.writtenName == nil })
+                + Self.commands(of: rows.filter { $0.writtenName != nil })
                 + Self.commands(of: rows.filter { $0.knownUser != nil })
         }
         rows = []
@@ -63,6 +67,9 @@ package struct DatasetRowsCall: OperatorCall {
     private func command(for rows: [DatasetRow]) -> DatasetCommand {
         let uids: [Int64] = rows.map { $0.knownUser?.uid ?? 0 }
         if let reading { return .reach(.addMembers(dataset, reading: reading, rows, uids: uids)) }
+        if rows.first?.writtenName != nil {
+            return .storeAliases(dataset, rows, writtenNames: rows.compactMap(\.writtenName))
+        }
         return rows.first?.knownUser == nil ? .store(dataset, rows) : .storeKnown(dataset, rows, uids: uids)
     }
 
@@ -71,14 +78,16 @@ package struct DatasetRowsCall: OperatorCall {
         var current: [DatasetRow] = []
         var bytes: Int = 0
         for row in rows {
+            let size: Int = row.size + (row.writtenName?.ascii.count ?? 0)
             if current.count == CommonLimits.rowsPerEntry
-                || !current.isEmpty && bytes + row.size > Limits.bytesPerCommand
+                || !current.isEmpty && bytes + size > Limits.bytesPerCommand
             {
                 commands.append(current)
-                (current, bytes) = ([], 0)
+                current = []
+                bytes = 0
             }
             current.append(row)
-            bytes += row.size
+            bytes += size
         }
         if !current.isEmpty { commands.append(current) }
         return commands
