@@ -6,8 +6,13 @@ import Values
 package struct PublicSite: Sendable {
     /// Where the page for volunteers looks accounts up.
     private let bluesky: WebAddress
+    /// The origins of the other nodes, at which a tab continues if this node fails.
+    private let otherNodes: @Sendable () -> [String]
 
-    package init(bluesky: WebAddress) { self.bluesky = bluesky }
+    package init(bluesky: WebAddress, otherNodes: @escaping @Sendable () -> [String]) {
+        self.bluesky = bluesky
+        self.otherNodes = otherNodes
+    }
 
     package func pages(settings: @escaping @Sendable () -> ClusterSettings) -> [WebPage] {
         [
@@ -20,13 +25,13 @@ package struct PublicSite: Sendable {
         ]
     }
 
-    /// Fills the places of the form `{{name}}`.
+    /// Fills the placeholders of the form `{{name}}`.
     private func page(_ template: [UInt8], _ settings: ClusterSettings) -> Answer {
         let about: [HTML] = settings.publicAbout.split(whereSeparator: \.isNewline).map {
             "<p class=\"lead about\">\(String($0))</p>"
         }
         let values: [Substring: HTML] = [
-            "bluesky": "\(bluesky.base)", "about": "\(about)",
+            "bluesky": "\(bluesky.base)", "about": "\(about)", "nodes": "\(otherNodes().joined(separator: " "))",
             "title": "\(settings.publicTitle.isEmpty ? "Lend us a browser tab" : settings.publicTitle)",
             "asker": settings.publicTitle.isEmpty ? "" : "<p class=\"lead about\">\(settings.publicTitle)</p>",
         ]
@@ -36,11 +41,12 @@ package struct PublicSite: Sendable {
         return .text(200, "text/html; charset=utf-8", Array(text.utf8))
     }
 
-    /// Adds the fields that every answer of the site has.
+    /// Adds the security headers that every answer of the site has.
     package func secured(_ answer: Answer) -> Answer {
+        let origins: String = ([bluesky.origin] + otherNodes()).joined(separator: " ")
         let policy = """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
-            connect-src 'self' \(bluesky.origin); base-uri 'none'; form-action 'none'; frame-ancestors 'none'
+            connect-src 'self' \(origins); base-uri 'none'; form-action 'none'; frame-ancestors 'none'
             """
         return
             answer

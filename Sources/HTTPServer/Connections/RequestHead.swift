@@ -10,14 +10,14 @@ package struct RequestHead: Sendable {
     /// The path with the query.
     package let target: String
     package private(set) var authorization, contentType, idempotencyKey, traceparent: String?
-    package private(set) var contentEncoding, endMark: String?
+    package private(set) var contentEncoding, endMark, origin: String?
     package private(set) var contentLength: Int?
     /// The values of `X-Forwarded-For`, in order.
     private(set) var forwardedFor: [String] = []
     private(set) var isVersion10 = false
     /// Whether the connection closes after this request: HTTP/1.0, `Connection: close` or a protocol upgrade.
     private(set) var isLast = false
-    private var host, cookies, origin, fetchSite, accept: String?
+    private var host, cookies, fetchSite, accept: String?
     private var isChunked = false
     private var expectsContinue = false
     private var hasProxyField = false

@@ -27,7 +27,7 @@ extension Endpoints {
         ]
     }
 
-    /// They answer `404` unless the setting `publicPage` is on.
+    /// The public pages answer `404` unless the setting `publicPage` is on.
     func publicPages(reading operations: RouteTable) -> [Route] {
         func route(_ page: WebPage) -> Route {
             var route: Route = Route(page, access: .anyone, problems: [.notFound]) { call in
@@ -36,9 +36,12 @@ extension Endpoints {
             route.summary += "; only while publicPage is on"
             return route
         }
-        let site: PublicSite = PublicSite(bluesky: environment.bluesky)
         let files: WebPage = Assets.page(at: "/volunteer/assets/{name}", "A file of the public pages")
         return site.pages(settings: environment.settings).map(route) + [publicProgress, route(files)]
+    }
+
+    private var site: PublicSite {
+        PublicSite(bluesky: environment.bluesky) { [environment] in environment.otherOrigins }
     }
 
     func publicAnswer(_ answer: () async throws -> Answer) async throws -> Answer {
@@ -47,7 +50,7 @@ extension Endpoints {
                 "The public pages are off. An operator turns them on with the setting publicPage. If you were invited, "
                     + "please tell the person who has sent you the link.")
         }
-        return PublicSite(bluesky: environment.bluesky).secured(try await answer())
+        return site.secured(try await answer())
     }
 
     private func render(_ page: WebPage, for call: Call, _ operations: RouteTable, isSignedIn: Bool = false)

@@ -31,12 +31,17 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
 
     /// Answers a client.
     func respond(to request: IncomingRequest) async throws {
-        let (begun, channel) = (ContinuousClock.now, request.connection.channel)
+        let origin: String? = environment.allowedOrigin(of: request.head)
+        if let origin, request.head.method == .OPTIONS, !request.head.hasBody {
+            return try await request.connection.write(.preflight(for: origin), to: request.head.method)
+        }
+        let begun: ContinuousClock.Instant = .now
+        let channel: any Channel = request.connection.channel
         let peer = connections.peer(of: request.head, on: channel)
         var exchange = Exchange(request.head, from: peer, isForwarded: false, environment)
         var answer: Answer
         do {
-            // Before the answer is written, so that the caller's next request finds the room.
+            // Release the body's memory before the answer is written, so that the caller's next request can use it.
             defer { gatekeeper.releaseBody(of: exchange) }
             let (route, call) = try await gatekeeper.admit(&exchange)
             let owner = route.owner.resolve(call)
@@ -56,6 +61,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         gatekeeper.remember(exchange, answer, on: channel)
         note(answer, exchange, after: ContinuousClock.now - begun)
         addCommonFields(to: &answer, exchange)
+        if let origin { answer = answer.allowing(origin) }
         if let mark = request.head.endMark { answer = answer.ending(with: mark) }
         try await request.connection.write(answer, to: request.head.method)
     }

@@ -1,7 +1,7 @@
 // A dmcheck client: registers, takes as many leases as keep its pace, checks their users and reports.
 
 import { Bluesky, usersPerRequest } from "./bluesky.js";
-import { fetchJSON, sleep } from "./common.js";
+import { fetchFromCluster, otherNodes, sleep } from "./common.js";
 import { readList, sizeOf } from "./lists.js";
 
 const isForBrowsers = ({ name, platform, direction }) => name === "dmcheck-bluesky" || platform === "bluesky" && direction;
@@ -26,6 +26,18 @@ class Refusal extends Error {
     super(`The server refused: ${problem?.detail ?? `status ${status}`}`);
     this.slug = problem?.type?.split(":").pop();
   }
+}
+
+/** @param {number} milliseconds Since 1970. @returns {string} */
+const clockTime = milliseconds => new Date(milliseconds).toLocaleString("en", { weekday: "long", hour: "numeric", minute: "2-digit" });
+
+/** What to do while no node answers. @returns {string} */
+function outageAdvice() {
+  const pages = otherNodes().slice(0, 2).map(node => `${node}/thanks`).join(" or ");
+  // A browser calls a node with the cluster's own certificate only after its user has accepted that certificate.
+  return pages.startsWith("https:")
+    ? `To go on at another server, open ${pages} in a new tab and accept its certificate, or ask the organisers for a new link.`
+    : "If this lasts, check your connection, or ask the organisers for the address of another server.";
 }
 
 /** One run, from Start until Stop. */
@@ -73,7 +85,7 @@ export class Client {
     this.#abort.abort();
     // The id of a lease that is being granted is not known yet. Unregistering ends that lease too.
     const paths = this.#isLeasing ? [`clients/${this.identity.id}`] : [...this.#leases].map(id => `leases/${id}`);
-    for (const path of paths) fetchJSON(`/v1/${path}`, { method: "DELETE", headers: this.headers, keepalive: true });
+    for (const path of paths) fetchFromCluster(`/v1/${path}`, { method: "DELETE", headers: this.headers, keepalive: true });
   }
 
   async #registerAndWork() {
@@ -99,6 +111,7 @@ export class Client {
   async #nextLeases() {
     const services = (await this.call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
     let seconds = 30;
+    let coolDownEnd = Infinity;
     this.#isLeasing = true;
     // A lease that ends during the call may still be listed.
     const held = new Set(this.#leases);
@@ -106,11 +119,15 @@ export class Client {
     for (let left = services.length; leases.length === 0 && left > 0; left--) {
       const answer = await this.#askForLease(services[this.#turn++ % services.length]);
       leases = answer.leases;
+      if (answer.coolDownUntil) coolDownEnd = Math.min(coolDownEnd, Date.parse(answer.coolDownUntil));
       seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
     }
     this.#isLeasing = false;
     if (leases.length > 0) return leases;
-    if (this.#leases.size === 0) this.page.onStatus("idle");
+    if (this.#leases.size === 0 && coolDownEnd < Infinity) {
+      this.page.onStatus("waiting", `This tab has given the remaining accounts back, and a cool-down keeps it from them until ${clockTime(coolDownEnd)}. `
+        + "Leave it open, or ask the organisers to vouch for you.");
+    } else if (this.#leases.size === 0) this.page.onStatus("idle");
     await sleep(this.#leases.size > 0 ? 1 : Math.max(seconds, 2), this.#abort.signal);
     return [];
   }
@@ -198,10 +215,18 @@ export class Client {
     const { signal } = this.#abort;
     const headers = json ? { ...this.headers, "Content-Type": "application/json" } : this.headers;
     for (let failures = 0; ; failures++) {
-      const { status, body } = await fetchJSON(`/v1/${path}`, { method, headers, signal, body: JSON.stringify(json) });
+      const { status, body } = await fetchFromCluster(`/v1/${path}`, { method, headers, signal, body: JSON.stringify(json) });
       if (status === 204 || status < 300 && body) return body;
       if (status >= 400 && status < 500 && status !== 408 && status !== 429) throw new Refusal(status, body);
-      this.page.onStatus("waiting", "The server is busy or cannot be reached. This tab keeps trying.");
+      if (status === 429 && body?.detail?.includes("throttled")) {
+        this.page.onStatus("waiting", `This tab is throttled, and gets no work until ${clockTime(Date.now() + body.retryAfterSeconds * 1000)}. `
+          + "Leave it open, or ask the organisers to reinstate you.");
+        await sleep(Math.min(body.retryAfterSeconds, 15), signal);
+        continue;
+      }
+      this.page.onStatus("waiting", status === 0
+        ? `The server cannot be reached, and this tab keeps trying. ${outageAdvice()}`
+        : "The server is busy or cannot be reached. This tab keeps trying.");
       await sleep(Math.max(body?.retryAfterSeconds ?? 0, Math.min(2 ** failures, 30)) + Math.random(), signal);
     }
   }

@@ -42,6 +42,30 @@ export async function fetchJSON(url, { signal, ...options } = {}) {
   return { status: response?.status ?? 0, headers: response?.headers ?? new Headers(), body };
 }
 
+/** The origins of the cluster's other nodes, if the page may call them. @returns {string[]} */
+export const otherNodes = () => document.body.dataset.nodes?.split(" ").filter(Boolean) ?? [];
+// The origin of the node that answered last. It is empty for the page's own node.
+let currentNode = "";
+
+/**
+ * Like `fetchJSON`, but tries the other nodes if the current one is down or cut off from the cluster.
+ * @param {string} path
+ * @param {RequestInit} [options]
+ * @returns {Promise<{ status: number, headers: Headers, body: any }>}
+ */
+export async function fetchFromCluster(path, options) {
+  let failure;
+  for (const node of new Set([currentNode, "", ...otherNodes()])) {
+    const answer = await fetchJSON(node + path, options);
+    if (answer.status > 0 && answer.status < 500) {
+      currentNode = node;
+      return answer;
+    }
+    if (!failure?.status) failure = answer;
+  }
+  return failure;
+}
+
 /** A JSON value in "localStorage" or "sessionStorage". It stays in memory if the browser blocks storage. */
 export function stored(storage, key) {
   let copy = null;
@@ -93,7 +117,7 @@ function showProgress(figures) {
 /** Keeps the progress card up to date while the page is visible, and passes the figures to `onFigures`. */
 export async function watchFigures(onFigures) {
   for (;;) {
-    const { status, body } = await fetchJSON("/volunteer/figures");
+    const { status, body } = await fetchFromCluster("/volunteer/figures");
     const isCurrent = status === 200 && body !== null;
     byID("outdated").hidden = isCurrent;
     if (isCurrent) {
