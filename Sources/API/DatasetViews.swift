@@ -154,7 +154,8 @@ package struct DatasetCurve: Model {
 
 package struct DatasetWaits: Model {
     package enum Reason: String, Sendable {
-        case noVolunteer, paused, noService, unconfirmed, behind, noVouchedVolunteer, sender, source
+        case noVolunteer, paused, noService, unconfirmed, behind, noVouchedVolunteer, sender, source, coolDown,
+            throttled
     }
 
     package struct Wait: Model {
@@ -163,11 +164,13 @@ package struct DatasetWaits: Model {
         package var accounts: Int = 0
         package var service: String?
         package var text: String?
+        package var client: String?
+        package var until: Date?
 
         package static let schemaName: String = "DatasetWait"
         package static let schemaNote: String =
             "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
-            + "sender (one cannot be used) or source (the group was not read whole)"
+            + "sender (one cannot be used) or source (the group was not read whole); or, with client and until, coolDown or throttled"
         package init() {}
     }
 

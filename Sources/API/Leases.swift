@@ -97,8 +97,12 @@ public struct Grant: Model {
     public var leases: [Lease] = []
     /// When to ask again, if nothing was given.
     @Field(.whole) public var retryAfterSeconds: Double? = nil
+    /// Set if nothing was given although users wait, because this client has given them back. It can get the first of them
+    /// again at this time, by the node's clock.
+    public var coolDownUntil: Date?
 
-    package static let schemaNote = "retryAfterSeconds: when nothing was granted"
+    package static let schemaNote =
+        "retryAfterSeconds: when nothing was granted; coolDownUntil: when the client can get the waiting users that it gave back"
     package init() {}
 }
 

@@ -10,7 +10,7 @@ package enum Limits {
     static let streamSeconds = 3600.0
     /// The connect timeout. A node on the same continent needs less than a second.
     static let connectSeconds = 5.0
-    /// The same with the look-up of a name, which takes 5 seconds more for each name server that is silent.
+    /// The connect timeout including a DNS look-up, which takes 5 seconds more for each name server that is silent.
     static let connectByNameSeconds: Double = 12
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     static let authorityCheckSeconds = 3600.0
@@ -66,6 +66,8 @@ package enum Limits {
     package static let checkerLinesBeyond = 100
     /// Maximum checker remarks shown per lease, and rejected rows shown per report.
     static let shownRemarks = 3
+    /// A timer that is this late shows that the computer was asleep, or the process suspended.
+    static let sleepSeconds: Double = 20
     /// Shorter waits are not announced.
     static let shownWaitSeconds = 10.0
     /// The pause that a node asks for when a service has no work.
@@ -94,7 +96,7 @@ package enum Limits {
     /// Empty pages in a row after which a list is given up. Bluesky sends one if it hides all accounts of a page.
     static let emptyPages = 100
 
-    /// The latest pages of a list with which a new one is compared. A platform that goes in a circle repeats one.
+    /// The latest pages of a list with which a new one is compared. A repeated page shows that the cursors form a loop.
     static let comparedPages: Int = 32
     /// The opted-out accounts of one list that are told apart. One account in seven opts out, so this covers a list of
     /// 140,000. They take 320 kB of the saved work.
@@ -123,13 +125,13 @@ package enum Limits {
     static let platformFailuresBeforeRelease = 8
     /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.
     static let unreportedResults = 200
-    /// The same for a platform that is free: verdicts that are being looked up or reported, and users in lists.
+    /// The limits on unreported work for a free platform: verdicts that are being looked up or reported, and users in lists.
     static let verdictsUnderWay: Int = 750, unreportedEntries: Int = 3000
     /// A volunteer takes the next lease when it holds less work than this: enough for the cluster's answer to arrive.
     static let secondsAhead: Double = 3
     /// It asks for a lease of about this much work. More would keep the end of a job from the others.
     static let secondsPerLease: Double = 30
-    /// Where the pace allows more requests a second, a volunteer plans with these.
+    /// The highest request rate that a volunteer assumes when it sizes its leases.
     static let plannedRate: Double = 50
     /// Requests that may start at once after a late wake-up.
     static let caughtUpRequests: Double = 2
@@ -138,7 +140,7 @@ package enum Limits {
     /// For how long a volunteer does not look a user up again that it had to give back, and does not send a field that
     /// an older node has refused.
     static let memorySeconds: Double = 3600
-    /// Users that it remembers so.
+    /// The most users that it remembers for that time.
     static let rememberedUsers: Int = 10_000
     /// The longest pause after grants that had only such users. New work waits for as long.
     static let longestSetAsidePauseSeconds: Double = 10

@@ -24,8 +24,12 @@ package struct HTTPProblem: Error, Equatable, Sendable {
         slug: ProblemKind, detail: String, field: String? = nil, retryAfterSeconds: Int? = nil,
         outcome: DeliveryOutcome? = nil, allow: [String] = []
     ) {
-        (self.slug, self.detail, self.field) = (slug, detail, field)
-        (self.retryAfterSeconds, self.outcome, self.allow) = (retryAfterSeconds, outcome, allow)
+        self.slug = slug
+        self.detail = detail
+        self.field = field
+        self.retryAfterSeconds = retryAfterSeconds
+        self.outcome = outcome
+        self.allow = allow
     }
 }
 
@@ -84,7 +88,7 @@ extension HTTPProblem {
     }
 
     package static let leaseGone = HTTPProblem(
-        slug: .leaseGone, detail: "This lease has expired, was given back, ended long ago, or never existed.")
+        slug: .leaseGone, detail: "This lease has ended or does not exist.")
 
     package static func tooLarge(_ detail: String) -> HTTPProblem { HTTPProblem(slug: .tooLarge, detail: detail) }
 
@@ -104,7 +108,7 @@ extension HTTPProblem {
 
     package static func internalError(trace: String) -> HTTPProblem {
         HTTPProblem(
-            slug: .internalError, detail: "This is a bug; the node's log has it under trace \(trace).",
+            slug: .internalError, detail: "The node has met a bug, which it has logged under trace \(trace).",
             outcome: .unknown)
     }
 

@@ -22,45 +22,53 @@ public enum ClientError: Error, Hashable, Sendable {
 }
 
 extension ClientError: CustomStringConvertible {
-    /// One line with the error, its cause and a remedy.
-    public var description: String {
+    /// One line that says what happened, and then what to do.
+    public var description: String { [cause, advice].compactMap(\.self).joined(separator: "; ") }
+
+    /// What happened, for a message that gives its own advice.
+    var cause: String {
         switch self {
-        case .refused(let problem):
-            [problem.title ?? problem.slug, problem.explanation, problem.advice].compactMap { $0?.asClause }
-                .joined(separator: "; ")
-        case .unreachable(let reason):
-            "no node answers: \(reason); check --url and that a node runs there"
-        case .untrusted(let reason):
-            "the node's certificate is not trusted: \(reason); give the cluster's certs/ca.pem with --ca"
-        case .malformedAnswer(let reason):
-            "the answer does not match dmcheck's API: \(reason); check that --url names a node"
+        case .refused(let problem): problem.cause
+        case .unreachable(let reason): "no node answers: \(reason)"
+        case .untrusted(let reason): "the node's certificate is not trusted: \(reason)"
+        case .malformedAnswer(let reason): "the answer does not match dmcheck's API: \(reason)"
         case .badInput(let reason): reason
-        case .cancelled: "stopped before the answer came; repeating the call is safe"
+        case .cancelled: "stopped before the answer came"
+        }
+    }
+
+    private var advice: String? {
+        switch self {
+        case .refused(let problem): problem.advice
+        case .unreachable: "check --url and that a node runs there"
+        case .untrusted: "give the cluster's certs/ca.pem with --ca"
+        case .malformedAnswer: "check that --url names a node"
+        case .badInput: nil
+        case .cancelled: "repeating the call is safe"
         }
     }
 }
 
-extension String {
-    /// Without the full stop at its end: more follows on the line.
-    fileprivate var asClause: String { hasSuffix(".") ? String(dropLast()) : self }
-}
-
 extension Problem {
-    /// The detail text, with the offending field.
-    fileprivate var explanation: String? {
-        switch (detail, field) {
-        case (let detail?, let field?): detail.contains(field) ? detail : "\(field): \(detail)"
-        case (let detail?, nil): detail
-        case (nil, let field?): "field \(field)"
-        case (nil, nil): nil
+    /// What happened, without a full stop. The title is used only if the detail cannot be understood alone.
+    fileprivate var cause: String {
+        let title: String = title ?? slug
+        // The detail of a 401 tells programmers which header to send.
+        guard var detail, !detail.isEmpty, kind != .unauthenticated else {
+            return title + (field.map { " (\($0))" } ?? "")
         }
+        if detail.hasSuffix(".") { detail.removeLast() }
+        if kind == .quarantined { return "\(title) (\(detail))" }
+        guard let field, kind != .identityTaken, !detail.contains(field) else { return detail }
+        return "\(field) is not valid: \(detail)"
     }
 
     /// What the caller can do about it.
     fileprivate var advice: String? {
         switch kind {
         case .unauthenticated: "check the token (--token-file) or register the client again"
-        case .forbidden: "use an operator's token"
+        case .forbidden: detail?.hasPrefix("only an operator") ?? true ? "use an operator's token" : nil
+        case .leaseGone: "ask for a new lease"
         case .identityTaken: "use another profile, or ask an operator to reset the client"
         case .inviteRequired:
             "ask an operator for a new invite link, or for an invitation to give with --url and --invite"
@@ -70,7 +78,7 @@ extension Problem {
                 ?? "try again later"
         case .timeout: "repeating the call is safe"
         case .internalError: "see the node's log"
-        case .invalidRequest, .leaseNotYours, .notFound, .methodNotAllowed, .requestTimeout, .conflict, .leaseGone,
+        case .invalidRequest, .leaseNotYours, .notFound, .methodNotAllowed, .requestTimeout, .conflict,
             .tooLarge, .unsupportedMediaType, .invalidFields, .idempotencyMismatch, .headersTooLarge, nil:
             nil
         }

@@ -81,7 +81,7 @@ package struct InviteLink: Hashable, Sendable {
             throw .badInput("no node of the invite link answers (\(failure)); try again later, or ask the operator")
         }
         throw .badInput(
-            "the cluster's authority does not have the link's fingerprint: the link is out of date, or somebody else "
-                + "answers at its address; the invite was not sent; ask the operator for a new link")
+            "the invite was not sent, because the cluster's authority does not have the link's fingerprint (the link is "
+                + "out of date, or somebody else answers at its address); ask the operator for a new link")
     }
 }

@@ -48,7 +48,8 @@ extension Volunteer {
         case .listingLeases, .working:
             guard !isRegisteringAgain else {
                 stop(
-                    .failed("the cluster refuses this client's token right after registering it; use another profile"),
+                    .failed(
+                        "the cluster refuses this volunteer's token right after registering it; use another profile"),
                     now: now)
                 return
             }
@@ -67,7 +68,7 @@ extension Volunteer {
             phase = .working
             let listedIDs = Set(listed.map(\.id))
             for lease in leases where !listedIDs.contains(lease.id) && lease.reporting.isEmpty {
-                lose(lease.id, "it is not among the client's leases any more")
+                lose(lease.id)
             }
             resume(listed, now: now)
             ownLeases.formIntersection(leases.map(\.id))
@@ -85,9 +86,11 @@ extension Volunteer {
         let own = others.filter { ownLeases.contains($0.id) }
         let neglected = others.filter { !ownLeases.contains($0.id) && $0.state == "dead" }
         for lease in own { hold(lease, now: now) }
-        let taken = neglected.prefix(wantedLeases(now: now))
-        for lease in taken { hold(lease, now: now) }
-        let resumed = own + taken
+        var resumed: [Lease] = own
+        for lease in neglected.prefix(wantedLeases(now: now)) where lease.users.count <= affordableUsers(now: now) {
+            hold(lease, now: now)
+            resumed.append(lease)
+        }
         if !resumed.isEmpty {
             say(.resumed(leases: resumed.count, users: resumed.reduce(0) { $0 + $1.users.count }))
         }
@@ -102,7 +105,7 @@ extension Volunteer {
         if !left.isEmpty {
             say(
                 waitingFor: .others,
-                "\(left.count) of this client's leases belong to another process with the same profile; "
+                "\(left.count) of this volunteer's leases belong to another process with the same profile; "
                     + "this process takes them over if they are not renewed")
         }
     }
@@ -121,7 +124,7 @@ extension Volunteer {
         var held = HeldLease(lease, direction: direction, deadline: deadline, now: now)
         // If all its users were deleted, the next report ends the lease.
         held.releasing = lease.users.isEmpty
-        // A lease that is shorter than it has asked for has the service's length.
+        // Asking for short leases must not shorten the checker's timeout. If the service itself sets a shorter lease, that holds.
         if let asked = configuration.leaseSeconds, lease.deadline >= lease.grantedAt + Double(asked),
             held.patience <= Double(asked) || ownLeases.contains(lease.id)
         {
@@ -169,9 +172,10 @@ extension Volunteer {
             let isBusy: Bool = concurrentPlatform != nil && !leases.isEmpty
             let wait: Int = services.names.count > 1 || listRefusal != nil || isBusy ? 0 : Limits.leaseWaitSeconds
             var request = LeaseRequest(service: service, count: wantedLeases(now: now), waitSeconds: wait)
-            if now >= asksPlainlyUntil {
+            if now >= omitsNewFieldsUntil {
                 request.leaseSeconds = configuration.leaseSeconds
                 request.maxUsers = concurrentPlatform.flatMap { demand($0, now: now).users }
+                fitToLimits(&request, now: now)
             }
             leaseRequest = (request, "\(configuration.keyPrefix)-\(leaseRequests)")
         }
@@ -184,12 +188,13 @@ extension Volunteer {
     mutating func granted(_ grant: Grant, now: Double) {
         leasing.succeeded()
         stopIfOnlyListsWait(after: grant, for: leaseRequest?.request.service, now: now)
+        coolDowns[leaseRequest?.request.service ?? ""] = grant.coolDownUntil
         leaseRequest = nil
         cap = max(1, grant.cap)
         let heldIDs = Set(leases.map(\.id))
         let new = grant.leases.filter { !heldIDs.contains($0.id) }
         for lease in new { hold(lease, now: now) }
-        // The leases in hand may be what keeps the next one away, and they end within seconds.
+        // The held leases may be the reason for an empty answer. They end within seconds, so ask again soon.
         let longest: Double = concurrentPlatform != nil && !leases.isEmpty ? Limits.idleRetrySeconds : .infinity
         let pause = services.advance(wasGranted: !new.isEmpty, pause: min(grant.retryAfterSeconds ?? 1, longest))
         if !new.isEmpty {
@@ -199,28 +204,30 @@ extension Volunteer {
         } else if let pause {
             leasing.pause(pause, now: now)
             waitsAtCap = concurrentPlatform != nil && grant.outstanding >= grant.cap
-            if leases.isEmpty, !isStopping { announceNoGrant(grant, pause) }
+            if leases.isEmpty, !isStopping { announceNoGrant(grant, pause, now: now) }
         }
     }
 
     var isStopping: Bool { if case .stopping = phase { true } else { false } }
 
     /// Explains to the user why no lease was granted.
-    private mutating func announceNoGrant(_ grant: Grant, _ pause: Double) {
-        if pause >= Limits.shownWaitSeconds {
+    private mutating func announceNoGrant(_ grant: Grant, _ pause: Double, now: Double) {
+        if let end = coolDowns.values.min(), !configuration.isAlone {
+            announceCoolDown(until: end, now: now)
+        } else if pause >= Limits.shownWaitSeconds {
             say(
                 waitingFor: .cluster,
-                "the cluster has no users for this client now; asking again in \(VolunteerNotice.duration(pause))")
+                "the cluster has no users for this volunteer now; asking again in \(VolunteerNotice.duration(pause))")
         } else if grant.outstanding >= grant.cap {
             say(
                 waitingFor: .others,
-                "this client holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
+                "this volunteer holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
             )
         } else {
-            let checker = configuration.platform.map { " by --checker \($0.name)" } ?? ""
+            let checker = configuration.platform.map { " with --checker \($0.name)" } ?? ""
             say(
                 waitingFor: .work,
-                "nothing to do: no users wait to be checked\(checker); continuing when there are some")
+                "nothing to do: no users wait for this volunteer\(checker); continuing when there are some")
         }
     }
 
@@ -245,9 +252,11 @@ extension Volunteer {
             request.leaseSeconds ?? request.maxUsers != nil
         {
             // An older node refuses a field that it does not know.
-            (asksPlainlyUntil, leaseRequest) = (now + Limits.memorySeconds, nil)
+            omitsNewFieldsUntil = now + Limits.memorySeconds
+            leaseRequest = nil
             return leasing.succeeded()
         }
+        if error.isThrottle, let seconds = error.retryAfter { return waitForThrottle(seconds: seconds, now: now) }
         switch error.kind {
         case .quarantined:
             leasing.pause(Limits.quarantinePauseSeconds, now: now)
@@ -260,10 +269,12 @@ extension Volunteer {
             .rateLimited, .headersTooLarge, .internalError, .unavailable, .timeout, nil:
             if error.isTransient {
                 leasing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
-                say(waitingFor: .leasing, "no lease yet: \(error)")
+                announceRetry(.leasing, "cannot get a lease yet", error, now: now)
             } else {
                 leasing.succeeded()
-                if !services.drop(leaseRequest?.request.service) { noMoreLeases = "no more leases: \(error)" }
+                if !services.drop(leaseRequest?.request.service) {
+                    noMoreLeases = "the cluster gives this volunteer no more leases: \(error)"
+                }
                 leaseRequest = nil
             }
         }
@@ -297,7 +308,7 @@ extension Volunteer {
         } else if error.isTransient {
             change(lease) { $0.renewal.failed(retryAfter: error.retryAfter, now: now, jitter: &$1) }
         } else {
-            lose(lease, "\(error)")
+            lose(lease, after: error)
         }
     }
 
@@ -366,12 +377,12 @@ extension Volunteer {
                 lease.takeBackRows()
                 lease.report.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
             }
-            say(waitingFor: .reporting, "cannot report yet: \(error)")
+            announceRetry(.reporting, "cannot report yet", error, now: now)
             return
         }
         switch error {
         case .refused(let problem) where [400, 413, 415, 422].contains(problem.status) && !report.results.isEmpty:
-            say(.reportRefused(rows: report.results.count, "\(error)"))
+            say(.reportRefused(rows: report.results.count, error.cause))
             change(lease) { lease, _ in
                 lease.report.succeeded()
                 for row in report.results {
@@ -384,7 +395,7 @@ extension Volunteer {
                 }
                 lease.reporting = []
             }
-        case .refused, .unreachable, .untrusted, .malformedAnswer, .badInput, .cancelled: lose(lease, "\(error)")
+        case .refused, .unreachable, .untrusted, .malformedAnswer, .badInput, .cancelled: lose(lease, after: error)
         }
     }
 

@@ -16,7 +16,8 @@ struct PlatformRun: Sendable {
         self.users = users
         self.pageCharge = pageCharge
         leases = users.reduce(into: []) { if $0.last != $1.lease { $0.append($1.lease) } }
-        (startedAt, earlierFailures) = (now, failures)
+        startedAt = now
+        earlierFailures = failures
     }
 }
 
@@ -64,7 +65,9 @@ extension Volunteer {
             lease.unanswered += 1
             lease.unanswerable.append(user.screenName)
         }
-        remark(.checkerRemark("the platform does not tell who may write to \(screenName); given back"), on: lease)
+        remark(
+            .checkerRemark("the platform does not tell who may write to \(screenName), so that user is given back"),
+            on: lease)
     }
 
     mutating func endPlatformRun(_ name: String, failure: PlatformFailure?, now: Double) {
@@ -110,7 +113,7 @@ extension Volunteer {
         }
     }
 
-    /// Users that a good answer did not explain get a few more attempts, and are then given back.
+    /// Users that a successful answer has left out get a few more attempts, and are then given back.
     private mutating func askAgain(about users: [UserReference], of lease: String) {
         guard !users.isEmpty, let place = leases.firstIndex(where: { $0.id == lease }) else { return }
         for user in users { leases[place].omissions[user, default: 0] += 1 }
@@ -133,7 +136,9 @@ extension Volunteer {
             stop(.failed("\(checker.failures) requests in a row failed: \(reason); \(advice)"), now: now)
             return
         }
-        say(.checkerFailed("\(reason); trying again in \(VolunteerNotice.duration(checker.restUntil - now))"))
+        if !hasJustWoken(now: now) {
+            say(.checkerFailed("\(reason); trying again in \(VolunteerNotice.duration(checker.restUntil - now))"))
+        }
         if checker.failures >= Limits.platformFailuresBeforeRelease {
             for place in leases.indices { giveUp(at: place) }
         }
@@ -196,7 +201,10 @@ extension Volunteer {
             handle(position.row(for: user, .skipped).sized(position.size), of: lease.id, now: now)
         } else if isPaying, !budget.admit(needed + position.size, now: now) {
             leases[place].giveUpList(of: user.screenName)
-            say(.listGivenBack(screenName: user.screenName, "its \(position.size) users would exceed your limit"))
+            say(
+                .listGivenBack(
+                    screenName: user.screenName,
+                    "its \(position.size) users would exceed your limit; a higher limit is needed to read it"))
         } else {
             leases[place].lists[user.screenName, default: ListProgress()].position = position
             totals.outlook.lists += 1
@@ -218,9 +226,10 @@ extension Volunteer {
         position.emptyPages = users.isEmpty ? position.emptyPages + 1 : 0
         guard next == nil || (next != position.cursor && position.emptyPages < Limits.emptyPages) else {
             leases[place].giveUpList(of: user.screenName)
-            return say(.listGivenBack(screenName: user.screenName, "the platform's pages do not end"))
+            return say(.listGivenBack(screenName: user.screenName, "the platform sends pages without end"))
         }
-        (position.cursor, position.reading) = (next, reading)
+        position.cursor = next
+        position.reading = reading
         leases[place].lists[user.screenName]?.position = position
         let isLast: Bool = next == nil || !isNew
         let isShort: Bool = isLast && reading.isShort(of: position.size)

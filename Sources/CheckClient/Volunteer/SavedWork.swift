@@ -1,3 +1,4 @@
+import Cryptography
 import Foundation
 
 /// The state that a volunteer keeps across restarts: its leases and the times of its look-ups.
@@ -25,7 +26,7 @@ package struct SavedWork: Codable, Hashable, Sendable {
     package var leases: [String]
     /// The look-ups of the last window, oldest first.
     package var lookups: [Lookups]
-    /// Those that count toward the limit per day.
+    /// The look-ups that count toward the limit per day.
     var dailyLookups: [Lookups]?
     /// Results that the cluster has not confirmed.
     package var paidResults: [PaidResult]?
@@ -52,6 +53,9 @@ package struct SavedWork: Codable, Hashable, Sendable {
 /// The process locks it. Another process with the same profile uses the next file, `PROFILE.state-2`, and leaves these
 /// leases alone. A starting process takes over all unlocked files. Leases in a copied file are ignored, so that a
 /// second machine does not work on them too.
+///
+/// The file is one line of JSON. Its first member is the SHA-256 of the rest of the line, so that a damaged result is never
+/// reported. Files of earlier releases have no checksum, and get one when they are opened.
 package final class SavedWorkFile: Sendable {
     private struct Contents: Codable {
         /// The file's device and inode numbers, used to detect a copy.
@@ -61,6 +65,8 @@ package final class SavedWorkFile: Sendable {
 
     /// The work saved by earlier processes.
     package let found: SavedWork
+    /// A message for the user if a damaged file was discarded.
+    package let warning: String?
     private let descriptor: Int32
     private let identity: String
 
@@ -70,6 +76,7 @@ package final class SavedWorkFile: Sendable {
         var descriptors: [Int32] = []
         var identity = ""
         var found = SavedWork()
+        var warning: String?
         for number in 1...Limits.processesOfProfile {
             let path = profile + (number == 1 ? ".state" : ".state-\(number)")
             // Only one new file is made.
@@ -83,14 +90,21 @@ package final class SavedWorkFile: Sendable {
             let file = Self.identity(of: path)
             if descriptors.isEmpty { identity = file }
             descriptors.append(descriptor)
-            found.merge(Self.work(in: descriptor, identity: file))
+            if let work = Self.work(in: descriptor, identity: file) {
+                found.merge(work)
+            } else {
+                warning =
+                    "\(path) is damaged, so its unreported results and its count of look-ups were discarded; "
+                    + "if you use --limit-per-day, lower it for today"
+            }
         }
         guard let own = descriptors.first else {
             throw .badInput(
-                "cannot write \(profile).state (\(String(cString: strerror(errno)))): after a restart, this volunteer "
-                    + "will not know its leases and how much of the platform's limit is used up")
+                "cannot write \(profile).state (\(String(cString: strerror(errno)))), so a restart will forget the leases "
+                    + "and the count of look-ups; give a --profile in a folder that you can write to")
         }
         self.found = found
+        self.warning = warning
         descriptor = own
         self.identity = identity
         save(found)
@@ -107,17 +121,29 @@ package final class SavedWorkFile: Sendable {
     package func save(_ work: SavedWork) -> Bool {
         guard let line = try? JSONCoding.encode(Contents(file: identity, work: work)) else { return false }
         // There is a single write and only the first line is read, so a kill leaves the old state or the new one.
-        let bytes = line + [UInt8(ascii: "\n")]
+        let members = Array(line.dropFirst())
+        let bytes: [UInt8] = Self.header(for: members) + members + [UInt8(ascii: "\n")]
         let written = bytes.withUnsafeBytes { pwrite(descriptor, $0.baseAddress, $0.count, 0) }
         return written == bytes.count && ftruncate(descriptor, off_t(written)) == 0
     }
 
-    /// Reads the saved work; empty if the file is new or damaged.
-    private static func work(in descriptor: Int32, identity: String) -> SavedWork {
+    /// The start of the line: the opening brace, and the checksum of the members that follow.
+    private static func header(for members: [UInt8]) -> [UInt8] {
+        Array(#"{"checksum":"\#(SHA256.hash(members).hex)","#.utf8)
+    }
+
+    private static func isIntact(_ line: ArraySlice<UInt8>) -> Bool {
+        let isOfEarlierRelease: Bool = [#"{"file":"#, #"{"work":"#].contains { line.starts(with: $0.utf8) }
+        return isOfEarlierRelease || line.starts(with: header(for: Array(line.dropFirst(header(for: []).count))))
+    }
+
+    /// Reads the saved work. It is empty if the file is new, and `nil` if the file is damaged.
+    private static func work(in descriptor: Int32, identity: String) -> SavedWork? {
         var bytes = [UInt8](repeating: 0, count: Limits.savedWorkBytes)
         let count = bytes.withUnsafeMutableBytes { pread(descriptor, $0.baseAddress, $0.count, 0) }
+        guard count != 0 else { return SavedWork() }
         let line = bytes.prefix(max(0, count)).prefix { $0 != UInt8(ascii: "\n") }
-        guard let contents = try? JSONCoding.decode(Contents.self, from: line) else { return SavedWork() }
+        guard isIntact(line), let contents = try? JSONCoding.decode(Contents.self, from: line) else { return nil }
         var work = contents.work
         if contents.file != identity { work.leases = [] }
         return work

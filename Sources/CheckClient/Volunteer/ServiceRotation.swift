@@ -94,6 +94,6 @@ extension Volunteer {
         // An older node does not have this call.
         guard error.isTransient else { return chooseServices(from: [], now: now) }
         serviceListing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
-        say(waitingFor: .listing, "cannot list the services: \(error)")
+        announceRetry(.listing, "cannot list the services yet", error, now: now)
     }
 }

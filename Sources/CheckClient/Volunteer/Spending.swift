@@ -12,9 +12,9 @@ struct LookupBudget: Sendable {
     private let perDay: Int
     /// Whether a list did not fit into the rest of the run's limit.
     private var isRunEnding = false
-    /// Until then the daily limit has no room for a list that was met, so no account is looked up.
+    /// No account is looked up before this time, at which the daily limit has room for the list that was given back.
     private var closedUntil: Double = -.infinity
-    /// Lists in a row that no day has room for.
+    /// The number of consecutive lists that were longer than the whole daily limit.
     private var unaffordable: Int = 0
     /// Oldest first.
     private(set) var recent: [SavedWork.Lookups] = []
@@ -116,11 +116,28 @@ extension Volunteer {
     var isPaying: Bool { (configuration.platform?.centsPerUser ?? 0) > 0 }
 
     /// Whether the limits allow more look-ups than the leases held need.
-    func canAffordLease(now: Double) -> Bool {
-        !budget.isRunOver && budget.available(now: now) > leases.reduce(0) { $0 + $1.waiting.count }
+    func canAffordLease(now: Double) -> Bool { !budget.isRunOver && affordableUsers(now: now) > 0 }
+
+    /// The look-ups that the limits allow beyond those that the held leases still need.
+    func affordableUsers(now: Double) -> Int {
+        let listed: Int = isPaying ? leases.flatMap(\.lists.values).reduce(0) { $0 + $1.remaining } : 0
+        return budget.available(now: now) - listed - leases.reduce(0) { $0 + $1.waiting.count }
     }
 
-    /// Takes back look-ups that were counted in advance and did not happen.
+    /// Asks for no more users than the limits can pay for. Any others would be given back, and the cool-down would keep
+    /// them from this volunteer's next run. The volunteer of `check` has a new identity in each run, so it needs no such care.
+    func fitToLimits(_ request: inout LeaseRequest, now: Double) {
+        guard configuration.limit ?? configuration.limitPerDay != nil, !configuration.isAlone else { return }
+        // The price of a list is known only after its account is looked up, so paid lists are leased one at a time.
+        let isPaidList: Bool = isPaying && services.listServices.contains(request.service ?? "")
+        let users: Int = isPaidList ? 1 : min(affordableUsers(now: now), Int(Int32.max))
+        // Several small leases would waste requests to the platform.
+        let count: Int = min(request.count ?? 1, max(1, users / (configuration.platform?.usersPerRequest ?? 1)))
+        request.count = count
+        request.maxUsers = min(request.maxUsers ?? .max, users / count)
+    }
+
+    /// Refunds look-ups that were counted in advance and did not happen.
     mutating func refund(_ count: Int) {
         budget.refund(count)
         totals.checked -= count

@@ -23,17 +23,19 @@ package struct VolunteerConfiguration: Sendable {
     package var limitPerDay: Int?
     /// Which list ``service`` asks for; `nil`: the cluster or its name tells.
     package var direction: ListDirection?
-    /// What it registers with; `nil`: the rate limit of its platform.
+    /// The capability that the volunteer registers with; `nil`: the rate limit of its platform.
     package var capability: Capability?
-    /// Whether its checker asks by id. Those of the platforms do.
+    /// Whether the checker looks accounts up by id. The built-in checkers do.
     package var isByID: Bool
     /// How long its leases are to last between renewals; `nil`: as long as the service says.
     package var leaseSeconds: Int?
-    /// The pace of a platform that takes many requests at a time; `nil`: there is none.
+    /// The request rate for a platform that allows concurrent requests; `nil`: unlimited.
     package var requestsPerSecond: Double?
-    /// Whether the job has no other volunteer. It then takes all lists that it may, to begin with the longest, and a
-    /// crash costs it at most one bucket of look-ups.
+    /// Whether the job has no other volunteer. It then leases as many lists as possible and starts with the longest.
+    /// A crash loses at most one bucket of look-ups.
     package var isAlone: Bool = false
+    /// The client's id, for messages that name an operator's command.
+    var clientID: String = "ID"
 
     package init(
         workers: Int = 1, speed: Double = 1, service: String? = nil, keyPrefix: String, seed: UInt64,
@@ -53,7 +55,7 @@ package struct VolunteerConfiguration: Sendable {
         isByID = platform != nil
     }
 
-    /// - Parameter stated: What the cluster says. An older node says nothing.
+    /// - Parameter stated: The direction that the cluster reports. An older node reports none.
     func direction(of service: String, stated: String?) -> ListDirection? {
         direction ?? stated.flatMap { ListDirection(rawValue: $0) } ?? ListDirection(service: service)
     }
@@ -83,13 +85,19 @@ package struct Volunteer: Sendable {
     var budget: LookupBudget
     /// The runs of a platform's checker, by their names.
     var platformRuns: [String: PlatformRun] = [:]
-    /// When the pace lets the next run start.
+    /// The earliest start of the next run that keeps the request rate.
     var nextTurn: Double = 0
     var setAside = SetAsideUsers()
-    /// Until then it asks for leases as an older node expects it.
-    var asksPlainlyUntil: Double = 0
-    /// Whether the pause before the next request for leases ends with one of the leases in hand.
+    /// Until this time, lease requests omit the fields that an older node has refused.
+    var omitsNewFieldsUntil: Double = 0
+    /// Whether the client holds its maximum of leases, so that the next request is due as soon as one of them ends.
     var waitsAtCap: Bool = false
+    /// Lost leases that are not announced yet.
+    var lost = LostLeases()
+    /// When the process last continued after a sleep.
+    var wokeAt: Double = -.infinity
+    /// The end of the cool-down that each service has named in its latest answer.
+    var coolDowns: [String: Date] = [:]
     var paid = PaidResults()
     var services: ServiceRotation
     /// The unfinished checker runs by name, also those of ended leases, with the time at which each is cancelled.
@@ -148,6 +156,7 @@ package struct Volunteer: Sendable {
     /// Handles one input and returns its effects in order.
     package mutating func handle(_ input: VolunteerInput, now: Double) -> [VolunteerEffect] {
         if case .finished = phase { return [] }
+        if let wakeAt, now > max(wakeAt, wokeAt) + Limits.sleepSeconds { wakeFromSleep(now: now) }
         switch input {
         case .start: restore(configuration.saved, now: now)
         // An early wake-up is scheduled again.
@@ -164,6 +173,10 @@ package struct Volunteer: Sendable {
         case .rateLimited(let seconds): pauseForRateLimit(seconds: seconds, now: now)
         case .platformFailed(let run, let failure): endPlatformRun(run, failure: failure, now: now)
         case .stop: stop(.stopped, now: now)
+        }
+        // The cluster's answers about the other overdue leases are awaited, so that one absence gives one line.
+        if lost.leases > 0, !leases.contains(where: { $0.deadline <= now || $0.renewal.inFlight }) {
+            announceLostLeases()
         }
         watchLeases(now: now)
         advance(now: now)
@@ -183,7 +196,7 @@ package struct Volunteer: Sendable {
         }
     }
 
-    /// Has the work saved if a request counts toward a limit. Free pages are saved only before they are reported, since
+    /// Marks the work for saving if a request counts toward a limit. Free pages are saved only before they are reported, since
     /// saving takes more time than anything else that a page needs.
     mutating func noteRequest() {
         if concurrentPlatform == nil || isPaying || configuration.limitPerDay != nil { isWorkSaved = false }
@@ -252,6 +265,7 @@ package struct Volunteer: Sendable {
     }
 
     mutating func finish(_ outcome: VolunteerOutcome) {
+        announceLostLeases()
         if let listRefusal, outcome != .failed(listRefusal.reason) { announceListRefusal() }
         phase = .finished
         effects.append(.finished(outcome))
@@ -313,7 +327,7 @@ extension Volunteer {
         case .listServices: serviceListingFailed(error, now: now)
         case .listLeases:
             leaseListing.failed(retryAfter: retryAfter, now: now, jitter: &jitter)
-            say(waitingFor: .listing, "cannot list the leases held: \(error)")
+            announceRetry(.listing, "cannot list this volunteer's leases yet", error, now: now)
         case .lease: leasingFailed(error, now: now)
         case .renew(let lease): renewalFailed(lease, error, now: now)
         case .report(let lease, let report): reportFailed(lease, report, error, now: now)
@@ -343,16 +357,7 @@ extension Volunteer {
         if !ended.isChecked { abandonRun(of: lease) }
     }
 
-    /// Removes a lost lease, reports the loss and cancels its checker run.
-    mutating func lose(_ lease: String, _ reason: String) {
-        guard let place = leases.firstIndex(where: { $0.id == lease }) else { return }
-        let lost = leases.remove(at: place)
-        say(.leaseLost(lease: lease, unreported: lost.unreported, reason))
-        forgetLease(lease)
-        abandonRun(of: lease)
-    }
-
-    private mutating func forgetLease(_ lease: String) {
+    mutating func forgetLease(_ lease: String) {
         ownLeases.remove(lease)
         isWorkSaved = false
     }
@@ -406,6 +411,12 @@ extension ClientError {
     /// The retry delay that the node asked for.
     var retryAfter: Double? {
         if case .refused(let problem) = self { problem.retryAfterSeconds } else { nil }
+    }
+
+    /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
+    var isThrottle: Bool {
+        guard case .refused(let problem) = self else { return false }
+        return problem.kind == .rateLimited && problem.detail?.contains("throttled") == true
     }
 
     /// Whether the error is transient, so that a retry may succeed.

@@ -61,7 +61,7 @@ package enum VolunteerEffect: Hashable, Sendable {
     case call(CallID, VolunteerCall)
     /// Begin a run of the checker on these users.
     case check(run: String, [UserReference])
-    /// The same for a service of the schema `users`.
+    /// Begin a run of the checker that reads lists.
     case list(run: String, ListJob)
     /// Cancel a run. Its further output is ignored.
     case abandon(run: String)
@@ -87,7 +87,9 @@ package enum VolunteerOutcome: Hashable, Sendable {
 package enum VolunteerNotice: Hashable, Sendable {
     /// A reason for waiting. Each is announced once, until the volunteer makes progress.
     package enum Wait: Hashable, Sendable {
-        case registering, listing, leasing, reporting, quarantine
+        case registering, listing, leasing, reporting, quarantine, throttle
+        /// The volunteer has given the waiting users back, and does not get them again yet.
+        case coolDown
         /// No users wait to be checked.
         case work
         /// The platform's limit is used up.
@@ -107,7 +109,7 @@ package enum VolunteerNotice: Hashable, Sendable {
     case rowRefused(screenName: String?, reason: String)
     case moreRefused(rows: Int)
     case reportRefused(rows: Int, String)
-    case leaseLost(lease: String, unreported: Int, String)
+    case leasesLost(LostLeases)
     case leaseOver(users: Int)
     case unanswered(users: Int)
     case listGivenBack(screenName: String, String)
@@ -131,7 +133,7 @@ package enum VolunteerNotice: Hashable, Sendable {
         case .registered, .resumed, .granted, .reported, .waiting(.work, _), .waiting(.window, _),
             .waiting(.cluster, _), .waiting(.dailyLimit, _), .limitReached:
             false
-        case .rowRefused, .moreRefused, .reportRefused, .leaseLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
+        case .rowRefused, .moreRefused, .reportRefused, .leasesLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
             .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,
             .listGivenBack, .serviceLeftOut, .listsRefused:
             true
@@ -155,30 +157,54 @@ extension VolunteerNotice: CustomStringConvertible {
         case .reported(let accepted, let remaining):
             "reported \(count(accepted, "user")), \(remaining) left of the lease"
         case .rowRefused(let name, let reason): "the result for \(name ?? "a user") was refused: \(reason)"
-        case .moreRefused(let rows): "\(count(rows, "more result")) of the same report refused"
-        case .reportRefused(let rows, let reason): "a report of \(count(rows, "row")) was refused: \(reason)"
-        case .leaseLost(_, let unreported, let reason):
-            "a lease is gone with \(count(unreported, "result")) not reported: \(reason)"
+        case .moreRefused(let rows): "the cluster refused \(count(rows, "more result")) of the same report"
+        case .reportRefused(let rows, let reason):
+            "the cluster refused a report of \(count(rows, "result")) (\(reason)); those users are given back"
+        case .leasesLost(let lost): text(for: lost)
         case .leaseOver(let users):
-            "a lease has ended with no answer from the checker for \(count(users, "user")); given back"
-        case .unanswered(let users): "the checker gave no result for \(count(users, "user")), given back"
+            "a lease reached its time limit before the checker had finished; giving \(count(users, "user")) back"
+        case .unanswered(let users): "the checker gave no result for \(count(users, "user")); another volunteer can try"
         case .listGivenBack(let name, let reason): "the list of \(name) is given back: \(reason)"
         case .listsRefused(let reason): "only verdicts are checked, and no lists: \(reason)"
         case .checkerRemark(let text), .serviceLeftOut(let text): text
-        case .notAsked(let name): "the checker reported on \(name), which it was not asked about"
+        case .notAsked(let name):
+            "the checker reported on \(name), which it was not asked about; that result is ignored"
         case .moreRemarks: "further messages are not shown; a checker must write only results to its standard output"
         case .checkerFailed(let reason): "the checker failed: \(reason)"
         case .checkerHangs(let users):
-            "the checker does not answer any more and was stopped; \(count(users, "user")) are given back"
+            "the checker does not answer any more and was stopped; giving \(count(users, "user")) back"
         case .resting(let failures, let seconds):
-            "the checker failed \(failures) times in a row: its remaining users are given back; trying again in "
+            "the checker failed \(failures) times in a row, so its remaining users are given back; trying again in "
                 + Self.duration(seconds)
         case .waiting(_, let reason): reason
-        case .registeringAgain: "the cluster does not know this client; registering again"
-        case .limitReached(let users): "the limit of \(count(users, "user")) is reached"
+        case .registeringAgain: "the cluster does not know this volunteer; registering again"
+        case .limitReached(let users):
+            "the limit of \(count(users, "user")) is reached; run the command again to check more"
         case .notSaved:
-            "cannot save the leases and the used limit next to the profile; is the disk full?"
+            "cannot save the state beside the profile, so a restart may repeat look-ups; check that the disk has space"
         }
+    }
+
+    private func text(for lost: LostLeases) -> String {
+        let leases: String = count(lost.leases, "lease")
+        let cause: String =
+            if let refusal = lost.refusal {
+                "the cluster no longer accepts \(leases) (\(refusal))"
+            } else if lost.wasAsleep {
+                "\(leases) expired while this computer was asleep"
+            } else {
+                "\(leases) expired or ended before the work was done"
+            }
+        var effects: [String] = []
+        if lost.droppedResults > 0 {
+            effects.append(
+                "\(count(lost.droppedResults, "result")) \(lost.droppedResults == 1 ? "was" : "were") dropped")
+        }
+        if lost.keptResults > 0 {
+            effects.append("this volunteer keeps \(count(lost.keptResults, "paid result")) for later")
+        }
+        return
+            "\(cause); \(effects.isEmpty ? "the unfinished users will be leased again" : effects.joined(separator: ", and "))"
     }
 
     private func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }

@@ -8,7 +8,7 @@ package struct VolunteerRun: Sendable {
     let profile: Profile
     private let enrolment: Enrolment
     let checker: any Checker
-    let configuration: VolunteerConfiguration
+    private(set) var configuration: VolunteerConfiguration
     /// Saves the state for the next start. Returns whether that succeeded.
     let save: @Sendable (SavedWork) -> Bool
     let tell: @Sendable (VolunteerNotice, VolunteerTotals) -> Void
@@ -33,6 +33,7 @@ package struct VolunteerRun: Sendable {
         enrolment = Enrolment(registration, of: profile.id, isByID: configuration.isByID, at: client)
         self.checker = checker
         self.configuration = configuration
+        self.configuration.clientID = profile.id
         self.save = save
         self.tell = tell
     }

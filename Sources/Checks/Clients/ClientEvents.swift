@@ -34,12 +34,10 @@ extension ClientStore {
         slot.state = .granted
         slot.isDead = true
         slots.save(slot)
-        try update(slot.client) { client in
-            client.counters.dead += 1
-            client.conduct.dead += 1
-        }
+        var isCounted: Bool = false
+        try update(slot.client) { isCounted = $0.recordDeath(of: slot, in: context) }
         try activity.add("leaseDead", of: slot.client, at: context.now, service: slot.service, lease: lease)
-        try judgeDeaths(slot.client)
+        if isCounted { try judgeDeaths(slot.client) }
     }
 
     private func leaseEnded(_ id: SlotID, _ lease: LeaseID, _ ending: OutboxEvent.Ending, users: Int) throws {
@@ -50,8 +48,9 @@ extension ClientStore {
         slot.state = .ended
         slot.endedAt = slot.endedAt ?? context.now
         slots.save(slot)
+        var isCounted: Bool = false
         try update(slot.client) { client in
-            client.conduct.ended += 1
+            isCounted = client.recordEnd(of: slot)
             switch (ending, wasReleased) {
             case (.done, true):
                 // The lease was done before the cancellation that closed the slot. Correct the counters.
@@ -66,6 +65,6 @@ extension ClientStore {
         try activity.add(
             "leaseEnded", of: slot.client, at: context.now, service: slot.service, lease: lease,
             details: [.init(name: "ending", value: .text(ending == .done ? "done" : "released"))])
-        if slot.isDead { try judgeDeaths(slot.client) }
+        if slot.isDead, isCounted { try judgeDeaths(slot.client) }
     }
 }

@@ -72,6 +72,20 @@ final class ClientsTable {
         return counts
     }
 
+    /// The throttles that are in force at `now`.
+    func throttles(at now: Timestamp) throws -> [Restriction] {
+        let ids: [ClientID] = try sql.all(
+            "SELECT id FROM clients WHERE state = ? ORDER BY id", HomeClient.Status.throttled
+        ) {
+            try $0[0]
+        }
+        let throttles: [Restriction] = try ids.compactMap { id in
+            guard let until = try find(id)?.throttledUntil, until > now else { return nil }
+            return Restriction(client: id, service: nil, users: 0, until: until)
+        }
+        return Array(throttles.prefix(Restriction.mostReported))
+    }
+
     /// The clients that are being unregistered.
     func endingClients() throws -> [ClientID] {
         try sql.all("SELECT id FROM clients WHERE state = 3 ORDER BY id") { try $0[0] }

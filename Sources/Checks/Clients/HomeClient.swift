@@ -35,7 +35,7 @@ struct HomeClient: Hashable {
     var window = UsageWindow()
     var conduct = Conduct()
 
-    /// Lifetime counters. The number of held buckets is derived from them (I4).
+    /// Lifetime counters. The number of held buckets is derived from them: assigned - done - released.
     struct Counters: Hashable, PackedRecord {
         var assigned = 0
         var done = 0
@@ -71,6 +71,8 @@ struct HomeClient: Hashable {
         /// Successive windows with an offence, and when the last of them began.
         var strikes = 0
         var strikeAt = Timestamp(milliseconds: 0)
+        /// The client's latest absence, from state version 9 on.
+        var absence: Absence?
     }
 
     init(id: ClientID, screenName: String, secret: SecretHash, capability: Capability, at now: Timestamp) {
@@ -174,9 +176,16 @@ extension HomeClient: PackedRecord {
         client.conduct.refusedFrom = try coder.next(\.conduct.refusedFrom)
         client.conduct.strikeAt = try coder.next(\.conduct.strikeAt)
         client.counters.conclusive = try coder.next(\.counters.conclusive)
-        client.capability.byID =
-            try coder.trailing { $0.capability.byID || $0.sanction?.fields.typed != nil ? $0.capability.byID : nil }
-            ?? false
+        // An optional field at the end of the record is written if it, or a later one, has a value.
+        let (isByID, hasAbsence): (UInt8, UInt8) = (1, 2)
+        let flags: UInt8 =
+            try coder.trailing { (client: Self) -> UInt8? in
+                let flags: UInt8 = isByID.when(client.capability.byID) | hasAbsence.when(client.conduct.absence != nil)
+                return flags != 0 || client.sanction?.fields.typed != nil ? flags : nil
+            } ?? 0
+        try coder.require(flags <= isByID | hasAbsence, "flags")
+        client.capability.byID = flags.has(isByID)
+        client.conduct.absence = try coder.next(if: flags.has(hasAbsence), \.conduct.absence)
         if let cause = try coder.trailing({ $0.sanction?.fields.typed }) { client.sanction = .typed(cause) }
         return client
     }

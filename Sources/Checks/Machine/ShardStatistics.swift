@@ -69,6 +69,8 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
     /// When those rows were accepted.
     package var history = ResultHistory()
     package var trust = TrustTotals()
+    /// The cool-downs and throttles that keep clients from waiting work, from state version 9 on.
+    package var restrictions: [Restriction] = []
 
     /// The counts of one service.
     package struct ServiceCounts: Hashable, Sendable, PackedRecord {
@@ -110,10 +112,13 @@ package struct ShardStatistics: Hashable, Sendable, PackedRecord {
         totals.resultsAccepted = try UInt64(coder.next { Int(clamping: $0.resultsAccepted) })
         // Left out while empty, because older programs cannot read more.
         totals.history =
-            try coder.trailing { $0.history.isEmpty && $0.trust == TrustTotals() ? nil : $0.history } ?? ResultHistory()
-        totals.trust = try coder.trailing { $0.trust == TrustTotals() ? nil : $0.trust } ?? TrustTotals()
+            try coder.trailing { $0.history.isEmpty && !$0.encodesTrust ? nil : $0.history } ?? ResultHistory()
+        totals.trust = try coder.trailing { $0.encodesTrust ? $0.trust : nil } ?? TrustTotals()
+        totals.restrictions = try coder.trailing { $0.restrictions.isEmpty ? nil : $0.restrictions } ?? []
         return totals
     }
+
+    private var encodesTrust: Bool { trust != TrustTotals() || !restrictions.isEmpty }
 }
 
 /// The unfinished work that a new leader resumes.

@@ -334,6 +334,11 @@ extension ShardMachine {
             var statistics = try parts.statisticsReader.statistics()
             statistics.clients = try home.clientCounts()
             statistics.trust.add(try home.reputations.totals())
+            if home.context.hasReach {
+                statistics.restrictions =
+                    try CoolDownReader(stores: parts.statisticsReader.stores).coolDowns()
+                    + home.clients.throttles(at: home.context.now)
+            }
             return .statistics(statistics)
         case .digest: return .digest(try digest())
         }

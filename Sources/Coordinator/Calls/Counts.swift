@@ -121,5 +121,6 @@ extension ShardStatistics {
         resultsAccepted += other.resultsAccepted
         history.add(other.history)
         trust.add(other.trust)
+        restrictions += other.restrictions
     }
 }

@@ -478,8 +478,10 @@ struct LeaseExchange: Operation {
             reserved?.retryAfterSeconds
             ?? (isCapReached
                 ? Limits.capRetrySeconds : isOverBudget ? Limits.sourceRetrySeconds : Limits.emptyRetrySeconds)
-        return LeaseAnswer(
+        var answer = LeaseAnswer(
             requested: order.count, cap: reserved?.cap ?? 0, outstanding: reserved?.outstanding ?? 0, leases: [],
             retryAfterSeconds: retry)
+        answer.refusingShards = Set(exhaustedShards.map(\.shard)).sorted()
+        return answer
     }
 }

@@ -1,4 +1,5 @@
 import Checks
+import HashRing
 
 /// A client's request for leases.
 package struct LeaseOrder: Hashable, CoordinatorCall {
@@ -11,7 +12,7 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
     package var key: Reservation.Key?
     /// The network that the client asks from.
     package var source: Source
-    /// For a shorter lease than the service's, and a smaller one.
+    /// The client's upper limits for the duration and the size of each lease.
     package var leaseSeconds: Int?, maxUsers: Int?
 
     package init(
@@ -41,6 +42,8 @@ package struct LeaseAnswer: Hashable, Sendable {
     package var leases: [LeaseRecord]
     /// When to ask again, if nothing was granted.
     package var retryAfterSeconds: Int?
+    /// If nothing was granted: the shards that had announced work, but had none for this client.
+    package var refusingShards: [ShardID] = []
 
     package init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
         self.requested = requested

@@ -180,8 +180,15 @@ extension QueryCall {
         Self(ofAll: .statistics) {
             if case .statistics(let part) = $0 { part } else { nil }
         } sum: { (parts: [ShardStatistics], now) in
-            ClusterStatistics(totals: parts.reduce(into: ShardStatistics()) { $0.add($1) }, at: now)
+            var totals: ShardStatistics = parts.reduce(into: ShardStatistics()) { $0.add($1) }
+            // An idle shard's time stands still, so it may report restrictions that have ended.
+            totals.restrictions.removeAll { $0.until <= now }
+            return ClusterStatistics(totals: totals, at: now)
         }
+    }
+
+    package static func restrictions(in shard: ShardID) -> Self where Answer == [Restriction] {
+        Self(.statistics, of: .shard(shard)) { if case .statistics(let part) = $0 { part.restrictions } else { nil } }
     }
 
     /// The last applied entry of each shard.

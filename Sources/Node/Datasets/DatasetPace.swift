@@ -4,12 +4,12 @@ import Coordinator
 
 /// How the work on one dataset goes: its answers over time, and what holds the rest up.
 struct DatasetPace {
-    /// Of a larger dataset, so many stretches of rows are read for the curve.
+    /// The curve of a large dataset is estimated from this many evenly spaced ranges of rows.
     private static let (stretches, rowsPerStretch): (Int, Int) = (32, 256)
     private static let steps: Int64 = 60
-    /// A volunteer holds nothing for a moment between two leases. After a result it counts as present for so long.
+    /// A volunteer holds nothing for a moment between two leases. After a result it counts as present for this time.
     private static let presenceSeconds: Int = 15
-    /// So many times its own work must wait before a dataset is said to stand behind it.
+    /// A dataset is reported as waiting behind other work if that work is this many times larger than its own.
     private static let crowding: Int = 2
 
     let record: DatasetRecord
@@ -41,7 +41,7 @@ struct DatasetPace {
         return .with { ($0.points, $0.isEstimate) = (points, isSample) }
     }
 
-    /// Each account once, as its users.
+    /// Returns the users of each distinct account.
     private func accounts(sampling: Bool) async throws -> [[UserAddress]] {
         var found: Set<[UserAddress]> = []
         for stretch in 0..<(sampling ? Self.stretches : 1) {
@@ -72,9 +72,16 @@ struct DatasetPace {
 
     private func waits(on platform: Platform, _ reasons: WaitingReasons) -> [DatasetWaits.Wait] {
         var waits: [DatasetWaits.Wait] = []
-        func note(_ reason: DatasetWaits.Reason, in service: ServiceName? = nil, where matches: (Standing) -> Bool) {
+        func note(
+            _ reason: DatasetWaits.Reason, in service: ServiceName? = nil, under restriction: Restriction? = nil,
+            where matches: (Standing) -> Bool
+        ) {
             var wait = DatasetWaits.Wait()
-            (wait.reason, wait.platform, wait.service) = (reason.rawValue, platform.rawValue, service?.text)
+            wait.reason = reason.rawValue
+            wait.platform = platform.rawValue
+            wait.service = service?.text
+            wait.client = restriction.map { "\($0.client)" }
+            wait.until = restriction?.until.date
             wait.accounts = progress.accounts { $0.platform == platform && matches($0) }
             if wait.accounts > 0 { waits.append(wait) }
         }
@@ -91,14 +98,19 @@ struct DatasetPace {
             !standing.needsSecondClient && open.contains(where: standing.waits)
         }
         let counts: [ShardCounts] = open.map { reasons.counts(of: $0.service(on: platform)) }
-        // Results do not say on which platform they are. One that costs money has no volunteer who comes by chance.
+        // The history of results is not split by platform. Assume that recent results are from the free platform.
         let isPresent: Bool =
             platform.definition.terms.centsPerUser == 0
             && reasons.totals.history.resultsPerSecond(window: Self.presenceSeconds, now: access.environment.now()) > 0
         let own: Int = open.reduce(0) { sum, question in
             sum + progress.accounts { $0.platform == platform && $0.waits(for: question) }
         }
-        if !isPresent, counts.allSatisfy({ $0.leased == 0 }) {
+        let isIdle: Bool = counts.allSatisfy { $0.leased == 0 }
+        let services: [ServiceName] = open.map { $0.service(on: platform) }
+        for restriction in reasons.totals.restrictions(on: services) where isIdle {
+            note(restriction.service == nil ? .throttled : .coolDown, under: restriction, where: isOpen)
+        }
+        if !isPresent, isIdle {
             note(.noVolunteer, where: isOpen)
         } else if counts.reduce(-own, { $0 + $1.pending + $1.bucketed }) > Self.crowding * own {
             note(.behind, where: isOpen)

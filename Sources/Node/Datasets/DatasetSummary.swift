@@ -33,7 +33,7 @@ extension DatasetAccess {
         }
     }
 
-    /// What is old or missing in a dataset's answers.
+    /// Counts the reused answers, the missing details and the coverage of a dataset.
     func figures(of record: DatasetRecord) async throws -> DatasetFigures {
         try await run(QueryCall.figures(of: [record.id])).first ?? DatasetFigures()
     }
@@ -79,7 +79,13 @@ private struct Obstacles {
             let count: Int = progress.accounts {
                 $0.platform == platform && !$0.needsSecondClient && unattended.contains(where: $0.waits)
             }
-            if count > 0, let service = unattended.first.flatMap({ registry.service($0.service(on: platform)) }) {
+            let idle: [ServiceName] = unattended.map { $0.service(on: platform) }
+            sentences += reasons.totals.restrictions(on: idle).map(WaitingReasons.sentence).filter {
+                !sentences.contains($0)
+            }
+            if count > 0, !reasons.totals.isAllInCoolDown(idle),
+                let service = idle.first.flatMap({ registry.service($0) })
+            {
                 sentences.append(
                     "\(WaitingReasons.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
                         + reasons.remedy(for: service, accounts: count))
@@ -94,7 +100,7 @@ private struct Obstacles {
         return sentences
     }
 
-    /// Adds the time left, or says that the dataset has not had its turn.
+    /// Adds the time left, or says that the dataset waits behind other work.
     func describePace(
         of dataset: inout Dataset, _ record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures,
         now: Timestamp
@@ -106,8 +112,11 @@ private struct Obstacles {
             isAttended(record, progress, on: platform)
         else { return }
         let open: [Question] = record.questions.filter { question in progress.accounts { $0.waits(for: question) } > 0 }
-        guard open.allSatisfy({ fault(of: $0, on: platform) == nil }) else { return }
-        var (others, resultsPerAnswer): (Int, Int) = (0, 1)
+        guard open.allSatisfy({ fault(of: $0, on: platform) == nil }),
+            !open.contains(where: { reasons.totals.isAllInCoolDown([$0.service(on: platform)]) })
+        else { return }
+        var others: Int = 0
+        var resultsPerAnswer: Int = 1
         var leased: [Question: Int] = [:]
         for question in open {
             guard let service = registry.service(question.service(on: platform)) else { continue }
@@ -141,7 +150,7 @@ private struct Obstacles {
         }
     }
 
-    /// So many times its own work must wait before a dataset is said to stand behind it.
+    /// A dataset is reported as waiting behind other work if that work is this many times larger than its own.
     private static let crowding: Int = 2
 
     /// Why the question's service grants nothing, and what to do.
@@ -158,12 +167,16 @@ private struct Obstacles {
 extension Dataset {
     fileprivate init(_ record: DatasetRecord, _ progress: DatasetProgress) {
         self.init()
-        (name, title, about) = (record.name.text, record.title, record.about)
+        name = record.name.text
+        title = record.title
+        about = record.about
         questions = record.questions.map(\.rawValue)
         columns = record.headings
         accountColumn = record.headings.dropFirst(record.accountColumn).first ?? ""
         createdAt = record.createdAt.date
-        (rows, invalid, blocked) = (progress.rows, progress.invalid, progress.blocked)
+        rows = progress.rows
+        invalid = progress.invalid
+        blocked = progress.blocked
         accounts = progress.accounts()
         done = progress.accounts(where: \.isDone)
         failed = progress.accounts(where: \.isFailed)
@@ -193,7 +206,8 @@ extension Dataset {
         }
         maxConnections = services.map { record.terms?.maxConnections(in: $0) ?? $0.settings.maxConnections }.max()
         maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
-        (everySeconds, details) = (record.terms?.settings.everySeconds ?? 0, record.hasDetails)
+        everySeconds = record.terms?.settings.everySeconds ?? 0
+        details = record.hasDetails
         nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
     }
 
@@ -221,7 +235,8 @@ extension Dataset {
     fileprivate mutating func describeAnswers(
         of record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures
     ) {
-        (reused, oldestReusedAt) = (figures.accounts.reused, figures.accounts.oldestReused?.date)
+        reused = figures.accounts.reused
+        oldestReusedAt = figures.accounts.oldestReused?.date
         withoutDetails = record.hasDetails ? figures.accounts.withoutDetails : nil
         recheckedAt = record.lastRecheck(figures)?.date
         var sum = Checks.Coverage()
@@ -243,8 +258,9 @@ extension Dataset {
 extension Dataset.Coverage {
     fileprivate init(_ coverage: Checks.Coverage) {
         self.init()
-        (read, expected, hidden, skippedLists) = (
-            coverage.read, coverage.expected, coverage.hidden, coverage.skippedLists
-        )
+        read = coverage.read
+        expected = coverage.expected
+        hidden = coverage.hidden
+        skippedLists = coverage.skippedLists
     }
 }

@@ -50,8 +50,11 @@ extension Endpoints {
             service: request.service.flatMap { ServiceName($0) } ?? .dmcheck, count: request.count ?? 1,
             waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
             source: call.peer.source)
-        (order.leaseSeconds, order.maxUsers) = (request.leaseSeconds, request.maxUsers)
+        order.leaseSeconds = request.leaseSeconds
+        order.maxUsers = request.maxUsers
         let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
+        let coolDownEnd: Timestamp? =
+            grant.refusingShards.isEmpty ? nil : await endOfCoolDown(after: grant, in: order.service, call)
         let users = grant.leases.reduce(0) { $0 + $1.users.count }
         let answer = Answer.json(capacity: 512 + 64 * users) {
             $0.field("requested", grant.requested)
@@ -60,9 +63,23 @@ extension Endpoints {
             $0.field("outstanding", grant.outstanding)
             $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
+            if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
         return answer.with("Retry-After", String(seconds))
+    }
+
+    /// When an idle caller can get the users that it has given back. This only explains an empty answer, so a shard that
+    /// cannot be read does not fail the request.
+    private func endOfCoolDown(after grant: LeaseAnswer, in service: ServiceName, _ call: Call) async -> Timestamp? {
+        guard grant.outstanding == 0, case .client(let client, _) = call.caller,
+            let restrictions = try? await call.made(by: .node).run(
+                all: grant.refusingShards.map { QueryCall.restrictions(in: $0) })
+        else { return nil }
+        let now: Timestamp = environment.now()
+        return restrictions.joined().filter { $0.client == client && $0.service == service && $0.until > now }.map(
+            \.until
+        ).min()
     }
 
     /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.

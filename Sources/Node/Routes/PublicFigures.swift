@@ -36,6 +36,8 @@ struct PublicFigures: Sendable {
     private var resultsNeeded = 0.0
     /// The tasks for lists. One takes as long as a hundred verdicts.
     private var lists: (finished: Int, remaining: Int) = (0, 0)
+    /// Whether a pause, a cool-down or a throttle keeps some tasks from being leased. No time left is shown then.
+    private var isHeldBack: Bool = false
     /// By name in lower case.
     private var volunteers: [String: Volunteer] = [:]
     private var hasAllClients = false
@@ -46,7 +48,8 @@ struct PublicFigures: Sendable {
         _ statistics: ShardStatistics, services: [Values.Service], now: Timestamp, isExact: Bool = false,
         since: Timestamp? = nil
     ) {
-        (self.now, self.since) = (now, since)
+        self.now = now
+        self.since = since
         accounts = statistics.users - statistics.tasks.unmarked
         isBlurred = !isExact && !statistics.trust.services.isEmpty
         history = statistics.history
@@ -57,6 +60,9 @@ struct PublicFigures: Sendable {
             }
             let open = part.counts.pending + part.counts.bucketed + part.counts.leased
             remaining += open
+            if open > 0, service.state == .paused || !statistics.restrictions(on: [service.name]).isEmpty {
+                isHeldBack = true
+            }
             if service.schema == .users {
                 lists = (lists.finished + part.counts.done + part.counts.failed, lists.remaining + shown(open))
             }
@@ -120,7 +126,7 @@ struct PublicFigures: Sendable {
             $0.remaining = shown(remaining)
             $0.remainingForBrowsers = shown(remainingForBrowsers)
             $0.resultsPerSecond = rate
-            $0.timeLeftSeconds = remaining > 0 && seconds.isFinite ? seconds.rounded(.up) : nil
+            $0.timeLeftSeconds = remaining > 0 && !isHeldBack && seconds.isFinite ? seconds.rounded(.up) : nil
             $0.curve = curveTimes.map { time in
                 .with {
                     $0.at = time.date

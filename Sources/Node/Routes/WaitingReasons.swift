@@ -10,7 +10,11 @@ struct WaitingReasons {
         totals.services.first { $0.service == name }?.counts ?? ShardCounts()
     }
 
-    var all: [String] { totals.services.flatMap { sentences(for: $0.service) } }
+    /// The sentences for all services. A throttle concerns every service, and is named once.
+    var all: [String] {
+        var seen: Set<String> = []
+        return totals.services.flatMap { sentences(for: $0.service) }.filter { seen.insert($0).inserted }
+    }
 
     func sentences(for name: ServiceName) -> [String] {
         let counts: ShardCounts = counts(of: name)
@@ -20,8 +24,8 @@ struct WaitingReasons {
         let trust: ServiceTrust = totals.trust.services.first { $0.service == name } ?? ServiceTrust(service: name)
         let others: Int = waiting - trust.awaitingSecond - trust.awaitingThird
         guard counts.leased == 0 || others <= 0 else { return [] }
-        var sentences: [String] = []
-        if others > 0 {
+        var sentences: [String] = totals.restrictions(on: [name]).map(Self.sentence)
+        if others > 0, !totals.isAllInCoolDown([name]) {
             sentences.append(
                 "\(Self.accounts(others)) in \(name) for a volunteer, and none is checking them now. "
                     + remedy(for: service, accounts: others))
@@ -36,6 +40,18 @@ struct WaitingReasons {
         }
         if others < waiting { sentences.append(Self.howToConfirm(in: service)) }
         return sentences
+    }
+
+    /// Who is kept from the work, until when, and how to end that earlier.
+    static func sentence(for restriction: Restriction) -> String {
+        let client: ClientID = restriction.client
+        guard let service = restriction.service else {
+            return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
+                + "To end that now, run \"dmcheck client reinstate \(client)\"."
+        }
+        return
+            "The volunteer \(client) has given back accounts that wait in \(service), and a cool-down keeps it from them until "
+            + "\(restriction.until.text). To go on now, start another volunteer, or run \"dmcheck client vouch \(client)\" if you trust this one."
     }
 
     /// Why the service grants nothing, and what to do.
@@ -72,7 +88,7 @@ struct WaitingReasons {
             + " A volunteer that is running may not get them if it \(bars.joined(separator: ", or "))."
     }
 
-    /// What ends the wait of results that do not count alone.
+    /// How the operator can get unconfirmed results confirmed or accepted.
     static func howToConfirm(in service: Service) -> String {
         guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
         let set: String = "dmcheck service set \(service.name)"
@@ -84,4 +100,42 @@ struct WaitingReasons {
             + (service.settings.distinctNetworks ? networks : "")
             + " To accept the results as they are, run \"\(set) trust=off\"."
     }
+}
+
+extension ShardStatistics {
+    /// The cool-down and the throttle that best explain why nobody works for these services.
+    func restrictions(on names: [ServiceName]) -> [Restriction] {
+        let idle: [ServiceName] = services.filter { names.contains($0.service) && $0.counts.isIdle }.map(\.service)
+        guard !idle.isEmpty else { return [] }
+        let coolDown: Restriction? = idle.compactMap(largestCoolDown).min { $0.until < $1.until }
+        // While other volunteers work, a throttle is not what holds the work back.
+        let throttle: Restriction? = restrictions.filter { $0.service == nil && leasesLive == 0 }.min {
+            $0.until < $1.until
+        }
+        return [coolDown, throttle].compactMap(\.self)
+    }
+
+    /// Whether each of these services has only tasks that one volunteer has given back.
+    func isAllInCoolDown(_ names: [ServiceName]) -> Bool {
+        let open: [ServiceCounts] = services.filter { names.contains($0.service) && $0.counts.unleased > 0 }
+        return !open.isEmpty
+            && open.allSatisfy { $0.counts.isIdle && largestCoolDown(in: $0.service)?.users ?? 0 >= $0.counts.unleased }
+    }
+
+    /// Adds up each client's cool-downs over all shards, and returns the one with the most users.
+    private func largestCoolDown(in service: ServiceName) -> Restriction? {
+        let parts: [(ClientID, Restriction)] = restrictions.filter { $0.service == service }.map { ($0.client, $0) }
+        let sums: [ClientID: Restriction] = Dictionary(parts) { first, second in
+            var sum: Restriction = first.until < second.until ? first : second
+            sum.users = first.users + second.users
+            return sum
+        }
+        return sums.values.max { ($0.users, $0.until, $0.client) < ($1.users, $1.until, $1.client) }
+    }
+}
+
+extension ShardCounts {
+    fileprivate var unleased: Int { pending + bucketed }
+    /// Whether tasks wait and none is leased.
+    fileprivate var isIdle: Bool { unleased > 0 && leased == 0 }
 }

@@ -29,7 +29,8 @@ extension HTTPProblem {
             case .forbidden(let detail): HTTPProblem(slug: .forbidden, detail: detail)
             case .identityTaken(let field):
                 HTTPProblem(
-                    slug: .identityTaken, detail: "This id is known under another secret or screen name.", field: field)
+                    slug: .identityTaken,
+                    detail: "This client id is already registered with another secret or screen name.", field: field)
             case .inviteRequired:
                 HTTPProblem(slug: .inviteRequired, detail: "Registering needs an invite that is valid and not used up.")
             case .quarantined(let reason): HTTPProblem(slug: .quarantined, detail: reason)
@@ -40,7 +41,11 @@ extension HTTPProblem {
             case .idempotencyMismatch:
                 HTTPProblem(
                     slug: .idempotencyMismatch, detail: "This Idempotency-Key was sent before with a different body.")
-            case .rateLimited(let seconds): .rateLimited("This client is throttled.", retryAfterSeconds: seconds)
+            // Volunteers tell a throttle from a limit on requests by the word "throttled".
+            case .rateLimited(let seconds):
+                .rateLimited(
+                    "This client is throttled, because too many of its leases expired or it asked too often.",
+                    retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds):
                 .unavailable(
                     "The shard has no leader at the moment, or its leader is overloaded.", retryAfterSeconds: seconds,

@@ -133,7 +133,20 @@ struct ProgressSections {
             + (wait.accounts == 1 ? "waits" : "wait")
         let question: String = PlainWords.service(wait.service ?? "")
         let inThisTab: HTML = #"<button type="button" data-starts-checking>Check in this tab</button>"#
+        let client: String = wait.client ?? ""
+        let end: String =
+            wait.until.map { String(Timestamp($0).text.prefix(19)).replacing("T", with: " ") + " UTC" } ?? ""
         switch DatasetWaits.Reason(rawValue: wait.reason) {
+        case .coolDown:
+            return Self.advice(
+                id,
+                "\(who). A volunteer has given accounts back, and a cool-down keeps it from them until \(end). "
+                    + "To go on now, start another volunteer, or vouch for this one if you trust it.",
+                "<a href=\"/dashboard/clients/\(client)\">Show the volunteer</a>")
+        case .throttled:
+            return Self.advice(
+                id, "\(who). A volunteer is throttled, and gets no work until \(end). To end that now, reinstate it.",
+                .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
         case .noVolunteer where platform == .x:
             // Lists cost more than their owners, but no more is ever spent than the limit allows.
             return """

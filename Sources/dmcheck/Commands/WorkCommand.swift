@@ -67,7 +67,9 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Look up at most this many users in any 24 hours, across restarts.", valueName: "n"))
     var limitPerDay: Int?
 
-    @Option(help: ArgumentHelp("Your name on the thanks page, such as 'Anna Müller'. It is kept.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Your name on the thanks page, such as 'Anna Müller'. Later runs keep it.", valueName: "name"))
     var displayName: String?
 
     @Option(help: "The number of leases to work on at the same time; no effect on bluesky.")
@@ -102,7 +104,7 @@ struct WorkCommand: AsyncParsableCommand {
             throw ValidationError("--checker-token-file is for --checker x.")
         }
         guard limit ?? 1 > 0, limitPerDay ?? 1 > 0 else {
-            throw ValidationError("--limit and --limit-per-day are at least 1.")
+            throw ValidationError("--limit and --limit-per-day must be at least 1.")
         }
         guard (1...Limits.workers).contains(processes) else {
             throw ValidationError("--processes is 1 to \(Limits.workers).")
@@ -120,7 +122,9 @@ struct WorkCommand: AsyncParsableCommand {
         let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
         let choice = checker ?? (isTrial ? .demo : .platform(.bluesky))
         if checker == nil, isTrial {
-            Terminal.printError("dmcheck: no --checker is given: verdicts are made up (builtin:demo)")
+            Terminal.printError(
+                "dmcheck: no --checker is given: verdicts are made up (builtin:demo); for real ones, give --checker bluesky"
+            )
         }
         if let checkerTokenFile { SecretOutput.warnIfExposed(checkerTokenFile) }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
@@ -138,7 +142,7 @@ struct WorkCommand: AsyncParsableCommand {
         let price = String(format: "%.2f USD", Double(terms.centsPerUser) / 100)
         let risk: String =
             "\(terms.platform.definition.title) charges you \(price) for each account that is read, also in a list, and "
-            + "nothing limits how many; --limit N and --limit-per-day N do"
+            + "nothing limits how many; set a limit with --limit N or --limit-per-day N"
         guard isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else {
             return Terminal.printError("dmcheck: warning: \(risk)")
         }
@@ -170,7 +174,7 @@ struct WorkCommand: AsyncParsableCommand {
             client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,
             configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
-        // Its requests would not count against a limit.
+        // Requests for ties and groups are not counted, so a volunteer with a limit makes none.
         if limit == nil, limitPerDay == nil, service == nil {
             run.privateWorker = .beside(checker, client: client, environment: ProcessInfo.processInfo.environment) {
                 Terminal.printError("dmcheck: warning: \($0)")
@@ -213,7 +217,9 @@ struct WorkCommand: AsyncParsableCommand {
     /// If the profile's folder is not writable, the volunteer runs without saved state, unless it has a daily limit.
     private func savedWork(beside path: String) throws -> SavedWorkFile? {
         do {
-            return try SavedWorkFile(beside: path)
+            let file = try SavedWorkFile(beside: path)
+            if let warning = file.warning { Terminal.printError("dmcheck: warning: \(warning)") }
+            return file
         } catch {
             guard limitPerDay == nil else {
                 throw CommandFailure("cannot write \(path).state, which --limit-per-day needs; give another --profile")

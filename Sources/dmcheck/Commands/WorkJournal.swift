@@ -12,6 +12,8 @@ final class WorkJournal: Sendable {
     private let latest = Mutex<VolunteerTotals?>(nil)
     /// The progress of all volunteers together.
     private let job: Mutex<PublicProgress?> = Mutex(nil)
+    /// Whether the volunteer waits for work or has ended. The time left is then not shown, since it assumes the earlier pace.
+    private let isIdle = Mutex(false)
     private let began: ContinuousClock.Instant = .now
     private let stop: @Sendable () -> Void
     /// The `errno` of a failed write to standard output.
@@ -28,6 +30,8 @@ final class WorkJournal: Sendable {
 
     func note(_ notice: VolunteerNotice, _ totals: VolunteerTotals) {
         latest.withLock { $0 = totals }
+        if case .waiting(let wait, _) = notice, wait != .window { isIdle.withLock { $0 = true } }
+        if case .reported = notice { isIdle.withLock { $0 = false } }
         if json {
             let line = JSONValue.object([
                 "notice": .string("\(notice)"), "warning": .bool(notice.isWarning),
@@ -53,20 +57,22 @@ final class WorkJournal: Sendable {
 
     /// Keeps the job's progress up to date on a terminal. A log gets a line for each tenth of it.
     func watchJob(at client: ClusterClient) async {
-        var (pause, told): (Duration, Int?) = (.seconds(2), nil)
+        var pause: Duration = .seconds(2)
+        var loggedTenth: Int?
         while !json, (try? await Task.sleep(for: pause)) != nil {
             pause = .seconds(Terminal.canRewriteLines(of: STDERR_FILENO) ? 10 : 30)
             guard let totals = latest.withLock({ $0 }), totals.leases > 0 else { continue }
             await readJob(at: client)
             Terminal.progress(progress(totals))
-            guard !Terminal.canRewriteLines(of: STDERR_FILENO), let job = job.withLock({ $0 }), job.percent / 10 != told
+            guard !Terminal.canRewriteLines(of: STDERR_FILENO), let job = job.withLock({ $0 }),
+                job.percent / 10 != loggedTenth
             else { continue }
-            told = job.percent / 10
-            Terminal.printError("dmcheck: \(job.summary)")
+            loggedTenth = job.percent / 10
+            Terminal.printError("dmcheck: \(summary(of: job))")
         }
     }
 
-    /// An older node has no such figures, and a slow one must not delay the end.
+    /// Reads the job's progress. Gives up after a second, so that a slow node does not delay the exit.
     func readJob(at client: ClusterClient) async {
         guard !json, latest.withLock({ $0?.leases ?? 0 }) > 0 else { return }
         await withTaskGroup(of: Void.self) { group in
@@ -80,7 +86,13 @@ final class WorkJournal: Sendable {
     }
 
     private func progress(_ totals: VolunteerTotals) -> String {
-        ownWork(totals) + (job.withLock { $0 }.map { "; \($0.summary)" } ?? "")
+        ownWork(totals) + (job.withLock { $0 }.map { "; \(summary(of: $0))" } ?? "")
+    }
+
+    private func summary(of job: PublicProgress) -> String {
+        let seconds: Double? = isIdle.withLock { $0 } ? nil : job.timeLeftSeconds
+        return "the whole job: \(job.percent) % (\(job.finished) of \(job.finished + job.remaining) checks)"
+            + (seconds.map { ", about \(Wording.duration(seconds: $0)) left" } ?? "")
     }
 
     /// In US dollars. An upper bound: missing accounts and lost answers count too.
@@ -101,13 +113,14 @@ final class WorkJournal: Sendable {
         if failed { stop() }
     }
 
-    /// Sums the run up. Exits if a write to standard output has failed.
+    /// Prints the summary of the run. Exits if a write to standard output has failed.
     func end() {
+        isIdle.withLock { $0 = true }
         Terminal.endProgress()
         if !json, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {
             let time: String = Wording.duration(seconds: (ContinuousClock.now - began) / .seconds(1))
             Terminal.printError(
-                "dmcheck: thank you for \(time) of work" + (job.withLock { $0 }.map { "; \($0.summary)" } ?? ""))
+                "dmcheck: thank you for \(time) of work" + (job.withLock { $0 }.map { "; \(summary(of: $0))" } ?? ""))
             Terminal.printError("dmcheck: \(ownWork(totals))")
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }
@@ -116,11 +129,6 @@ final class WorkJournal: Sendable {
 
 extension PublicProgress {
     fileprivate var percent: Int { 100 * finished / max(1, finished + remaining) }
-
-    fileprivate var summary: String {
-        "the whole job: \(percent) % (\(finished) of \(finished + remaining) checks)"
-            + (timeLeftSeconds.map { ", about \(Wording.duration(seconds: $0)) left" } ?? "")
-    }
 }
 
 /// The signals that stop a volunteer, as an asynchronous sequence.

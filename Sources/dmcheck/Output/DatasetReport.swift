@@ -4,7 +4,7 @@ import Tables
 import Values
 
 extension Dataset {
-    /// The dataset for people, with what to do next.
+    /// The text of `dataset show`, which ends with what to do next.
     var text: String {
         var facts: [(name: String, value: String)] = [("dataset", name)]
         if title != name { facts.append(("title", title)) }
@@ -79,15 +79,15 @@ extension FileReading {
         return facts.compactMap { fact in fact.value.map { (fact.name, $0) } } + omissionFacts
     }
 
-    /// The sheets and ids that are not used.
+    /// The sheets and ids that are not used, and the doubtful cells.
     var omissionFacts: [(name: String, value: String)] {
         let others: String = otherSheets.map(TableError.quoted).joined(separator: ", ")
         let sheets: [(name: String, value: String)] =
             others.isEmpty ? [] : [("not read", "the rows of other sheets: \(others); --sheet chooses one")]
-        return sheets + remarks.map { ("ids", $0) }
+        return sheets + remarks.map { ("ids", $0) } + doubtFacts
     }
 
-    /// The rows without an account. They stand below their count.
+    /// The rows without an account. They are shown indented below the count of invalid rows.
     var invalidFacts: [(name: String, value: String)] {
         let counts: [(name: String, count: Int)] = [("    empty cells", emptyCells), ("    no account", invalidCells)]
         return counts.filter { $0.count > 0 }.map { ($0.name, "\($0.count)") }

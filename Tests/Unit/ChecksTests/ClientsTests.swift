@@ -215,28 +215,64 @@ struct ClientsTests {
         #expect(try state() == .active)
     }
 
-    @Test("a client whose buckets die is throttled")
-    func malfunction_bucketsDie() throws {
+    /// A shard with one user in each bucket, and a registered client.
+    private func shardWithSmallBuckets() throws -> Shards {
         var settings = ServiceSettings()
         settings.bucketSize = 1
         settings.maxOutstanding = 20
+        settings.maxAttempts = 100
         let shards = try Shards(settings: settings)
         try shards.register(one)
         try shards.add((0..<40).map { "user\($0)" })
-        let leases = try shards.lease(one, count: 12)
-        #expect(leases.count == 12)
-        shards.advance(seconds: 1500)
+        return shards
+    }
+
+    private func expire(_ leases: [LeaseRecord], in shards: Shards) throws {
         let seen = leases.map { LeaseDeadline(lease: $0.id, deadline: $0.deadline) }
         try shards.apply(.lapse(seen))
         try shards.apply(.release(seen))
         try shards.deliver()
-        guard case .refused(.throttled(let seconds)) = try shards.apply(.reserve(shards.reservation(one))) else {
-            Issue.record("throttled")
-            return
+    }
+
+    @Test("a client that keeps asking while its buckets die is throttled")
+    func malfunction_bucketsDie() throws {
+        let shards = try shardWithSmallBuckets()
+        let leases = try shards.lease(one, count: 10)
+        shards.advance(seconds: 1500)
+        for lease in leases {
+            #expect(try shards.lease(one, count: 1).count == 1)
+            shards.advance(seconds: 17)
+            try expire([lease], in: shards)
         }
-        #expect(seconds > 0 && seconds <= 900)
+        #expect(try shards.apply(.reserve(shards.reservation(one))) == .refused(.throttled(retryAfterSeconds: 900)))
+    }
+
+    @Test("one absence counts as one dead bucket, so only the tenth in a row is throttled")
+    func absences() throws {
+        let shards = try shardWithSmallBuckets()
+        for _ in 1...10 {
+            let leases = try shards.lease(one, count: 12)
+            try #require(leases.count == 12)
+            shards.advance(seconds: 1500)
+            try expire(Array(leases[..<6]), in: shards)
+            shards.advance(seconds: 20)
+            try expire(Array(leases[6...]), in: shards)
+        }
+        #expect(try shards.apply(.reserve(shards.reservation(one))) == .refused(.throttled(retryAfterSeconds: 880)))
         let books = try shards.statistics(one)
-        #expect(books.bucketsDead == 12 && books.bucketsReleased == 12 && books.bucketsAssigned == 12)
+        #expect(books.bucketsDead == 120)
+        #expect(books.bucketsReleased == 120)
+    }
+
+    @Test("leases that expire together count once, although the client returns between the shards' reports")
+    func absenceOfNodeAndClient() throws {
+        let shards = try shardWithSmallBuckets()
+        let leases = try shards.lease(one, count: 12)
+        shards.advance(seconds: 1500)
+        for lease in leases {
+            try expire([lease], in: shards)
+            #expect(try shards.lease(one, count: 1).count == 1)
+        }
     }
 
     @Test("faults are counted by kind and logged")

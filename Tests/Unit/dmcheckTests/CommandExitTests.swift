@@ -46,8 +46,22 @@ struct CommandExitTests {
         #expect(ending.code == 1)
         #expect(
             ending.standardError
-                == "dmcheck: Not authenticated; the token is unknown; "
+                == "dmcheck: Not authenticated; "
                 + "check the token (--token-file) or register the client again")
+    }
+
+    @Test(
+        "a refusal says once what happened",
+        arguments: [
+            ("lease-gone", "This lease has\nended.", nil, "This lease has ended; ask for a new lease"),
+            ("not-found", "no such user", nil, "no such user"),
+            ("forbidden", "only a client may do this", nil, "only a client may do this"),
+            ("invalid-fields", "1 to 5", "uses", "uses is not valid: 1 to 5"),
+            ("quarantined", "spam", nil, "Title (spam); ask an operator to reinstate the client"),
+        ] as [(String, String, String?, String)])
+    func noChain(slug: String, detail: String, field: String?, line: String) {
+        let problem = Problem(slug: slug, status: 400, title: "Title", detail: detail, field: field)
+        #expect(CommandExit(of: ClientError.refused(problem)).standardError == "dmcheck: \(line)")
     }
 
     @Test("an absurd Retry-After does not crash the command", arguments: [1e300, .infinity, .nan])

@@ -191,7 +191,7 @@ struct TransportTests {
                     Issue.record("the call was not refused")
                 } catch let error as ClientError {
                     #expect(error.slug == "identity-taken")
-                    #expect(error.description.hasPrefix("Identity taken; known under another secret; use another"))
+                    #expect(error.description.hasPrefix("known under another secret; use another"))
                 }
             }
             #expect(node.requests.count == 1)

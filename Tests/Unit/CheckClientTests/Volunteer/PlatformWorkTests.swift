@@ -55,6 +55,16 @@ struct PlatformWorkTests {
         #expect(VolunteerWorld.on(.bluesky).granted(users: 250).batch == 25)
     }
 
+    @Test("it asks for no more users than its limits can pay for", arguments: [PlatformTerms.x, .bluesky])
+    func leaseWithinLimit(platform: PlatformTerms) {
+        #expect(VolunteerWorld.on(platform).leaseRequests.map(\.request.maxUsers) == [nil])
+        #expect(VolunteerWorld.on(platform, limit: 30, perDay: 7).leaseRequests.map(\.request.maxUsers) == [7])
+        let world = VolunteerWorld.on(platform, limit: 30)
+        #expect(world.leaseRequests.map(\.request.maxUsers) == [30])
+        #expect(world.granted(users: 21).leaseRequests.map(\.request.maxUsers) == [9])
+        #expect(world.granted(users: 30).leaseRequests.isEmpty)
+    }
+
     @Test("it waits for the rate limit, renews its lease meanwhile, and counts no cost")
     func rateLimit() {
         var world = VolunteerWorld.on(.x, limit: 100).granted(users: 180)

@@ -117,6 +117,28 @@ struct SavedWorkTests {
         }
     }
 
+    @Test("a file of an earlier release opens, and from then on a change to any byte is detected")
+    func checksum() throws {
+        try withProfile { profile in
+            let path = URL(fileURLWithPath: profile + ".state")
+            let result = #"{"at":5,"result":{"screenName":"ann","verdict":"dm"}}"#
+            try Data(#"{"file":"1:2","work":{"leases":[],"lookups":[],"paidResults":[\#(result)]}}"#.utf8).write(
+                to: path)
+            for _ in 1...2 {
+                #expect(try SavedWorkFile(beside: profile).found.paidResults?.map(\.result.screenName) == ["ann"])
+            }
+            let intact = try Data(contentsOf: path)
+            for place in intact.indices {
+                var bytes: Data = intact
+                bytes[place] ^= 1
+                try bytes.write(to: URL(fileURLWithPath: "\(profile)\(place).state"))
+                let file = try SavedWorkFile(beside: "\(profile)\(place)")
+                #expect(file.found == SavedWork())
+                #expect(file.warning?.contains("is damaged") == true)
+            }
+        }
+    }
+
     @Test("a damaged file is ignored")
     func damaged() throws {
         try withProfile { profile in
