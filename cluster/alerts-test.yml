@@ -144,6 +144,35 @@ tests:
               description: "A node renews its own certificate 30 days before it expires, so check its log and clock. The one for browsers is yours to renew."
               runbook: a-certificate-has-expired
 
+  - name: a damaged replica waits for a majority, and is then replaced
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_damaged_replicas{job="dmcheck", instance="a", state="waiting"}'
+        values: '0 1x4 0x5'
+      - series: 'dmcheck_damaged_replicas{job="dmcheck", instance="a", state="replaced"}'
+        values: '0x5 1x5'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: DmcheckDamageFound
+      - eval_time: 4m
+        alertname: DmcheckDamageNotRepaired
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: 1 damaged replicas cannot be replaced
+              description: "They have no healthy majority. `dmcheck node list` names the files."
+              runbook: a-file-is-damaged
+      - eval_time: 8m
+        alertname: DmcheckDamageNotRepaired
+      - eval_time: 8m
+        alertname: DmcheckDamageFound
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: 1 damaged replicas were replaced within a day
+              description: "`dmcheck node list` names the node. Check its disk and memory."
+              runbook: a-file-is-damaged
+
   - name: moves make no progress, and only the leader knows of the stalled replica
     interval: 1m
     input_series:

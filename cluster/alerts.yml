@@ -62,6 +62,25 @@ groups:
           summary: "{{ $value }} shards cannot move: a node that they need is not alive"
           runbook: one-node-is-lost
 
+      - alert: DmcheckDamageFound
+        expr: max(dmcheck_damaged_replicas{state="replaced"}) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} damaged replicas were replaced within a day"
+          description: "`dmcheck node list` names the node. Check its disk and memory."
+          runbook: a-file-is-damaged
+
+      - alert: DmcheckDamageNotRepaired
+        expr: max(dmcheck_damaged_replicas{state="waiting"}) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $value }} damaged replicas cannot be replaced"
+          description: "They have no healthy majority. `dmcheck node list` names the files."
+          runbook: a-file-is-damaged
+
       - alert: DmcheckReplicaStalled
         expr: max(dmcheck_replicas_stalled) > 0
         for: 5m

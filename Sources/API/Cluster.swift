@@ -115,6 +115,20 @@ public struct Cluster: Model {
         public var diskStalled: Bool?
         /// The members that it reaches by TCP, but gets no UDP from; `nil` if there are none.
         public var noUDPFrom: [String]?
+        /// Damage that it still has, or has found within the last day; `nil` if there is none.
+        public var damage: [Damage]?
+
+        package init() {}
+    }
+
+    /// A damaged file, or a replica that differs from the majority.
+    public struct Damage: Model {
+        /// The shard's id; `nil` for the node's log, on which all of its replicas depend.
+        public var shard: String?
+        /// What is wrong.
+        public var detail = ""
+        /// Whether the node has discarded the damaged data, to copy it from the other nodes.
+        public var replaced = false
 
         package init() {}
     }
@@ -146,7 +160,7 @@ public struct Cluster: Model {
         public var digest: String?
         /// `true` while that digest is being computed. Ask again; with `consistency=stale` that begins no new one.
         public var digestPending: Bool?
-        /// For how long it has been behind its leader and come no closer; `nil` unless it has stalled.
+        /// Seconds without replication progress; `nil` unless it has stalled.
         public var stalledSeconds: Int?
 
         package static let schemaNote =
@@ -196,7 +210,7 @@ public struct Cluster: Model {
     public var ring = Ring()
     /// Whether every shard is on its target nodes.
     public var balanced = false
-    /// Every shard is served.
+    /// Every shard is served, and no damaged replica waits for its replacement.
     public var healthy = false
     /// Shards with fewer live replicas than they should have.
     public var underReplicated = 0

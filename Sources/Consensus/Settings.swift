@@ -25,9 +25,10 @@ package struct Settings: Hashable, Sendable {
     /// The defaults suit replicas in one region. An fsync or a pause can take hundreds of milliseconds, so the election
     /// timeout is a second, or six heartbeats. An append holds two of the largest commands. What is in flight takes
     /// 30 ms at 1 Gbit/s, more than a round trip. What is unapplied is about one second of a busy shard.
+    /// The heartbeat interval has no default, because it must fit the caller's timers.
     package init(
         electionTimeout: Duration = .milliseconds(1000),
-        heartbeatInterval: Duration = .milliseconds(150),
+        heartbeatInterval: Duration,
         appendBytes: Int = 512 * 1024,
         appendEntries: Int = 1024,
         inflightMessages: Int = 64,

@@ -97,8 +97,9 @@ package enum Input: Sendable {
     /// The members' addresses, from the answer to this member's repeated join.
     case contacts(Contacts)
 
-    /// A shard's file is open and empty, or is the snapshot that was installed.
-    case opened(ShardID, ShardSummary)
+    /// A shard's file is open and empty, or is the snapshot that was installed. `nil` follows ``damaged(_:)``.
+    case opened(ShardID, ShardSummary?)
+    case damaged(FoundDamage)
     /// A snapshot was taken at `index`; `nil` if it failed. Later entries may have been applied meanwhile.
     case snapshotTaken(TransferID, index: LogIndex?)
     /// A snapshot was received by its target, or could not be sent.
@@ -216,7 +217,7 @@ package struct CommittedEntry: Sendable {
 
 /// Something an operator should see.
 package enum Alarm: Hashable, Sendable {
-    /// A task has waited longer than its service's `maxWaitSeconds` (N8).
+    /// A task has waited longer than its service's `maxWaitSeconds`.
     case waitExceeded(ServiceName, oldest: Timestamp)
     /// A shard refuses proposals because too many are under way.
     case overloaded(ShardID)
@@ -226,11 +227,18 @@ package enum Alarm: Hashable, Sendable {
     case clockSkewed(milliseconds: Int)
     /// The disk does not answer. Another replica leads the group meanwhile, if one can.
     case diskStalled(GroupKey)
-    /// The node is reachable, but its replica has come no closer to this leader for so many seconds (I13).
+    /// The node is reachable, but its replica has made no replication progress for that many seconds.
     case catchUpStalled(GroupKey, NodeID, seconds: Int)
     /// A member has been dead for so long that its replicas are being replaced.
     case memberLost(NodeID)
-    /// The disk lost log entries, up to this index, that this node had acknowledged. The node must stop and never
-    /// restart with the same identity.
+    /// The disk lost log entries, up to this index, that this node had acknowledged. The node must stop, and may
+    /// return only through a ``RejoinCall``.
     case forgotten(GroupKey, through: LogIndex)
+    /// A file of this node is damaged, or a replica differs from the majority.
+    case damaged(GroupKey, detail: String)
+    /// The replicas have different digests, and no majority has the same one.
+    case digestsDisagree(GroupKey)
+    /// The node must stop because of the damage that it has reported. Either it has the only replica of this shard, or,
+    /// for the registry, it can now return through a ``RejoinCall``.
+    case cannotContinue(GroupKey)
 }

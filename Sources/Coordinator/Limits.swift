@@ -1,3 +1,5 @@
+import Consensus
+
 /// The coordinator's limits and timeouts, with their reasons.
 package enum Limits {
     /// Bytes of a dataset's rows in one command, unless one row is larger. A log entry may have 256 KiB.
@@ -173,6 +175,14 @@ package enum Limits {
     static let reportTimeout = Duration.seconds(1)
     /// The timeout for other nodes to deliver pending events to a home shard.
     static let drainTimeout = Duration.milliseconds(500)
+    /// A shard's first digest after a start is due after this time, and one `spacing` later for each further shard.
+    static let firstDigest: (delay: Duration, spacing: Duration) = (.seconds(600), .seconds(60))
+    /// The time between two digests of a shard, and until a failed one is repeated. Both together are a day.
+    static let digestInterval: (regular: Duration, retry: Duration) = (.seconds(23 * 3600), .seconds(3600))
+    /// The pause before a replica compares its digest. An operator who asked for digests sees a difference first.
+    static let digestComparisonPause: Duration = .seconds(3)
+    /// How long a finding of damage is still shown, so that an operator sees it although it was repaired at once.
+    static let findingLifetime: Duration = .seconds(24 * 3600)
     /// The timeout and polling interval for the digests of all replicas.
     static let digestTimeout = Duration.seconds(5)
     static let digestRetry = Duration.milliseconds(50)
@@ -180,7 +190,9 @@ package enum Limits {
     /// Heartbeats of all groups are sent at multiples of this, so that they share a message.
     static let heartbeatGrid = Duration.milliseconds(150)
     /// Raft's heartbeat interval. It is below the grid, so that a timer that fires late does not skip the next multiple.
-    static let heartbeatInterval = Duration.milliseconds(100)
+    private static let heartbeatInterval = Duration.milliseconds(100)
+    /// The Raft settings of every replica, whether it was restored or created.
+    static let raftSettings = Consensus.Settings(heartbeatInterval: heartbeatInterval)
     /// The interval of announcements. New work is known on all nodes within a second.
     static let announcementInterval = Duration.milliseconds(900)
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any

@@ -49,7 +49,12 @@ struct NodeState: ClusterFacts, Sendable {
             groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
         }
         for shard in shards { groups[shard.index + 1].summary = restored.summaries[shard] }
-        guard let image = restored.registry else { return }
+        if let image = restored.registry { restoreRegistry(from: image) }
+        if let detail = restored.replacedLog { noteFinding(detail, at: 0) }
+        for damage in restored.damage { handleDamage(damage) }
+    }
+
+    private mutating func restoreRegistry(from image: RegistryImage) {
         guard let registry = try? Registry(encoded: image.bytes) else {
             preconditionFailure("the registry's image is of a later version than this program, or damaged")
         }
@@ -125,6 +130,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .contacts(let contacts): peers.learn(contacts, from: identity.node, registry: registry, in: &agenda)
         case .opened(let shard, let summary):
             if has(shard) { groups[shard.index + 1].handleOpened(summary, in: &agenda) }
+        case .damaged(let damage): handleDamage(damage)
         case .snapshotTaken(let transfer, let index):
             snapshots.handleSnapshotTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
         case .snapshotSent(let transfer, let result):
@@ -136,6 +142,11 @@ struct NodeState: ClusterFacts, Sendable {
 
     private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
         guard let asked = agenda.takeQuery(id) else { return }
+        if result == nil, groups[asked.shard.index + 1].raft == nil {
+            // The replica has stopped, so another one answers.
+            let body: HostedGroup.PendingQuery.Body = asked.admitting.map { .admission(of: $0) } ?? .shard(asked.query)
+            return forward(HostedGroup.PendingQuery(body: body, ticket: asked.ticket), at: asked.shard.index + 1)
+        }
         if result == nil { agenda.raise(.storeFault(asked.shard)) }
         if let command = asked.admitting { return handleAdmission(result, admitting: command, of: asked) }
         agenda.complete(asked.ticket, with: result.map(Reply.answer) ?? .lost(.fault))
@@ -191,6 +202,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .successorReady(let key):
             groups[key.position].rebalancing.lastTransfer = nil
             groups[key.position].rebalancing.commitAtTransfer = nil
+        case .surveyed(let survey): handleSurvey(survey)
         case .operatorUseLost(let secret): requests.operatorUses.forgetReport(of: secret)
         case .talliesSent(let tallies, areCounted: true): sources.noteCounted(tallies)
         case .talliesSent(let tallies, areCounted: false):

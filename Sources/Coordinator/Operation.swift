@@ -90,6 +90,7 @@ enum DutyResult {
     /// The registry has answered a rebalancing step, or has failed to.
     case replicaRegistered(GroupKey)
     case successorReady(GroupKey)
+    case surveyed(ReportSurvey)
     case operatorUseLost(SecretHash)
     case talliesSent([SourceTally], areCounted: Bool)
     /// The target has applied the pair's events up to this number.

@@ -28,6 +28,10 @@ package struct RestoredNode: Sendable {
     package var registry: RegistryImage?
     /// Each shard's summary as its file was opened.
     package var summaries: [ShardID: ShardSummary]
+    /// The shard files that could not be opened.
+    package var damage: [FoundDamage] = []
+    /// What was wrong with `node.db`, if the node has just replaced it.
+    package var replacedLog: String?
 
     package init(
         identity: NodeIdentity, groups: [Group], registry: RegistryImage?, summaries: [ShardID: ShardSummary]

@@ -22,7 +22,8 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
     private let descriptor: FileDescriptor
 
     private init(_ descriptor: FileDescriptor, shownAs path: String) {
-        (self.descriptor, self.path) = (descriptor, path)
+        self.descriptor = descriptor
+        self.path = path
     }
 
     /// Takes a copy of a descriptor that is open already, such as standard output.
@@ -38,6 +39,14 @@ package final class OpenFile<Failure: FileFailure>: Sendable {
     package static func reading(_ path: String) throws(Failure) -> OpenFile {
         let descriptor: FileDescriptor = try attempt(Failure.reading, path) {
             try FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
+        }
+        return OpenFile(descriptor, shownAs: path)
+    }
+
+    /// Opens an existing file to read and write.
+    package static func updating(_ path: String) throws(Failure) -> OpenFile {
+        let descriptor: FileDescriptor = try attempt(Failure.writing, path) {
+            try FileDescriptor.open(FilePath(path), .readWrite, options: .closeOnExec)
         }
         return OpenFile(descriptor, shownAs: path)
     }

@@ -15,7 +15,13 @@ enum Disk {
         return lstat(path, &status) == 0
     }
 
-    /// Whether the folder of `path` has that many free bytes. If that cannot be told, the write will tell.
+    /// In bytes; 0 if the file does not exist.
+    static func size(of path: String) -> Int {
+        var status = stat()
+        return stat(path, &status) == 0 ? Int(status.st_size) : 0
+    }
+
+    /// Whether the folder of `path` has that many free bytes. Returns `true` if the free space is unknown.
     static func hasRoom(for bytes: Int, beside path: String) -> Bool {
         var found = statvfs()
         let folder: String = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
@@ -83,31 +89,9 @@ extension StoreError: FileFailure {
 typealias StoreFile = OpenFile<StoreError>
 
 extension StoreFile {
-    /// The size of a piece of a copy: few system calls for little memory.
-    private static var chunkBytes: Int { 256 << 10 }
-
-    /// The bytes after which a copy is synced. The log's next fsync may have to wait for all that is not.
-    private static var syncBytes: Int { 16 << 20 }
-
     /// Returns exactly `count` bytes, or `nil` if the file is too short or cannot be read.
     func bytes(at offset: Int, count: Int) -> [UInt8]? {
         (try? read(count, at: offset)).flatMap { $0.count == count ? $0 : nil }
-    }
-
-    /// Copies a database to a new file that only this user can access, and syncs it. Unused bytes become zero.
-    func copy(into target: String) throws(StoreError) {
-        let output: StoreFile = try .creating(target)
-        let pages: PageLayout? = bytes(at: 0, count: PageLayout.headerBytes).flatMap { PageLayout($0, fileBytes: size) }
-        var offset: Int = 0
-        while true {
-            var chunk: [UInt8] = try read(Self.chunkBytes, at: offset)
-            if chunk.isEmpty { break }
-            chunk.withUnsafeMutableBytes { pages?.clearUnusedBytes(in: $0, at: offset) }
-            try output.write(chunk)
-            offset += chunk.count
-            if offset.isMultiple(of: Self.syncBytes) { try output.sync() }
-        }
-        try output.sync()
     }
 }
 

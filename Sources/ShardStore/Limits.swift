@@ -10,6 +10,9 @@ enum Limits {
     /// Larger writes save little more, and make Linux cache the file in larger units.
     static let batchedWriteBytes = 4 * (4096 + 24)
 
+    /// The steps in which a scrubber covers a large file. With a step every ten seconds, that takes a day.
+    static let scrubSteps: Int = 8640
+
     /// The highest log index. Its 47 bits share a signed integer with the 16 bits of the log number.
     static let logIndex: UInt64 = (1 << 47) - 1
 

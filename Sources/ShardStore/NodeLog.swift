@@ -1,3 +1,5 @@
+import Files
+
 /// `node.db`: the logs of all groups on one node, the node's identity and the registry's state.
 ///
 /// ``write(_:)`` stores the pending changes of all groups with one transaction and one fsync. They are durable when it
@@ -20,19 +22,28 @@ package final class NodeLog {
 
     private let path: String?
     private let sql: StatementCache
+    private var scrubber: Scrubber?
 
     // MARK: Opening
 
     /// Opens or creates the file, or a log in memory if `path` is `nil`.
     ///
-    /// - Complexity: O(number of groups), plus one pass over the write-ahead file. A small file from an older version
+    /// - Complexity: O(size of the files), because every page is verified. A small file from an older version
     ///   is rewritten once.
     /// - Throws: ``StoreError`` if the file cannot be used. Its contents are unchanged then.
     package init(path: String?) throws(StoreError) {
         self.path = path
-        if let path { try WriteAheadFile.checkForDamage(of: path) }
+        var recovered = WriteAheadFile.Contents()
+        if let path {
+            recovered = try WriteAheadFile.read(of: path, isSyncedAtEachCommit: true)
+            try Self.discardOutdatedChecksums(beside: path)
+            try PageChecksums.prepare(path, writeAhead: recovered)
+        }
         connection = try Connection(path: path, batchingWrites: true)
-        if path != nil {
+        if let path {
+            var scrubber = try Scrubber(path, recovered: recovered)
+            try scrubber.step(minimum: .max)
+            self.scrubber = scrubber
             try Self.makeShrinkable(connection)
             guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {
                 throw .cannotOpen(file: connection.file, detail: "its file system has no write-ahead logging")
@@ -54,7 +65,27 @@ package final class NodeLog {
         try connection.execute("PRAGMA busy_timeout = \(Limits.busyMilliseconds)")
         sql = StatementCache(connection)
         numbers = try LogNumbers(sql)
+        if let starts = try value(for: "starts"), try starts != value(for: "checkedStarts") { try setStarts(starts) }
     }
+
+    /// After a downgrade, an earlier release has changed the files without updating their checksums. That shows in the
+    /// number of starts: it raises only `starts` (the first release has none), and this one `checkedStarts` too.
+    private static func discardOutdatedChecksums(beside path: String) throws(StoreError) {
+        let query: String = """
+            SELECT ifnull((SELECT CAST(value AS INTEGER) FROM node WHERE key = 'starts'), 1)
+                > ifnull((SELECT CAST(value AS INTEGER) FROM node WHERE key = 'checkedStarts'), 0)
+            FROM node WHERE key = 'node'
+            """
+        // If the file cannot be read, opening it reports the reason.
+        guard let file = try? Connection(inspecting: path), (try? file.number(query)) == 1,
+            (try? file.text("PRAGMA integrity_check(node)")) == "ok"
+        else { return }
+        try PageChecksums.discardAll(in: StoreFile.folder(of: path) + "/shards")
+        try Disk.delete(path + PageChecksums.suffix)
+    }
+
+    /// Verifies the checksums of at least that many pages, continuing where the last call ended.
+    package func scrub(pages: Int) throws(StoreError) { try scrubber?.step(minimum: pages) }
 
     /// Enables incremental vacuum in a new file. SQLite allows this only before the first table exists.
     private static func makeShrinkable(_ connection: Connection) throws(StoreError) {
@@ -92,15 +123,15 @@ package final class NodeLog {
         figures.transactions += 1
     }
 
-    /// Returns a value of the node's identity, as written by ``found(values:groups:)`` or ``set(_:for:)``.
+    /// Returns a value of the node's identity, as written by ``found(values:groups:)`` or ``setStarts(_:)``.
     package func value(for key: String) throws(StoreError) -> String? {
         figures.statements += 1
         return try sql.value("SELECT value FROM node WHERE key = ?", key)
     }
 
-    /// Replaces a value of the node's identity. Durable on return.
-    package func set(_ value: String, for key: String) throws(StoreError) {
-        try run("INSERT INTO node VALUES(?1, ?2) ON CONFLICT(key) DO UPDATE SET value = ?2", key, value)
+    /// Stores how often the node has started. Durable on return.
+    package func setStarts(_ count: String) throws(StoreError) {
+        try run("REPLACE INTO node VALUES('starts', ?1), ('checkedStarts', ?1)", count)
         figures.transactions += 1
     }
 
@@ -322,7 +353,7 @@ package final class NodeLog {
     }
 
     private func checkpoint(truncating: Bool) throws(StoreError) {
-        try connection.checkpoint(truncating: truncating)
+        if try connection.checkpoint(truncating: truncating) { scrubber?.noteCheckpoint() }
         pagesSinceCheckpoint = 0
         figures.checkpoints += 1
     }
@@ -354,7 +385,7 @@ package final class NodeLog {
     }
 }
 
-/// Counters of the work done by a log since it was opened (N7).
+/// Counters of the work done by a log since it was opened.
 package struct LogFigures: Hashable, Sendable {
     /// Statements run.
     package var statements: UInt64 = 0
@@ -366,7 +397,7 @@ package struct LogFigures: Hashable, Sendable {
     package var records: UInt64 = 0
     /// Bytes of payload appended.
     package var payloadBytes: UInt64 = 0
-    /// Checkpoints run. Each costs two more fsyncs.
+    /// Checkpoints run. Each costs three more fsyncs.
     package var checkpoints: UInt64 = 0
 
     /// Creates counters that are all zero.

@@ -7,28 +7,32 @@ package final class Connection {
     /// The file's path, for messages.
     package let file: String
     private let handle: OpaquePointer
-    /// Statements run since the file was opened (N7).
+    /// Statements run since the file was opened.
     package internal(set) var statements: UInt64 = 0
 
     /// Opens the file, or a database in memory if `path` is `nil`. A missing file is created if `creating` is set.
     /// `batchingWrites` needs `synchronous=FULL`; see ``BatchedWrites``.
+    /// If the file has ``PageChecksums``, they are verified and updated.
     package convenience init(path: String?, creating: Bool = true, batchingWrites: Bool = false) throws(StoreError) {
         Self.configureLibrary
+        let hasChecksums: Bool = path.map { Disk.exists($0 + PageChecksums.suffix) } ?? false
+        let layers: String = batchingWrites ? FileLayer.checksummedAndBatched : FileLayer.checksummed
         try self.init(
             path ?? ":memory:", file: path ?? "a database in memory",
             flags: SQLITE_OPEN_READWRITE | (creating || path == nil ? SQLITE_OPEN_CREATE : 0),
-            fileSystem: batchingWrites ? BatchedWrites.fileSystem : nil)
+            fileSystem: hasChecksums ? layers : nil)
     }
 
     /// Opens a file that nobody changes meanwhile, for reading. It takes no lock and ignores the write-ahead file.
-    convenience init(unchanging path: String) throws(StoreError) {
+    convenience init(unchanging path: String, fileSystem: String? = nil) throws(StoreError) {
         let escaped: String = path.replacing("%", with: "%25").replacing("?", with: "%3F").replacing("#", with: "%23")
         try self.init(
             "file:\(path.hasPrefix("/") ? "//" : "")\(escaped)?immutable=1", file: path,
-            flags: SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, fileSystem: nil)
+            flags: SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, fileSystem: fileSystem)
     }
 
     /// Opens a file that no process has open, for reading. It sees the write-ahead file, and leaves all files as they are.
+    /// It verifies no checksum.
     convenience init(inspecting path: String) throws(StoreError) {
         if Disk.exists(path + "-wal") {
             // Without locks, SQLite keeps the index of the write-ahead file in memory and creates no file for it.
@@ -85,12 +89,13 @@ package final class Connection {
     /// Rows that the last statement changed.
     var changes: Int { Int(sqlite3_changes(handle)) }
 
-    /// Rows written, changed and deleted since the file was opened (N7).
+    /// Rows written, changed and deleted since the file was opened.
     package var rows: UInt64 { UInt64(clamping: sqlite3_total_changes64(handle)) }
 
     /// Returns the number of pages written since the last call.
     func takePagesWritten() -> Int {
-        var (pages, unused): (Int32, Int32) = (0, 0)
+        var pages: Int32 = 0
+        var unused: Int32 = 0
         sqlite3_db_status(handle, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &unused, 1)
         return Int(pages)
     }

@@ -28,12 +28,12 @@ package final class ShardFile {
     private var durableIndex: UInt64 = 0
     /// Whether the file is being copied. See ``freeze()``.
     package private(set) var isFrozen = false
-    /// The descriptor used for copying.
-    private var readable: StoreFile?
+    /// `nil` for a database in memory. Copies use its descriptor too.
+    private var scrubber: Scrubber?
 
     // MARK: Opening
 
-    /// Opens or creates the file of `shard` and migrates it. Does not scan its contents.
+    /// Opens or creates the file of `shard` and migrates it. Reads all of it only if it has no checksums yet.
     ///
     /// - Parameters:
     ///   - path: `nil` opens a database in memory.
@@ -44,6 +44,11 @@ package final class ShardFile {
     package convenience init(
         path: String?, shard: UInt16, cluster: String? = nil, creating: Bool = true, migrations: Migrations
     ) throws(StoreError) {
+        var recovered = WriteAheadFile.Contents()
+        if let path, creating || Disk.exists(path) {
+            recovered = try WriteAheadFile.read(of: path, isSyncedAtEachCommit: false)
+            try PageChecksums.prepare(path, writeAhead: recovered)
+        }
         let connection = try Connection(path: path, creating: creating)
         if path != nil {
             try connection.execute("PRAGMA locking_mode = EXCLUSIVE")
@@ -57,6 +62,7 @@ package final class ShardFile {
             try connection.execute("PRAGMA synchronous = NORMAL")
         }
         try self.init(connection, path: path, shard: shard, cluster: cluster, migrations: migrations)
+        if let path { scrubber = try Scrubber(path, recovered: recovered) }
     }
 
     /// Opens a serialized snapshot in memory.
@@ -111,13 +117,17 @@ package final class ShardFile {
         try sql.run("UPDATE position SET cluster = ?", cluster)
     }
 
-    /// Checks every page with `PRAGMA quick_check`. It takes O(size of the file), so it runs only on request.
+    /// Checks every page by its checksum and with `PRAGMA quick_check`. O(size of the file).
     ///
     /// - Throws: ``StoreError/corrupt(file:detail:)`` with the first problem found.
     package func check() throws(StoreError) {
+        try scrub(pages: .max)
         let found = try connection.text("PRAGMA quick_check(1)")
         guard found == "ok" else { throw .corrupt(file: connection.file, detail: found) }
     }
+
+    /// Verifies the checksums of at least that many pages, continuing where the last call ended.
+    package func scrub(pages: Int) throws(StoreError) { try scrubber?.step(minimum: pages) }
 
     /// The size of the database; 0 if it is in memory.
     package var bytesOnDisk: Int {
@@ -155,6 +165,7 @@ package final class ShardFile {
         let durable = committedIndex
         guard try connection.checkpoint(truncating: true) else { throw .locked(file: connection.file) }
         durableIndex = durable
+        scrubber?.noteCheckpoint()
         return durable
     }
 
@@ -165,16 +176,13 @@ package final class ShardFile {
     /// - Complexity: O(data committed since the last checkpoint).
     /// - Throws: ``StoreError``, also if a transaction is open or the file is already frozen.
     package func freeze() throws(StoreError) -> FrozenFile {
-        guard let path else {
+        guard let path, let file = scrubber?.file else {
             throw .refused(file: connection.file, detail: "a database in memory cannot be frozen")
         }
         guard !isFrozen, !connection.inTransaction else {
             throw .refused(file: path, detail: "one snapshot is taken at a time, between two transactions")
         }
         let index = try checkpoint()
-        let file: StoreFile
-        if let readable { file = readable } else { file = try StoreFile.reading(path) }
-        readable = file
         isFrozen = true
         return FrozenFile(index: index, file: file)
     }
@@ -191,9 +199,11 @@ package struct FrozenFile: Sendable {
     fileprivate let file: StoreFile
 
     /// Opens the file for reading, on any thread.
-    package func open() throws(StoreError) -> Connection { try Connection(unchanging: file.path) }
+    package func open() throws(StoreError) -> Connection {
+        try Connection(unchanging: file.path, fileSystem: FileLayer.checksummed)
+    }
 
-    /// Makes a durable copy, which is a normal shard file. Call it from any thread that may block.
+    /// Makes a verified, durable ``SnapshotFile``. Call it from any thread that may block.
     ///
     /// - Complexity: O(size of the file).
     /// - Throws: ``StoreError``. A partial copy is deleted.
@@ -202,7 +212,7 @@ package struct FrozenFile: Sendable {
         // A copy that fills the disk would also fail the node's next write, which ends the process.
         guard Disk.hasRoom(for: file.size + file.size / 16, beside: path) else { throw .diskFull(file: path) }
         do {
-            try file.copy(into: path)
+            try SnapshotFile.write(file, to: path)
             try Disk.syncFolder(of: path)
         } catch {
             _ = try? Disk.delete(path)

@@ -2,8 +2,10 @@
 ///
 /// An installed snapshot always gets a new generation, so it never replaces a file that may be open.
 package enum ShardFolder {
-    /// The suffixes of a shard file, of SQLite's auxiliary files and of partly received files.
-    private static let suffixes = [".db", ".db-wal", ".db-shm", ".db-journal", ".db.part", ".db.part-journal"]
+    /// The suffixes of a shard file, of its checksums, of SQLite's auxiliary files and of partly received files.
+    private static let suffixes = [
+        ".db", ".db-wal", ".db-shm", ".db-journal", ".db-sums", ".db-sums.part", ".db.part", ".db.part-journal",
+    ]
 
     /// The name of a shard's file: `NNNN-GENERATION.db`.
     package static func name(shard: UInt16, generation: UInt64) -> String {

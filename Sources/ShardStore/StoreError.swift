@@ -35,8 +35,7 @@ extension StoreError: CustomStringConvertible {
         case .locked(let file):
             "\(file) is in use by another process: stop that process, or start with another data folder"
         case .corrupt(let file, let detail):
-            "\(file) is damaged (\(detail)): nothing was changed; move the data folder away and let this node join again "
-                + "under a new name, or restore a backup"
+            "\(file) is damaged (\(detail)): if no other node has a good copy, restore a backup with dmcheck restore"
         case .cannotOpen(let file, let detail):
             "\(file) cannot be opened (\(detail)): check that the path exists and that the node's user may read and write it"
         case .foreign(let file, let detail):
@@ -53,6 +52,12 @@ extension StoreError: CustomStringConvertible {
     /// `SQLITE_IOERR_SHMSIZE`, a macro that Swift does not import.
     private static let sharedMemorySize = SQLITE_IOERR | 19 << 8
 
+    /// `SQLITE_IOERR_SHORT_READ`. The missing bytes are filled with zeros.
+    static let shortRead: Int32 = SQLITE_IOERR | 2 << 8
+    /// The result of reading a damaged page. SQLite does not use this code itself. With `SQLITE_IOERR` or
+    /// `SQLITE_CORRUPT`, a failed query would also end the open transaction, which holds applied entries.
+    static let wrongChecksum: Int32 = SQLITE_FORMAT
+
     /// Converts an SQLite result code.
     init(code: Int32, message: String, file: String) {
         self =
@@ -62,7 +67,8 @@ extension StoreError: CustomStringConvertible {
             case SQLITE_IOERR where code == Self.sharedMemorySize: .diskFull(file: file)
             case SQLITE_READONLY, SQLITE_PERM: .readOnly(file: file)
             case SQLITE_BUSY, SQLITE_LOCKED, SQLITE_PROTOCOL: .locked(file: file)
-            case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_FORMAT: .corrupt(file: file, detail: message)
+            case Self.wrongChecksum: .corrupt(file: file, detail: "a page does not match its checksum")
+            case SQLITE_CORRUPT, SQLITE_NOTADB: .corrupt(file: file, detail: message)
             case SQLITE_CANTOPEN: .cannotOpen(file: file, detail: message)
             case SQLITE_IOERR: .failedIO(file: file, detail: "\(message), code \(code)")
             default: .refused(file: file, detail: "\(message), code \(code)")

@@ -1,56 +1,83 @@
 import Files
 
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
-
 /// SQLite's `-wal` file, which holds the commits that have not been checkpointed.
 package enum WriteAheadFile {
-    /// Returns its size, or 0 if it does not exist.
-    package static func bytes(of database: String) -> Int {
-        var status = stat()
-        return stat(database + "-wal", &status) == 0 ? Int(status.st_size) : 0
+    /// The transactions that SQLite will recover from the file.
+    struct Contents {
+        var lastCommit: CommitMark?
+        /// The pages that they have changed, counted from 0.
+        var pages: Set<Int> = []
+        /// The size of the database after them.
+        var pageCount: Int?
     }
 
-    /// Detects damage in the middle of the write-ahead file.
+    /// Where the page begins in a frame.
+    static let pageStart: Int = 24
+
+    /// Returns its size, or 0 if it does not exist.
+    package static func bytes(of database: String) -> Int { Disk.size(of: database + "-wal") }
+
+    /// The frame that contains a byte of the file, and the byte's position in it; `nil` for the file's header.
+    static func frame(at offset: Int) -> (frame: Int, start: Int)? {
+        let position: Int = offset - FrameReader.headerBytes
+        return position < 0 ? nil : (position / (pageStart + pageBytes), position % (pageStart + pageBytes))
+    }
+
+    /// Reads the file as SQLite's recovery does: the first frame with a bad checksum is its end. O(size of the file).
     ///
-    /// SQLite treats the first frame with a bad checksum as the end of the file. That is right after a torn write. But
-    /// if an earlier frame is damaged, it silently drops transactions that were acknowledged long ago.
+    /// That is right after a torn write. But if an earlier frame is damaged, it drops acknowledged transactions. The
+    /// ``CommitMark`` shows that, unless a power loss has left it outdated.
     ///
-    /// The database must sync each commit before the next begins (`synchronous=FULL`). Then a bad frame, followed by a
-    /// commit and another frame, proves that the bad frame had been synced. Damage to the last transaction or to the
-    /// header, and a truncated file, look like a torn write and are not detected.
-    ///
-    /// - Complexity: O(size of the file), as for SQLite's own recovery.
-    /// - Throws: ``StoreError/corrupt(file:detail:)``. The file is not changed.
-    static func checkForDamage(of database: String) throws(StoreError) {
-        let path = database + "-wal"
-        guard Disk.exists(path) else { return }
-        guard let file = FrameReader(try StoreFile.reading(path)) else { return }
-        var checksum = file.checksum
-        var position = 0
+    /// - Parameter isSyncedAtEachCommit: if so, a bad frame that is followed by a commit and another frame had been
+    ///   synced, and is reported as damage.
+    static func read(of database: String, isSyncedAtEachCommit: Bool) throws(StoreError) -> Contents {
+        let path: String = database + "-wal"
+        var contents = Contents()
+        guard Disk.exists(path), let file = FrameReader(try StoreFile.reading(path)) else { return contents }
+        var checksum: FrameReader.Checksum = file.checksum
+        var position: Int = 0
+        var uncommitted: [Int] = []
         while let frame = file.frame(position), file.isCurrent(frame) {
-            let next = file.checksum(of: frame, after: checksum)
-            guard next == FrameReader.Checksum(frame, at: 16) else { break }
-            checksum = next
+            checksum = file.checksum(of: frame, after: checksum)
+            guard checksum == FrameReader.Checksum(frame, at: 16) else { break }
+            uncommitted.append(Int(FrameReader.number(frame, 0)) - 1)
+            if file.isCommit(frame) {
+                contents.lastCommit = frame.withUnsafeBytes { CommitMark(frameHeader: $0, frame: position) }
+                contents.pages.formUnion(exchange(&uncommitted, with: []))
+                contents.pageCount = Int(FrameReader.number(frame, 4))
+            }
             position += 1
         }
-        let first = position
-        var sawCommit = false
-        while let frame = file.frame(position) {
+        let firstBad: Int = position
+        var sawCommit: Bool = false
+        while isSyncedAtEachCommit, let frame = file.frame(position) {
             if file.isCurrent(frame) {
                 if sawCommit {
-                    throw .corrupt(
-                        file: path, detail: "frame \(first + 1) is corrupt, but later frames are valid")
+                    throw .corrupt(file: path, detail: "frame \(firstBad + 1) is corrupt, but later frames are valid")
                 }
                 sawCommit = file.isCommit(frame)
             }
             position += 1
         }
+        return contents
+    }
+}
+
+/// The end of a transaction in a write-ahead file. A copy outside that file shows if the file has lost its end.
+struct CommitMark {
+    /// It changes whenever the file starts again.
+    let salt: UInt64
+    /// The number of frames up to the end of the transaction.
+    let frames: UInt64
+
+    /// `nil` unless the frame is the last of its transaction.
+    init?(frameHeader header: UnsafeRawBufferPointer, frame: Int) {
+        guard header.count >= WriteAheadFile.pageStart, header.loadUnaligned(fromByteOffset: 4, as: UInt32.self) != 0
+        else { return nil }
+        salt = header.loadUnaligned(fromByteOffset: 8, as: UInt64.self)
+        frames = UInt64(frame + 1)
+        // If a transaction writes a page twice, SQLite first leaves the headers incomplete and then writes them again.
+        if salt == 0 { return nil }
     }
 }
 
@@ -72,8 +99,8 @@ private struct FrameReader {
         }
     }
 
-    private static let headerBytes = 32
-    private static let frameHeaderBytes = 24
+    static let headerBytes = 32
+    private static let frameHeaderBytes = WriteAheadFile.pageStart
     private static let magic: UInt32 = 0x377F_0682
 
     private let file: StoreFile
@@ -125,7 +152,7 @@ private struct FrameReader {
         return sum
     }
 
-    private static func number(_ bytes: [UInt8], _ offset: Int) -> UInt32 {
+    static func number(_ bytes: [UInt8], _ offset: Int) -> UInt32 {
         bytes[offset..<offset + 4].reduce(0) { $0 << 8 | UInt32($1) }
     }
 }

@@ -17,11 +17,16 @@ package struct DueDigest: Sendable {
 }
 
 extension ShardMachine {
-    /// A digest of all tables, with rows in key order (I8). O(size of the file).
+    /// A digest of all tables, with rows in key order. O(size of the file).
     func digest() throws -> [UInt8] {
         try file.openTransaction()
         try flush()
-        return try digestOfTables(in: file.connection) { true } ?? []
+        do {
+            return try digestOfTables(in: file.connection) { true } ?? []
+        } catch StoreError.corrupt {
+            // The applier reports the damage. Failing here would stop a single node, and again at every start.
+            return []
+        }
     }
 
     /// Applies the `digest` command. For a large file it returns nothing and sets ``dueDigest``, unless the file is frozen

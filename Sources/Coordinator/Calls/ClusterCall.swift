@@ -58,7 +58,8 @@ package struct ClusterCall: OperatorCall {
             taken = Set(node.shards)
         }
         guard let taken else {
-            (self.taken, outstanding) = ([], node.shards.count)
+            self.taken = []
+            outstanding = node.shards.count
             for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
             return
         }
@@ -116,6 +117,10 @@ struct ReportSurvey: Sendable {
     }
 
     func isDiskStalled(at node: NodeID) -> Bool { reports[node]?.condition.isDiskStalled == true }
+
+    func isDamaged(_ group: GroupKey, at node: NodeID) -> Bool {
+        reports[node]?.condition.findings.contains { $0.group == group && !$0.isReplaced } == true
+    }
 
     func isDigesting(_ group: GroupKey, at node: NodeID) -> Bool {
         reports[node]?.condition.digesting.contains(group) == true

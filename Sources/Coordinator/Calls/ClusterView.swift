@@ -17,7 +17,7 @@ package struct ClusterView: Hashable, Sendable {
     package var ringVersion: UInt64
     /// Whether every shard is at its target placement.
     package var balanced: Bool
-    /// Whether every shard has a leader.
+    /// Whether every shard has a leader, and no damaged replica waits for its replacement.
     package var healthy: Bool
     /// The number of shards with a dead or missing voter.
     package var underReplicated: Int
@@ -60,6 +60,7 @@ package struct ClusterView: Hashable, Sendable {
         package var isDiskStalled: Bool = false
         /// The members that it has a link to, but gets no datagram from.
         package var unheard: [NodeID] = []
+        package var findings: [NodeReport.Finding] = []
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""
@@ -145,7 +146,7 @@ package struct ClusterView: Hashable, Sendable {
         package var applied: UInt64
         /// Its contents' digest, when asked for.
         package var digest: [UInt8]?
-        /// For how long it has come no closer to its leader, if it has stalled.
+        /// Seconds without replication progress, if it has stalled.
         package var stalledSeconds: Int?
         /// Whether the digest that was asked for is still being computed.
         package var isDigesting: Bool = false

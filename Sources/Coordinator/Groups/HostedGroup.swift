@@ -17,6 +17,10 @@ struct HostedGroup: Sendable {
     /// A snapshot that is being written to disk.
     var installing: Installing?
     var digests = ReplicaDigests()
+    /// The replica that is damaged and not yet replaced. If ``raft`` is `nil`, it has stopped and must not be created again.
+    var damagedReplica: ReplicaID?
+    /// The latest damage that was found here, and when on the monotonic clock.
+    var finding: (detail: String, time: Duration)?
     /// The shard's state after the last applied batch.
     var summary: ShardSummary?
     var rebalancing = Rebalancing()
@@ -140,7 +144,7 @@ struct HostedGroup: Sendable {
         handedOut = restored.restored.applied
         generation = restored.generation
         raft = RaftGroup(
-            id: restored.replica, settings: Settings(heartbeatInterval: Limits.heartbeatInterval),
+            id: restored.replica, settings: Limits.raftSettings,
             restored: restored.restored, seed: seed, now: now, rules: rules)
     }
 
@@ -267,16 +271,16 @@ struct HostedGroup: Sendable {
     }
 
     /// Fails all uncommitted proposals with an unknown outcome.
-    mutating func loseProposed(in agenda: inout Agenda) {
-        for awaited in proposed { agenda.fail(awaited.ticket, .deposed) }
+    mutating func loseProposed(as loss: Loss = .deposed, in agenda: inout Agenda) {
+        for awaited in proposed { agenda.fail(awaited.ticket, loss) }
         proposed = []
     }
 
     /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
-    mutating func loseAwaited(in agenda: inout Agenda) {
-        for awaited in applying { agenda.fail(awaited.ticket, .deposed) }
+    mutating func loseAwaited(as loss: Loss = .deposed, in agenda: inout Agenda) {
+        for awaited in applying { agenda.fail(awaited.ticket, loss) }
         applying = []
-        loseProposed(in: &agenda)
+        loseProposed(as: loss, in: &agenda)
     }
 
     /// Removes and returns the work that is not in the log, which another leader can safely do.

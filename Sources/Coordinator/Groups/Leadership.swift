@@ -114,7 +114,7 @@ extension NodeState {
     }
 
     /// The most up-to-date possible successor, if possible one with a correct clock.
-    private func successor(at position: Int) -> ReplicaID? {
+    func successor(at position: Int) -> ReplicaID? {
         func rank(_ follower: FollowerStatus) -> Int { hasSkewedClock(follower, at: position) ? 0 : 1 }
         return possibleSuccessors(at: position).max { (rank($0), $0.match, $1.id) < (rank($1), $1.match, $0.id) }?.id
     }

@@ -6,10 +6,31 @@ struct ReplicaDigests: Sendable {
     private(set) var latest: NodeReport.Digest?
     /// The command whose digest is being computed.
     private(set) var running: LogIndex?
+    /// When the leader next asks for a digest, on the monotonic clock.
+    var nextDigest: Duration?
+    /// When ``latest`` is next compared with those of the other replicas, and when that is given up.
+    private var comparison: (due: Duration, end: Duration)?
+    private var isNew: Bool = false
 
     /// Takes the outcome of a command. It is empty if the digest was not computed at once.
     mutating func take(_ bytes: [UInt8], at index: LogIndex) {
         latest = bytes.isEmpty ? nil : NodeReport.Digest(index: index.rawValue, bytes: bytes)
+        isNew = latest != nil
+    }
+
+    /// Plans the comparison of a new digest, and returns whether a comparison is due.
+    mutating func isComparisonDue(at now: Duration) -> Bool {
+        if exchange(&isNew, with: false) {
+            comparison = (comparison?.due ?? now + Limits.digestComparisonPause, now + Limits.digestInterval.retry)
+        }
+        return comparison.map { $0.due <= now } ?? false
+    }
+
+    /// - Parameter isComplete: `false` if too few replicas had a digest at the same index.
+    mutating func noteComparison(isComplete: Bool, at now: Duration) {
+        comparison?.due = now + Limits.digestComparisonPause
+        if isComplete { nextDigest = now + Limits.digestInterval.regular }
+        if isComplete || now >= comparison?.end ?? now { comparison = nil }
     }
 
     mutating func begin(at index: LogIndex) { running = index }

@@ -9,7 +9,8 @@ extension HostedGroup {
         // The randomized timeouts differ for each replica.
         let seed = replica.rawValue &* 0x9E37_79B9_7F4A_7C15 ^ UInt64(truncatingIfNeeded: node.rawValue)
         raft = RaftGroup(
-            id: replica, settings: Settings(), restored: .joining, seed: seed, now: agenda.now.monotonic, rules: rules)
+            id: replica, settings: Limits.raftSettings, restored: .joining, seed: seed, now: agenda.now.monotonic,
+            rules: rules)
         handedOut = .zero
         generation += 1
         agenda.persist(GroupWrite(group: key, create: replica, generation: generation), as: .other)
@@ -23,9 +24,12 @@ extension HostedGroup {
     /// Forgets the replica and deletes its log. What a later replica needs is kept.
     mutating func dropReplica(in agenda: inout Agenda) {
         loseAwaited(in: &agenda)
-        let kept = (generation, opening, rebalancing)
-        self = HostedGroup(key)
-        (generation, opening, rebalancing) = kept
+        var empty = HostedGroup(key)
+        empty.generation = generation
+        empty.opening = opening
+        empty.rebalancing = rebalancing
+        empty.finding = finding
+        self = empty
         agenda.persist(GroupWrite(group: key, remove: true), as: .removal(key))
     }
 
@@ -49,9 +53,9 @@ extension HostedGroup {
     }
 
     /// Handles an opened shard file, either empty or from a snapshot.
-    mutating func handleOpened(_ found: ShardSummary, in agenda: inout Agenda) {
+    mutating func handleOpened(_ found: ShardSummary?, in agenda: inout Agenda) {
         opening -= 1
-        guard opening == 0, raft != nil else { return }
+        guard opening == 0, raft != nil, let found else { return }
         summary = found
         raft?.applied(through: LogIndex(found.applied), now: agenda.now.monotonic)
         touch(in: &agenda)

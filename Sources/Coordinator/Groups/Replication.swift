@@ -47,7 +47,9 @@ extension NodeState {
             groups[position].settleProposals(with: ready.committed, in: &agenda)
             switch key {
             case .registry:
-                if registryReplica.apply(ready.committed, of: &groups[0], rules: rules, in: &agenda) {
+                if registryReplica.apply(
+                    ready.committed, of: &groups[0], known: registry.version, rules: rules, in: &agenda)
+                {
                     adoptReplicated()
                 }
             case .shard(let shard): agenda.emit(.apply(shard, ready.committed.map(CommittedEntry.init)))

@@ -19,6 +19,7 @@ extension ClusterView {
                 programVersion: survey.reports[member.node]?.programVersion ?? "")
             shown.isDiskStalled = isStalled
             shown.unheard = survey.reports[member.node]?.condition.unheard ?? []
+            shown.findings = survey.reports[member.node]?.condition.findings ?? []
             return shown
         }
         let registryMoves = survey.leadership(of: .registry).map {
@@ -29,7 +30,8 @@ extension ClusterView {
             stateVersion: Int(registry.stateVersion), members: members, shards: shards, ringVersion: node.ring.version,
             balanced: shards.allSatisfy { $0.move == nil && $0.leader != nil } && registryMoves ?? false
                 && !registry.members.contains { $0.state == .joining || $0.isLeaving },
-            healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil,
+            healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil
+                && members.allSatisfy { $0.findings.allSatisfy(\.isReplaced) },
             underReplicated: shards.count { Self.isUnderReplicated($0, survey, in: node) })
         survivesFailures = registry.groups.map { Self.spareVoters(of: $0, survey, in: node) }.min() ?? 0
         replicationFactor = registry.replicationFactor
@@ -43,6 +45,7 @@ extension ClusterView {
         func isWorking(_ replica: ReplicaID) -> Bool {
             guard let holder = node.registry.node(of: replica, in: key) else { return false }
             return survey.reports[holder] != nil && !survey.isDiskStalled(at: holder) && !stalled.contains(replica)
+                && !survey.isDamaged(key, at: holder)
         }
         // While the voters change, both the old and the new ones need a majority.
         let configuration: Configuration = leader.leadership.configuration
@@ -54,6 +57,7 @@ extension ClusterView {
     private static func isUnderReplicated(_ shard: Shard, _ survey: ReportSurvey, in node: NodeState) -> Bool {
         let alive = shard.replicas.count {
             $0.role == .voter && node.peers.health(of: $0.node) != .dead && !survey.isDiskStalled(at: $0.node)
+                && !survey.isDamaged(.shard(shard.id), at: $0.node)
         }
         return alive < max(node.ring.voterCount, shard.replicas.count { $0.role == .voter })
     }

@@ -80,6 +80,7 @@ extension NodeState {
         watchClock()
         watchDisk()
         watchCatchUps()
+        watchIntegrity()
         announce(groups.indices.compactMap(lead), to: peers.nodes)
     }
 
@@ -122,6 +123,7 @@ extension NodeState {
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
         report.condition.isDiskStalled = isDiskStalled
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
+        report.condition.findings = findings
         report.condition.unheard = peers.unheard(registry: registry, at: now.monotonic)
         return report
     }
@@ -132,7 +134,11 @@ extension NodeState {
     func report(for peer: NodeID) -> NodeReport {
         var report = report
         let version: UInt32 = registry.member(peer)?.stateVersion ?? 0
-        if version < StateVersion.datasets { (report.programVersion, report.stalls) = ("", []) }
+        if version < StateVersion.datasets {
+            report.programVersion = ""
+            report.stalls = []
+        }
+        if version < StateVersion.reach { report.condition.findings = [] }
         if version < StateVersion.longHistories { report.condition = NodeReport.Condition() }
         return report
     }

@@ -142,7 +142,7 @@ package struct NodeReport: Sendable, PackedRecord {
         }
     }
 
-    /// A replica that comes no closer to the reporting leader.
+    /// A replica that makes no replication progress under the reporting leader.
     package struct Stall: Hashable, Sendable, PackedRecord {
         package var group: GroupKey
         package var replica: ReplicaID
@@ -159,6 +159,17 @@ package struct NodeReport: Sendable, PackedRecord {
         }
     }
 
+    /// Damage that the node has found in one of its replicas. The registry stands for `node.db`.
+    package struct Finding: Hashable, Sendable, PackedRecord {
+        package var group: GroupKey
+        package var detail: String
+        package var isReplaced: Bool
+
+        package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+            try Self(group: coder.next(\.group), detail: coder.next(\.detail), isReplaced: coder.next(\.isReplaced))
+        }
+    }
+
     /// What the node's disk and network are doing.
     package struct Condition: Hashable, Sendable, NumberedRecord {
         /// Whether a read or write has not ended for a long time.
@@ -167,11 +178,12 @@ package struct NodeReport: Sendable, PackedRecord {
         package var digesting: [GroupKey] = []
         /// The linked members from which no datagram arrives.
         package var unheard: [NodeID] = []
+        package var findings: [Finding] = []
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             try Self(
                 isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting),
-                unheard: coder.repeated(3, \.unheard))
+                unheard: coder.repeated(3, \.unheard), findings: coder.rows(4, \.findings))
         }
     }
 

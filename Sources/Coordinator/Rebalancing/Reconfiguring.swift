@@ -51,8 +51,9 @@ extension NodeState {
         for position in groups.indices {
             let key = groups[position].key
             let wanted = registry.replica(of: key, on: identity.node)
-            guard wanted != groups[position].raft?.id else { continue }
-            if groups[position].raft != nil {
+            let held: ReplicaID? = groups[position].raft?.id ?? groups[position].damagedReplica
+            guard wanted != held else { continue }
+            if held != nil {
                 // A newly founded registry lists no replicas until its layout is applied.
                 guard !registry.replicas(of: key).isEmpty else { continue }
                 if groups[position].leaderState != .following { stepDown(at: position) }

@@ -23,7 +23,12 @@ struct RegistryReplica: Sendable {
 
     /// Applies committed entries of group 0 synchronously. Its state is small and in memory.
     /// Returns whether the state changed.
-    mutating func apply(_ entries: [Entry], of group: inout HostedGroup, rules: any NodeRules, in agenda: inout Agenda)
+    ///
+    /// - Parameter known: the version of the registry that the node acts on. No older state is stored: after a restart,
+    ///   it would name replicas that this node no longer has.
+    mutating func apply(
+        _ entries: [Entry], of group: inout HostedGroup, known: UInt64, rules: any NodeRules, in agenda: inout Agenda
+    )
         -> Bool
     {
         let before = state
@@ -40,7 +45,7 @@ struct RegistryReplica: Sendable {
         guard let last = entries.last?.index else { return false }
         group.noteApplied(through: last, in: &agenda)
         guard state != before else { return false }
-        keepImage(through: last, in: &agenda)
+        if state.version >= known { keepImage(through: last, in: &agenda) }
         return true
     }
 

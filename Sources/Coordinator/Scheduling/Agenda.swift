@@ -23,6 +23,7 @@ struct Agenda: Sendable {
     struct AskedQuery: Sendable {
         let ticket: Ticket
         let shard: ShardID
+        let query: Query
         /// The command to propose if this admission check passes.
         let admitting: Command?
     }
@@ -74,7 +75,7 @@ struct Agenda: Sendable {
     mutating func query(_ query: Query, to shard: ShardID, ticket: Ticket, admitting command: Command? = nil) {
         last.query += 1
         let id = QueryID(rawValue: last.query)
-        queries[id] = AskedQuery(ticket: ticket, shard: shard, admitting: command)
+        queries[id] = AskedQuery(ticket: ticket, shard: shard, query: query, admitting: command)
         emit(.query(id, shard, query, at: now.wall))
     }
 

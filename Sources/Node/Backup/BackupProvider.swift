@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import HashRing
 import NIOCore
+import NIOPosix
 import PeerNetwork
 import ShardStore
 import Synchronization
@@ -44,7 +45,10 @@ struct BackupProvider: Sendable {
         guard try await applier.snapshot(into: path, afterErasing: true) != nil else { return nil }
         // Unlink the file once it is open, so that a failed backup leaves nothing on disk.
         defer { PrivateFile.remove(path) }
-        return try await BackupSnapshot(path)
+        let snapshot = try await BackupSnapshot(path)
+        // The SHA-256 protects the bytes from here on. This shows that it was computed from intact ones.
+        try await NIOThreadPool.singleton.runIfActive { try SnapshotFile.verify(path) }
+        return snapshot
     }
 
     /// Keeps a snapshot open for reading in pieces, and returns its name.

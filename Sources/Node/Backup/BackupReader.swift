@@ -75,7 +75,7 @@ package final class BackupReader {
         }
         let total = hash.finalize().hex
         let end = try Self.header(of: stream, &hash, &bytes)
-        guard end.name == BackupPart.end, end.sha256 == total else { throw damaged("its end differs") }
+        guard end.name == BackupPart.end, end.bytes == 0, end.sha256 == total else { throw damaged("its end differs") }
         guard try stream.read(1).isEmpty else { throw damaged("it has extra data after its end") }
         return bytes
     }

@@ -33,7 +33,9 @@ package struct DatasetAccess: Sendable {
         while true {
             let result: Result<Answer, Refusal> = await environment.performer.result(
                 of: call, for: caller, stale: stale)
-            guard case .failure(let refusal) = result, refusal.isPassing else { return try result.get() }
+            guard case .failure(let refusal) = result, refusal.isPassing else {
+                return try result.mapError(environment.performer.error(for:)).get()
+            }
             attemptsLeft -= 1
             mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
             guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }

@@ -9,6 +9,8 @@ struct DataFolder: Sendable {
 
     var identity: String { path + "/node.json" }
     var log: String { path + "/node.db" }
+    /// The other members' addresses and keys, for the time when `node.db` is damaged.
+    var peers: String { path + "/node.peers" }
     var certificates: String { path + "/certs" }
     var operatorToken: String { path + "/operator.token" }
     var processNumber: String { path + "/dmcheck.pid" }

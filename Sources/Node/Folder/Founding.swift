@@ -42,13 +42,13 @@ enum Founding {
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
     ) async throws -> StoredNodeState {
         let known = try IdentityFile.read(folder.identity)
+        if let known, let damage = LogRepair.pendingDamage {
+            try await LogRepair(configuration: configuration, folder: folder, logger: logger).rejoin(
+                as: known, after: damage)
+        }
         let logExists = PrivateFile.names(in: folder.path).contains("node.db")
         if known != nil, !logExists {
-            throw StartError(
-                "\(folder.path) has lost its node.db",
-                remedy:
-                    "a node without its stored votes must not rejoin: remove it from the cluster and start with an empty folder"
-            )
+            throw StoreError.corrupt(file: folder.log, detail: "the folder has lost its node.db")
         }
         if known == nil, !logExists, !PrivateFile.names(in: folder.shards).isEmpty {
             throw StartError(
@@ -58,9 +58,7 @@ enum Founding {
         let log = try NodeLog(path: folder.log)
         if try log.value(for: IdentityKey.node.rawValue) == nil {
             if known != nil {
-                throw StartError(
-                    "node.db of \(folder.path) has no identity but node.json has",
-                    remedy: "restore node.db from a backup of this folder, or start with an empty one")
+                throw StoreError.corrupt(file: folder.log, detail: "it has no identity, but node.json has one")
             }
             let hasJoined = try await JoiningFolder.join(configuration, folder, log, logger: logger)
             if !hasJoined { try found(configuration, folder, log) }
@@ -107,8 +105,7 @@ enum Founding {
     private static func read(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, known: IdentityFile?
     ) throws -> StoredNodeState {
-        let damaged = StartError(
-            "node.db of \(folder.path) lacks a part of its identity", remedy: "restore it from a backup of this folder")
+        let damaged = StoreError.corrupt(file: folder.log, detail: "it lacks a part of its identity")
         func fact(_ fact: IdentityKey) throws -> String {
             guard let value = try log.value(for: fact.rawValue) else { throw damaged }
             return value
@@ -164,7 +161,7 @@ enum Founding {
                 "\(folder.path) has lost its node.json, and with it the number of this node's starts",
                 remedy: "restore it from a backup of this folder, or remove the node and join again with an empty one")
         }
-        try log.set(String(last + 1), for: IdentityKey.starts.rawValue)
+        try log.setStarts(String(last + 1))
         return last + 1
     }
 
@@ -236,21 +233,18 @@ enum Restoring {
         _ folder: DataFolder
     ) throws -> RestoredNode.Group {
         let shard = ShardID(rawValue: stored.group.rawValue)
-        let applied = shard.map { summaries[$0]?.applied ?? 0 } ?? found.registry?.applied ?? 0
+        // A shard without a summary is damaged, and its replica does not run.
+        let applied = shard.map { summaries[$0]?.applied ?? stored.baseIndex } ?? found.registry?.applied ?? 0
         let last = records.last?.index ?? stored.baseIndex
         guard applied >= stored.baseIndex, applied <= last else {
             let file = shard.map { folder.shard($0, generation: stored.generation) } ?? folder.log
-            let remedy = "move the data folder away and let this node join again under a new name, or restore a backup"
-            guard applied > 0 else {
-                throw StartError(
-                    "\(file) is missing or empty, and its log goes back to \(stored.baseIndex) only", remedy: remedy)
-            }
-            throw StartError(
-                "\(file) does not match its log (applied \(applied), the log reaches from \(stored.baseIndex) to \(last))",
-                remedy: remedy)
+            throw StoreError.corrupt(
+                file: folder.log,
+                detail:
+                    "\(file) does not match its log: applied \(applied), the log reaches from \(stored.baseIndex) to \(last)"
+            )
         }
-        let damaged = StartError(
-            "\(folder.log) holds records that cannot be read", remedy: "restore the folder from a backup")
+        let damaged = StoreError.corrupt(file: folder.log, detail: "it holds records that cannot be read")
         guard let configuration = try? Configuration(encoded: stored.configuration) else { throw damaged }
         let entries = records.compactMap(LogCodec.entry)
         guard entries.count == records.count else { throw damaged }

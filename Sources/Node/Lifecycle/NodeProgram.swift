@@ -32,15 +32,27 @@ package enum NodeProgram {
                 remedy: "plain HTTP is served on loopback only; leave the option out or listen on 127.0.0.1")
         }
         let limits = ProcessLimits.prepare()
-        try DataFolder(path: configuration.dataFolder).becomeUser()
-        let node = try await RunningNode.start(
-            configuration, logger: logger, handlesSignals: true,
-            crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
+        let folder = DataFolder(path: configuration.dataFolder)
+        try folder.becomeUser()
+        let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
+        let node: RunningNode
+        do {
+            node = try await RunningNode.start(
+                configuration, logger: logger, handlesSignals: true,
+                crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
+        } catch {
+            // A new log that is damaged at once is not replaced again.
+            if LogRepair.pendingDamage == nil { repair.restart(after: error) }
+            throw error
+        }
         do { try await whenServing(node) } catch {
             try await node.stop()
             throw error
         }
-        try await node.run()
+        do { try await node.run() } catch {
+            repair.restart(after: error)
+            throw error
+        }
     }
 }
 

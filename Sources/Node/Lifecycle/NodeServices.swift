@@ -33,13 +33,14 @@ struct NodeServices: ServiceLifecycle.Service {
         clock: any NodeClock,
         logger: Logger, crashPoints: CrashPoints
     ) async throws -> NodeServices {
-        let observer = RuntimeObserver(logger: logger, metrics: metrics)
+        let observer = RuntimeObserver(logger: logger, metrics: metrics, stopsAtDamage: configuration.isPrivate)
         let logPath = folder.log
         let log = try LogWriter(
             opening: { try NodeLog(path: logPath) }, in: folder, on: threads.log, observer: observer,
             crashPoints: crashPoints)
         var appliers: [ShardID: ShardApplier] = [:]
         var summaries: [ShardID: ShardSummary] = [:]
+        var damage: [FoundDamage] = []
         let held = found.groups.filter { $0.group.rawValue != 0 }
         try ShardFolder.discard(
             in: folder.shards,
@@ -52,10 +53,27 @@ struct NodeServices: ServiceLifecycle.Service {
                 rules: configuration.rules, cacheKiB: configuration.cacheKiB(ofEach: found.identity.shards))
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
-            summaries[shard] = try await applier.open(generation: group.generation)
+            do {
+                let summary: ShardSummary = try await applier.open(
+                    generation: group.generation, verifyingAllPages: configuration.isPrivate)
+                guard summary.applied >= group.baseIndex else {
+                    throw StoreError.corrupt(
+                        file: folder.shard(shard, generation: group.generation),
+                        detail: "it is missing, empty or outdated: it ends at entry \(summary.applied), and its log "
+                            + "begins after \(group.baseIndex)")
+                }
+                summaries[shard] = summary
+            } catch {
+                guard network.registry?.replicas(of: .shard(shard)).count ?? 1 > 1,
+                    let detail = observer.noteDamage(error, of: .shard(shard))
+                else { throw error }
+                damage.append(FoundDamage(.shard(shard), generation: group.generation, .unusable, detail: detail))
+            }
         }
-        let restored = try Restoring.node(
+        var restored = try Restoring.node(
             found, configuration, key: key, secrets: secrets, summaries: summaries, in: folder)
+        restored.damage = damage
+        restored.replacedLog = LogRepair.pendingDamage
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
             observer: observer, rules: configuration.rules)
@@ -74,7 +92,8 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.leaders = { host.leaders.withLock { $0 } }
         environment.forward = { await network.forward($0, for: $1, to: $2, $3) }
         environment.forwardedCalls = network.calls
-        (environment.bluesky, environment.shortLinks) = (configuration.bluesky, configuration.shortLinks)
+        environment.bluesky = configuration.bluesky
+        environment.shortLinks = configuration.shortLinks
         environment.hasOwnVolunteer = configuration.hasOwnVolunteer
         environment.address.proxy = configuration.publicURL
         BackupProvider.discardLeftovers(in: folder)
@@ -97,7 +116,7 @@ struct NodeServices: ServiceLifecycle.Service {
     func waitUntilReady() async throws {
         var reasons: [String] = []
         for _ in 0..<Self.readinessPolls {
-            if let fault = observer.firstFault { throw fault }
+            if let fault = observer.firstFault ?? observer.damage() { throw fault }
             if let found = try? await host.run(ReadinessCall(), for: .node) {
                 if found.isEmpty { return }
                 reasons = found
@@ -136,7 +155,12 @@ struct NodeServices: ServiceLifecycle.Service {
         await host.drain()
         network.close()
         for applier in appliers { await applier.close() }
-        try await log.close()
+        do { try await log.close() } catch StoreError.corrupt(let file, let detail) {
+            // The node was told to stop, so this error must not restart it for a repair.
+            throw StartError(
+                "\(file) is damaged (\(detail))",
+                remedy: "start again to replace it from other nodes, or restore a backup")
+        }
         logger.notice("stopped: everything acknowledged is on disk")
     }
 }

@@ -109,6 +109,9 @@ struct ClusterGauges: Sendable {
         withoutLeader.record(cluster.shards.count { $0.leader == nil })
         underReplicated.record(cluster.underReplicated)
         stalled.record(cluster.shards.flatMap(\.replicas).count { $0.stalledSeconds != nil })
+        let findings: [NodeReport.Finding] = cluster.members.flatMap(\.findings)
+        registry.gauge("dmcheck_damaged_replicas", ("state", "replaced")).record(findings.count(where: \.isReplaced))
+        registry.gauge("dmcheck_damaged_replicas", ("state", "waiting")).record(findings.count { !$0.isReplaced })
         survived.record(cluster.survivesFailures)
         registry.gauge("dmcheck_replication_factor").record(cluster.replicationFactor)
         for (gauge, stage) in moving { gauge.record(cluster.shards.count { $0.move?.stage == stage }) }

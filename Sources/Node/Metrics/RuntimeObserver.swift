@@ -11,6 +11,8 @@ package final class RuntimeObserver: Sendable {
     private struct State {
         var settings = ClusterSettings()
         var fault: (any Error)?
+        /// The latest damage of each group, oldest first.
+        var damage: [(group: GroupKey, error: any Error)] = []
         var log = LogFigures()
         var shards: [ShardID: StoreCost] = [:]
         /// The totals of closed shard files.
@@ -29,11 +31,13 @@ package final class RuntimeObserver: Sendable {
         }
     }
 
-    /// A checkpoint syncs the write-ahead file and then the database.
-    private static let fsyncsPerCheckpoint: UInt64 = 2
+    /// A checkpoint syncs the write-ahead file, the database and its checksums.
+    private static let fsyncsPerCheckpoint: UInt64 = 3
 
     private let state = Mutex(State())
     private let logger: Logger
+    /// Whether any damage stops the node. The node of `dmcheck check` has no operator who would see a finding.
+    private let stopsAtDamage: Bool
     /// Yields the fatal fault, if one occurs.
     let faults: AsyncStream<any Error>
     private let faulted: AsyncStream<any Error>.Continuation
@@ -43,7 +47,8 @@ package final class RuntimeObserver: Sendable {
     private let bytes: Counter
     private let alarms: Counter
 
-    package init(logger: Logger, metrics: any MetricsFactory) {
+    package init(logger: Logger, metrics: any MetricsFactory, stopsAtDamage: Bool = false) {
+        self.stopsAtDamage = stopsAtDamage
         self.logger = logger
         (faults, faulted) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(1))
         bursts = Counter(label: "dmcheck_coordinator_inputs_total", factory: metrics)
@@ -84,6 +89,19 @@ package final class RuntimeObserver: Sendable {
     /// A shard's file was checkpointed.
     func checkpointed() { state.withLock { $0.shardCheckpoints += 1 } }
 
+    /// Remembers the error if it is damage, and then returns a description of it.
+    func noteDamage(_ error: any Error, of group: GroupKey) -> String? {
+        guard case StoreError.corrupt(let file, let detail) = error else { return nil }
+        state.withLock { $0.damage = $0.damage.filter { $0.group != group } + [(group, error)] }
+        if stopsAtDamage { fail(error) }
+        return "\(file): \(detail)"
+    }
+
+    /// The latest damage of that group, or of any group.
+    func damage(of group: GroupKey? = nil) -> (any Error)? {
+        state.withLock { $0.damage.last { group == nil || $0.group == group }?.error }
+    }
+
     func snapshotFailed(of shard: ShardID, _ error: any Error) {
         logger.warning("a snapshot could not be taken", metadata: ["shard": "\(shard)", "error": "\(error)"])
     }
@@ -92,7 +110,7 @@ package final class RuntimeObserver: Sendable {
         logger.warning("a digest could not be taken", metadata: ["shard": "\(shard)", "error": "\(error)"])
     }
 
-    /// Storage counters since the process started (requirement N7).
+    /// Storage counters since the process started.
     var storeFigures: StoreFigures {
         state.withLock { state in
             let checkpoints = state.log.checkpoints + state.shardCheckpoints
@@ -131,6 +149,20 @@ package final class RuntimeObserver: Sendable {
             logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
         case .storeFault(let shard):
             logger.error("a shard's store failed a query", metadata: ["shard": "\(shard)"])
+        case .damaged(let group, let detail):
+            logger.error(
+                "found damage: the replica is replaced if a majority is healthy; otherwise restore a backup",
+                metadata: ["group": "\(group)", "damage": "\(detail)"])
+        case .digestsDisagree(let group):
+            logger.error(
+                "the digests of a shard differ, and no majority agrees: see dmcheck shard list --digest",
+                metadata: ["group": "\(group)"])
+        case .cannotContinue(let group):
+            Task {
+                // The calls that have failed are answered first.
+                try? await Task.sleep(for: .milliseconds(300))
+                if let error = damage(of: group) { fail(error) }
+            }
         case .forgotten(let group, let index):
             logger.critical(
                 "the log has lost entries that this node acknowledged",

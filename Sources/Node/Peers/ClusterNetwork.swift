@@ -323,6 +323,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
     }
 
     func join(_ request: [UInt8], key: [UInt8]?) async -> [UInt8] {
+        if request == LogRepair.request { return await LogRepair.answer(to: key, by: performer) }
         let handler = JoinHandler(performer: performer)
         guard let proof, ClusterSecret.isSealed(request) else { return await handler.answer(request, key: key) }
         return await proof.secret.answer(request, from: key, at: proof.key) { request in

@@ -66,6 +66,11 @@ extension Endpoints {
                 throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
             }
             return (snapshot, backups)
+        } catch StoreError.corrupt(let file, let detail) {
+            let error = StoreError.corrupt(file: file, detail: detail)
+            // With other replicas, the next attempt finds another leader.
+            let isAlone: Bool = environment.registry()?.replicas(of: .shard(shard)).count == 1
+            throw isAlone ? HTTPProblem(damage: error) : HTTPProblem.unavailable("\(error)")
         } catch StoreError.diskFull {
             // A caller repeats a 503, and each attempt would fill the disk again.
             throw Refusal.conflict(

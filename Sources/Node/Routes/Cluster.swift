@@ -28,7 +28,10 @@ extension Endpoints {
             },
             Route(MoveShard.self) { operation, call in
                 try await call.run(MoveCall(shard: operation.id, to: operation.to))
-                return .with { ($0.id, $0.to) = ("\(operation.id)", operation.to) }
+                return .with {
+                    $0.id = "\(operation.id)"
+                    $0.to = operation.to
+                }
             },
             Route(CreateJoinToken.self, handler: createJoinToken),
         ]
@@ -62,7 +65,10 @@ extension Endpoints {
             TokenCall.joinToken(uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
         guard let token = JoinToken(authorityFingerprint: environment.authorityFingerprint(), secret: issued.secret)
         else { throw Refusal.internalError("this node has no certificate authority") }
-        return .with { ($0.token, $0.expiresAt) = (token.text, issued.expiresAt.text) }
+        return .with {
+            $0.token = token.text
+            $0.expiresAt = issued.expiresAt.text
+        }
     }
 
 }
@@ -105,6 +111,14 @@ extension Cluster.Member {
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
         version = member.programVersion.isEmpty ? nil : member.programVersion
         diskStalled = member.isDiskStalled ? true : nil
+        guard !member.findings.isEmpty else { return }
+        damage = member.findings.map { finding in
+            .with {
+                $0.shard = finding.group == .registry ? nil : "\(finding.group.number)"
+                $0.detail = finding.detail
+                $0.replaced = finding.isReplaced
+            }
+        }
     }
 }
 

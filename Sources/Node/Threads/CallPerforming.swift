@@ -6,9 +6,13 @@ package protocol CallPerforming: Sendable {
     ///
     /// When the calling task is cancelled (its connection closed), a long poll ends at once and a mutation continues.
     func perform(_ submission: Submission) async -> Result<AnyServed, Refusal>
+    /// The error that the caller gets for a refusal.
+    func error(for refusal: Refusal) -> any Error
 }
 
 extension CallPerforming {
+    package func error(for refusal: Refusal) -> any Error { refusal }
+
     package func result<Answer>(of call: some CoordinatorCall<Answer>, for caller: Caller, stale: StaleRead? = nil)
         async
         -> Result<Answer, Refusal>
@@ -23,6 +27,6 @@ extension CallPerforming {
     package func run<Answer>(_ call: some CoordinatorCall<Answer>, for caller: Caller, stale: StaleRead? = nil)
         async throws -> Answer
     {
-        try await result(of: call, for: caller, stale: stale).get()
+        try await result(of: call, for: caller, stale: stale).mapError(error(for:)).get()
     }
 }

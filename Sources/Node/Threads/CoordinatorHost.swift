@@ -1,3 +1,4 @@
+import API
 import Checks
 import Coding
 import Consensus
@@ -77,6 +78,11 @@ package actor CoordinatorHost: CallPerforming {
         } onCancel: {
             deliver(.abandoned(id))
         }
+    }
+
+    package nonisolated func error(for refusal: Refusal) -> any Error {
+        guard refusal.isStoreFault, let damage = observer.damage() else { return refusal }
+        return HTTPProblem(damage: damage)
     }
 
     /// Queues an input for the coordinator.
@@ -168,7 +174,10 @@ package actor CoordinatorHost: CallPerforming {
                 isDrained = true
                 for continuation in drained { continuation.resume() }
                 drained = []
-            case .send, .datagram, .peers, .registryChanged, .silent: network.carryOut(effect)
+            case .peers(let peers):
+                network.carryOut(effect)
+                LogRepair.remember(Array(peers.values), in: folder)
+            case .send, .datagram, .registryChanged, .silent: network.carryOut(effect)
             case .openShard(let shard, let generation): appliers[shard]?.put(.open(generation: generation))
             case .dropShard(let shard): appliers[shard]?.put(.drop)
             case .takeSnapshot(let transfer, let shard):
@@ -220,4 +229,9 @@ package actor CoordinatorHost: CallPerforming {
         if alarm?.deadline == deadline { alarm = nil }
         deliver(.input(.tick))
     }
+}
+
+extension HTTPProblem {
+    /// Names the damaged file and the way to recover.
+    init(damage: any Error) { self.init(slug: .internalError, detail: "\(damage)", outcome: .unknown) }
 }

@@ -13,6 +13,8 @@ actor LogWriter {
         case compact(GroupKey, through: LogIndex, Configuration)
         /// Empty the write-ahead file if nothing was written since the last such job.
         case checkpointIfIdle
+        /// Verify the checksums of some pages.
+        case scrub
     }
 
     private nonisolated let mailbox = Mailbox<Job>()
@@ -70,6 +72,7 @@ actor LogWriter {
                 case .compact(let group, let index, let configuration):
                     compactions[group] = (index, configuration)
                 case .checkpointIfIdle: checksIdleness = true
+                case .scrub: scrub(log)
                 }
             }
             do {
@@ -103,6 +106,14 @@ actor LogWriter {
                 failed = true
                 observer.fail(error)
             }
+        }
+    }
+
+    /// The node has its logs in memory, so it can keep running until the other nodes can spare it.
+    private func scrub(_ log: NodeLog) {
+        do { try log.scrub(pages: Checkpointer.scrubbedPages.regular) } catch {
+            guard let detail = observer.noteDamage(error, of: .registry) else { return }
+            post?(.damaged(FoundDamage(.registry, .latent, detail: detail)))
         }
     }
 

@@ -20,6 +20,8 @@ actor ShardApplier {
         /// Close the file and delete it.
         case drop
         case checkpoint
+        /// Verify the checksums of at least this many pages.
+        case scrub(pages: Int)
         /// Write everything applied into a new file.
         case snapshot(TransferID, into: String)
     }
@@ -31,7 +33,7 @@ actor ShardApplier {
     /// The longest delay of a follower's job.
     private static let roundNanoseconds: UInt64 = 20_000_000
 
-    /// How often and for how long a backup looks whether an erasure has ended.
+    /// How often and for how long a backup checks whether an erasure has ended.
     private static let erasurePolls: (count: Int, pause: Duration) = (6000, .milliseconds(50))
 
     nonisolated let shard: ShardID
@@ -75,22 +77,22 @@ actor ShardApplier {
     }
 
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
-    func open(generation: UInt64) throws -> ShardSummary {
+    func open(generation: UInt64, verifyingAllPages: Bool = false) throws -> ShardSummary {
         let before = self.generation
         digest?.cancel()
         machine = nil
         uncommitted = 0
         sinceCheckpoint = 0
-        let opened = try ShardMachine(
-            path: folder.shard(shard, generation: generation), shard: shard, keys: keys,
-            cluster: cluster)
-        opened.follow(rules)
-        try opened.file.limitCache(toKiB: cacheKiB)
-        machine = opened
         self.generation = generation
         if before != 0, before != generation {
             try ShardFolder.discard(shard: shard.rawValue, generation: before, in: folder.shards)
         }
+        let opened = try ShardMachine(
+            path: folder.shard(shard, generation: generation), shard: shard, keys: keys, cluster: cluster)
+        if verifyingAllPages { try opened.file.scrub(pages: .max) }
+        opened.follow(rules)
+        try opened.file.limitCache(toKiB: cacheKiB)
+        machine = opened
         return try opened.summary()
     }
 
@@ -136,23 +138,53 @@ actor ShardApplier {
             let jobs = mailbox.takeAll()
             if jobs.isEmpty { return }
             for job in jobs where !failed {
-                do {
-                    switch job {
-                    case .apply(let entries): try apply(entries)
-                    case .query(let id, let query, let moment):
-                        post?(.answered(id, try machine?.query(query, at: moment)))
-                    case .open(let generation): post?(.opened(shard, try open(generation: generation)))
-                    case .drop: try drop()
-                    case .checkpoint: checkpoint()
-                    case .snapshot(let transfer, let path): snapshot(transfer, into: path)
-                    }
-                } catch {
-                    // The file's state is now unknown, so stop applying and end the process.
-                    failed = true
-                    observer.fail(error)
+                do { try perform(job) } catch {
+                    stop(after: error)
+                    if case .open = job { post?(.opened(shard, nil)) }
                 }
             }
         }
+    }
+
+    private func perform(_ job: Job) throws {
+        switch job {
+        case .apply(let entries): try apply(entries)
+        case .query(let id, let query, let moment):
+            var result: QueryResult?
+            do { result = try machine?.query(query, at: moment) } catch {
+                guard reportDamage(error, .failedRead, in: generation) else { throw error }
+            }
+            post?(.answered(id, result))
+        case .open(let generation): post?(.opened(shard, try open(generation: generation)))
+        case .drop: try drop()
+        case .checkpoint: checkpoint()
+        case .scrub(let pages): scrub(pages: pages)
+        case .snapshot(let transfer, let path): snapshot(transfer, into: path)
+        }
+    }
+
+    /// The file's state is unknown after a failed write. A damaged file can be replaced. Other errors end the process.
+    private func stop(after error: any Error) {
+        if reportDamage(error, .unusable, in: generation) {
+            digest?.cancel()
+            machine = nil
+        } else {
+            failed = true
+            observer.fail(error)
+        }
+    }
+
+    /// Tells the coordinator if the error is damage, and returns whether it is.
+    @discardableResult
+    private func reportDamage(_ error: any Error, _ severity: FoundDamage.Severity, in generation: UInt64) -> Bool {
+        guard let detail = observer.noteDamage(error, of: .shard(shard)) else { return false }
+        post?(.damaged(FoundDamage(.shard(shard), generation: generation, severity, detail: detail)))
+        return true
+    }
+
+    /// An error other than damage, such as a lack of descriptors, only delays the check.
+    private func scrub(pages: Int) {
+        do { try machine?.file.scrub(pages: pages) } catch { reportDamage(error, .latent, in: generation) }
     }
 
     private func apply(_ entries: [CommittedEntry]) throws {
@@ -165,6 +197,9 @@ actor ShardApplier {
         sinceCheckpoint += entries.count
         observer.applied(shard, results: batch.results, statements: machine.statements, rows: machine.rows)
         if let due = machine.dueDigest.take() { compute(due, of: machine) }
+        if batch.outcomes.contains(where: { if case .digest = $0.outcome { true } else { false } }) {
+            scrub(pages: Checkpointer.scrubbedPages.thorough)
+        }
         post?(.applied(shard, batch))
         if uncommitted >= Self.commitEvery {
             try machine.commit()
@@ -179,11 +214,16 @@ actor ShardApplier {
         let index = LogIndex(due.index)
         digest = run
         post?(.digesting(shard, index: index))
-        reading = Task { [weak frozen] in
+        reading = Task { [weak frozen, generation] in
             var bytes: [UInt8]?
-            do { bytes = try await run.compute(due) } catch { observer.digestFailed(of: shard, error) }
+            do { bytes = try await run.compute(due) } catch {
+                if !reportDamage(error, .latent, in: generation) { observer.digestFailed(of: shard, error) }
+            }
             frozen?.thaw()
-            if digest === run { (digest, reading) = (nil, nil) }
+            if digest === run {
+                digest = nil
+                reading = nil
+            }
             post?(.digested(shard, index: index, bytes))
         }
     }
@@ -194,6 +234,14 @@ actor ShardApplier {
     /// - Parameter afterErasing: whether to wait until nothing is left of what was deleted.
     /// - Returns: the snapshot's last index; `nil` if the replica is absent or was replaced during the copy.
     func snapshot(into path: String, afterErasing: Bool = false) async throws -> UInt64? {
+        let copiedGeneration: UInt64 = generation
+        do { return try await copyFile(into: path, afterErasing: afterErasing) } catch {
+            reportDamage(error, .failedRead, in: copiedGeneration)
+            throw error
+        }
+    }
+
+    private func copyFile(into path: String, afterErasing: Bool) async throws -> UInt64? {
         var polls: Int = 0
         while try reading != nil || afterErasing && machine?.holdsDeletedData() == true {
             digest?.cancel()
@@ -234,8 +282,11 @@ actor ShardApplier {
             uncommitted = 0
             noteCheckpoint(durable)
         } catch {
-            failed = true
-            observer.fail(error)
+            // If the commit has succeeded, the shard can continue with its write-ahead file.
+            if machine.file.committedIndex == machine.appliedIndex, reportDamage(error, .failedRead, in: generation) {
+                return
+            }
+            stop(after: error)
         }
     }
 

@@ -75,37 +75,46 @@ struct BackupCommand: AsyncParsableCommand {
                 "\(name): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, \(how); "
                     + "keep it private, on another machine")
         }
-        let answer = CheckClient.JSONValue.object([
-            "file": .string(out), "cluster": .string(manifest.cluster), "takenAt": .string(manifest.takenAt),
-            "shards": .integer(Int64(manifest.shards)), "bytes": .integer(Int64(bytes)),
-        ])
-        say((try? answer.line) ?? "")
+        say((try? manifest.json(file: out, bytes: bytes)) ?? "")
+    }
+}
+
+extension Backup {
+    fileprivate func json(file: String, bytes: Int) throws -> String {
+        try CheckClient.JSONValue.object([
+            "file": .string(file), "cluster": .string(cluster), "takenAt": .string(takenAt),
+            "shards": .integer(Int64(shards)), "bytes": .integer(Int64(bytes)),
+        ]).line
     }
 }
 
 /// Downloads shard snapshots for a backup. It contacts only the nodes that the operator named, so the token goes to no
 /// other address. They forward the calls to each shard's leader.
 struct ShardSource {
-    /// Attempts per shard. With the pauses, they outlast an election or a node's restart.
-    private static let attempts = 60
+    /// For how long a shard is tried again after its first failure. That outlasts an election or a node's restart.
+    private static let patience = Duration.seconds(45)
+    /// The attempts that are made in any case, because one copy of a large shard can take longer than that.
+    private static let leastAttempts = 4
     private static let pause = Duration.milliseconds(500)
 
     let client: ClusterClient
 
     /// Copies one shard into the backup. Starts over if its leader changes.
     func copy(shard: Int, to writer: BackupWriter) async throws {
-        var last: any Error = BackupError.cutShort(shard: String(shard))
-        for round in 0..<Self.attempts {
-            if round > 0 { try await Task.sleep(for: Self.pause) }
+        var deadline: ContinuousClock.Instant?
+        for count in 1... {
             do {
                 return try await attempt(shard, writer)
-            } catch let error as ClientError where Self.isRetryable(error) {
-                last = error
-            } catch let error as BackupError where error == .cutShort(shard: String(shard)) {
-                last = error
+            } catch {
+                let isCutShort: Bool = (error as? BackupError) == .cutShort(shard: String(shard))
+                let end: ContinuousClock.Instant = deadline ?? .now + Self.patience
+                guard isCutShort || (error as? ClientError).map(Self.isRetryable) == true,
+                    count < Self.leastAttempts || ContinuousClock.now < end
+                else { throw error }
+                deadline = end
             }
+            try await Task.sleep(for: Self.pause)
         }
-        throw last
     }
 
     private func attempt(_ shard: Int, _ writer: BackupWriter) async throws {
@@ -151,12 +160,30 @@ struct RestoreCommand: ParsableCommand {
     var file: String
 
     @Option(help: ArgumentHelp("The new data folder.", valueName: "dir"), completion: .directory)
-    var data: String
+    var data: String?
+
+    @Flag(help: "Only verify the checksums of the backup, and change nothing.")
+    var check = false
 
     @Flag(help: "Print JSON.")
     var json = false
 
+    func validate() throws {
+        guard check || data != nil else {
+            throw ValidationError("Give --data with the new data folder, or --check to only verify the backup.")
+        }
+    }
+
+    private func verify() throws {
+        let (manifest, bytes) = try BackupReader.check(file)
+        guard !json else { return Terminal.output(try manifest.json(file: file, bytes: bytes)) }
+        Terminal.output(
+            "\(file) is intact: \(manifest.shards) shards of cluster \(manifest.cluster), taken at \(manifest.takenAt), "
+                + "\(bytes) bytes")
+    }
+
     func run() throws {
+        guard !check, let data else { return try verify() }
         let report = try Restore.run(file, into: data)
         defer {
             Terminal.printError(

@@ -1,7 +1,6 @@
 import ArgumentParser
 import CheckClient
 import Foundation
-import Node
 
 struct ShardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -18,7 +17,7 @@ struct ShardCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        @Flag(help: "Ask every replica for the digest of its contents, and wait for them. The shards keep serving.")
+        @Flag(help: "Compare the digests of all replicas, and exit with 1 if one differs. The shards keep serving.")
         var digest = false
 
         func run() async throws {
@@ -31,10 +30,15 @@ struct ShardCommand: AsyncParsableCommand {
                     statusCommand: cluster.advice("shard list --digest")
                 ) { ClusterReport($0.value).pendingDigests }
             }
-            Terminal.output(cluster.json ? try answer.json.line : ClusterReport(answer.value).shards)
-            guard digest, let missing = ClusterReport(answer.value).missingDigests else { return }
-            Terminal.printError("dmcheck: no digest of \(missing), perhaps because of a backup or a copy; try again")
-            throw ExitCode.failure
+            let report = ClusterReport(answer.value)
+            Terminal.output(cluster.json ? try answer.json.line : report.shards)
+            guard digest else { return }
+            var problems: [String] = report.differingDigests + report.damage(includingReplaced: false)
+            if problems.isEmpty, let missing = report.missingDigests {
+                problems = ["no digest of \(missing), perhaps because of a backup or a copy; try again"]
+            }
+            for problem in problems { Terminal.printError("dmcheck: \(problem)") }
+            if !problems.isEmpty { throw ExitCode.failure }
         }
     }
 
@@ -62,5 +66,15 @@ struct ShardCommand: AsyncParsableCommand {
                     + (ClusterReport(answer).move(of: shard) ?? "led by \(shard.leader ?? "no node")")
             }
         }
+    }
+}
+
+extension ClusterClient {
+    /// Throws if a node has damage that is not repaired. A stream that breaks off cannot give that reason itself.
+    func throwIfDamaged() async throws {
+        guard let cluster: Cluster = try? await send(.cluster()),
+            let damage = ClusterReport(cluster).damage(includingReplaced: false).first
+        else { return }
+        throw CommandFailure("the answer broke off and is not whole; \(damage)")
     }
 }

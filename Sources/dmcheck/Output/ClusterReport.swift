@@ -86,6 +86,7 @@ package struct ClusterReport: Sendable {
             }
         }
         lines += cluster.shards.flatMap(stalls)
+        lines += damage(includingReplaced: true)
         if cluster.underReplicated > 0 {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
         }
@@ -106,6 +107,35 @@ package struct ClusterReport: Sendable {
         guard failures == 0 else { return "survives the failure of \(failures == 1 ? "1 node" : "\(failures) nodes")" }
         let drained: String? = members.first { $0.state == "draining" }?.name
         return "survives no failure of a node" + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
+    }
+
+    /// One line for each finding of damage.
+    package func damage(includingReplaced: Bool) -> [String] {
+        members.flatMap { member in
+            (member.damage ?? []).filter { includingReplaced || !$0.replaced }.map { damage in
+                let part: String = damage.shard.map { "shard \($0)" } ?? "the log"
+                let next: String =
+                    damage.replaced
+                    ? "it was replaced, but check that disk"
+                    : "it is replaced if a majority is healthy, otherwise restore a backup with dmcheck restore"
+                return "damaged: \(part) on \(member.name) (\(damage.detail)); \(next)"
+            }
+        }
+    }
+
+    /// One line for each shard whose replicas have different digests.
+    package var differingDigests: [String] {
+        cluster.shards.compactMap { shard in
+            let digests: [String] = shard.replicas.compactMap(\.digest)
+            guard Set(digests).count > 1 else { return nil }
+            let majority: String? = digests.first { digest in digests.count { $0 == digest } > shard.replicas.count / 2
+            }
+            let nodes: String = shard.replicas.filter { $0.digest != nil && $0.digest != majority }.map(\.node)
+                .sorted(by: Self.precedes).joined(separator: " and ")
+            return majority == nil
+                ? "shard \(shard.id) differs between \(nodes), and no majority agrees; see Runbooks.md"
+                : "shard \(shard.id) on \(nodes) differs from the majority; it will be replaced"
+        }
     }
 
     /// Describes the digests that are still being computed; `nil` if there are none.
@@ -179,7 +209,7 @@ package struct ClusterReport: Sendable {
             + (move.stalledSeconds == nil ? "" : ", stalled")
     }
 
-    /// One line for each of the shard's replicas that is behind and comes no closer.
+    /// One line for each of the shard's replicas that makes no replication progress.
     private func stalls(of shard: Cluster.Shard) -> [String] {
         shard.replicas.compactMap { replica in
             guard let seconds = replica.stalledSeconds else { return nil }

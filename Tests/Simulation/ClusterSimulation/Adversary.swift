@@ -4,7 +4,7 @@ import Coordinator
 final class Adversary: SimulatedActor {
     private let failures: FailureMix
     private let blackboard: Blackboard
-    /// Replaces nodes whose files are damaged.
+    /// No file is damaged while it changes the members.
     private let nodeOperator: NodeOperator
     /// The kinds of misconduct that have not been used in this round.
     private var misconducts: [Misconduct] = []

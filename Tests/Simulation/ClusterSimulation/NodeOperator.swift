@@ -118,10 +118,7 @@ package final class NodeOperator: SimulatedActor {
     // MARK: Starting a task
 
     private func startNextTask(in cluster: SimulatedCluster) {
-        if let damaged = cluster.endpoints.first(where: \.isDamaged) {
-            if damaged.refusal != nil { replace(damaged, in: cluster) }
-            return
-        }
+        if cluster.endpoints.contains(where: \.isDamaged) { return }
         guard let task = tasks.first else { return }
         tasks.removeFirst()
         let candidates = cluster.endpoints.filter(\.isRunning)
@@ -173,7 +170,7 @@ package final class NodeOperator: SimulatedActor {
         step = .draining(node, until: cluster.time + .seconds(10))
     }
 
-    /// Follows the runbook for a lost or damaged disk: adds a node under a new name, then removes the old one.
+    /// Follows the runbook for a lost disk: adds a node under a new name, then removes the old one.
     private func replace(_ node: SimulatedNode, in cluster: SimulatedCluster) {
         wipe(node)
         step = .makingToken(NewNode(node: newNode(in: cluster), replaces: node))

@@ -34,12 +34,10 @@ struct Applier {
 extension SimulatedNode {
     // MARK: Restoring at start
 
-    /// Reads the disk and opens the shard files. If the node must not start, reports why and returns `nil`.
+    /// Reads the disk and opens the shard files. If the node must not start, returns `nil`.
     func restore(into appliers: inout [ShardID: Applier]) throws -> RestoredNode? {
-        if let file = disk.unreadable {
-            refuseToStart("\(file) is damaged")
-            return nil
-        }
+        if disk.isLogDamaged { return nil }
+        var damage: [FoundDamage] = []
         var groups: [RestoredNode.Group] = []
         var summaries: [ShardID: ShardSummary] = [:]
         for (key, log) in disk.logs.sorted(by: { $0.key < $1.key }) {
@@ -50,16 +48,25 @@ extension SimulatedNode {
                     RestoredNode.Group(key: key, replica: log.replica, restored: restored, generation: 0))
             case .shard(let shard):
                 let machine = try openFile(of: shard, generation: log.generation)
-                appliers[shard] = Applier(machine: machine, generation: log.generation)
-                summaries[shard] = try machine.summary()
-                guard matchesLog(machine, log, of: shard) else { return nil }
-                let restored = log.restored(applied: LogIndex(machine.appliedIndex))
+                guard checkAgainstLog(machine, log, of: shard) else { return nil }
+                let name = ShardFileName(shard: shard, generation: log.generation)
+                if machine.appliedIndex < log.base.index.rawValue { disk.files[name]?.damage = .shard }
+                let opens: Bool = disk.files[name]?.damage != .shard
+                appliers[shard] = Applier(machine: opens ? machine : nil, generation: log.generation)
+                if opens {
+                    summaries[shard] = try machine.summary()
+                } else {
+                    damage.append(FoundDamage(key, generation: log.generation, .unusable, detail: "it does not open"))
+                }
+                let restored = log.restored(applied: opens ? LogIndex(machine.appliedIndex) : log.base.index)
                 groups.append(
                     RestoredNode.Group(
                         key: key, replica: log.replica, restored: restored, generation: log.generation))
             }
         }
-        return RestoredNode(identity: identity, groups: groups, registry: disk.image, summaries: summaries)
+        var node = RestoredNode(identity: identity, groups: groups, registry: disk.image, summaries: summaries)
+        node.damage = damage
+        return node
     }
 
     /// Opens the shard file of this generation, or creates an empty one.
@@ -71,15 +78,14 @@ extension SimulatedNode {
     }
 
     /// A shard file must contain all compacted entries, and no entry beyond the end of the log.
-    private func matchesLog(_ machine: any SimulatedShard, _ log: SimulatedLog, of shard: ShardID) -> Bool {
+    /// Returns whether the node can start.
+    private func checkAgainstLog(_ machine: any SimulatedShard, _ log: SimulatedLog, of shard: ShardID) -> Bool {
         let applied = machine.appliedIndex
         let matchesLog = applied >= log.base.index.rawValue && applied <= log.last.rawValue
         // A mismatch is expected on a damaged disk. On an intact disk it is a bug.
         if isDamaged {
-            if !matchesLog {
-                refuseToStart("shard \(shard)'s file is missing, empty, or does not match its log")
-            }
-            return matchesLog
+            disk.isLogDamaged = applied > log.last.rawValue
+            return !disk.isLogDamaged
         }
         if applied < log.base.index.rawValue {
             report("shard \(shard): the file ends at \(applied), but its log begins after \(log.base)")
@@ -88,13 +94,6 @@ extension SimulatedNode {
             report("I2: shard \(shard): the file holds entry \(applied), but its log ends at \(log.last)")
         }
         return matchesLog
-    }
-
-    /// Records that the node will not start from its damaged files.
-    private func refuseToStart(_ reason: String) {
-        refusal = reason
-        cluster.counters.refusals += 1
-        cluster.onEvent("\(identity.name) does not start: \(reason)")
     }
 
     // MARK: Writing the log
@@ -160,7 +159,11 @@ extension SimulatedNode {
         var inputs: [Input] = []
         while let jobs = process?.appliers[shard]?.jobs, let job = jobs.first {
             process?.appliers[shard]?.jobs.removeFirst()
-            if let input = try perform(job, on: shard) { inputs.append(input) }
+            if let failure = meetDamage(in: job, of: shard) {
+                inputs += failure
+            } else if let input = try perform(job, on: shard) {
+                inputs.append(input)
+            }
             // Sometimes the remaining jobs wait for the next turn.
             if cluster.random.oneIn(4) { break }
         }
@@ -265,6 +268,7 @@ extension SimulatedNode {
                 else { continue }
                 try node.commit(shard, durably: true)
                 node.feed([.checkpointed(shard, durable: LogIndex(machine.appliedIndex))])
+                if let found = node.damage(of: shard, .latent), node.cluster.random.oneIn(2) { node.feed([found]) }
             }
             node.scheduleCheckpoint()
         }
@@ -307,15 +311,38 @@ extension SimulatedNode {
 
     // MARK: Damaged files
 
-    /// Damages the files of a stopped node. The next ``boot()`` shows whether the node detects it.
-    func damage(_ damage: Damage) throws {
-        guard process == nil, let shard = randomShard(), let log = disk.logs[.shard(shard)] else { return }
-        isDamaged = true
+    /// The input that reports the damage of the shard's open file, if it has any.
+    private func damage(of shard: ShardID, _ severity: FoundDamage.Severity) -> Input? {
+        guard let generation = process?.appliers[shard]?.generation,
+            disk.files[ShardFileName(shard: shard, generation: generation)]?.damage != nil
+        else { return nil }
+        return .damaged(FoundDamage(.shard(shard), generation: generation, severity, detail: "a wrong checksum"))
+    }
+
+    /// Decides whether the job reads a damaged page. If so, returns what the applier reports instead of its result.
+    private func meetDamage(in job: Applier.Job, of shard: ShardID) -> [Input]? {
+        guard let failedRead = damage(of: shard, .failedRead) else { return nil }
+        let fails: Bool = process?.appliers[shard]?.machine == nil || cluster.random.oneIn(3)
+        switch job {
+        case .takeSnapshot(let transfer): return [failedRead, .snapshotTaken(transfer, index: nil)]
+        case .query(let id, _, _) where fails: return [failedRead, .answered(id, nil)]
+        case .apply where fails && damagesEntries:
+            process?.appliers[shard]?.machine = nil
+            return damage(of: shard, .unusable).map { [$0] }
+        case .apply, .query, .open, .drop: return nil
+        }
+    }
+
+    /// Damages the files of a stopped node, or a page of a running one.
+    package func damage(_ damage: Damage, of shard: ShardID? = nil) throws {
+        guard process == nil || damage == .page, let shard = shard ?? randomShard(), let log = disk.logs[.shard(shard)]
+        else { return }
+        beginRepair()
         cluster.counters.damages += 1
         cluster.onEvent("\(identity.name) is damaged: \(damage) of shard \(shard)")
         let name = ShardFileName(shard: shard, generation: log.generation)
         switch damage {
-        case .log: disk.unreadable = "node.db"
+        case .log: disk.isLogDamaged = true
         case .endOfLog:
             let applied = try openFile(of: shard, generation: log.generation).appliedIndex
             // A node detects lost entries at start only if a shard file has applied them. `loseEnd(of:)` covers the
@@ -323,9 +350,9 @@ extension SimulatedNode {
             if applied > log.base.index.rawValue {
                 disk.loseEntries(of: .shard(shard))
             } else {
-                disk.unreadable = "node.db"
+                disk.isLogDamaged = true
             }
-        case .shard: disk.unreadable = "shards/\(shard)"
+        case .shard, .page: disk.files[name]?.damage = damage
         case .wholeShard: disk.files[name] = ShardFileContents()
         case .endOfShard:
             let durable = disk.files[name]?.durable
@@ -344,7 +371,7 @@ extension SimulatedNode {
         disk.files[name]?.committed = durable
         let kept = LogIndex(try openFile(of: shard, generation: log.generation).appliedIndex)
         disk.loseEntries(of: .shard(shard), after: kept)
-        isDamaged = true
+        beginRepair()
         return Int(log.last.rawValue - min(kept, log.last).rawValue)
     }
 

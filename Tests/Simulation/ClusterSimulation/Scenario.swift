@@ -91,8 +91,6 @@ package struct RunCounters: Hashable, Sendable {
     package var failedWrites = 0
     /// Nodes whose files were damaged.
     package var damages = 0
-    /// Damaged nodes that refused to start.
-    package var refusals = 0
     /// Calls that volunteers made without the right to do so.
     package var forbiddenCalls = 0
     /// Volunteers that sampled trust has quarantined.

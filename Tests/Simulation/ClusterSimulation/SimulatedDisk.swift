@@ -10,8 +10,8 @@ struct SimulatedDisk {
     /// The registry as last written.
     private(set) var image: RegistryImage?
     var files: [ShardFileName: ShardFileContents] = [:]
-    /// The name of a corrupt file, if there is one.
-    var unreadable: String?
+    /// Whether a start finds `node.db` damaged.
+    var isLogDamaged: Bool = false
 
     init() {}
 
@@ -71,7 +71,7 @@ struct SimulatedDisk {
 
     /// Resets the shard files to their last checkpoint.
     mutating func losePower() {
-        files = files.mapValues { ShardFileContents(committed: $0.durable, durable: $0.durable) }
+        files = files.mapValues { ShardFileContents(committed: $0.durable, durable: $0.durable, damage: $0.damage) }
     }
 
     /// Deletes files that no group refers to, as every start does.
@@ -146,6 +146,8 @@ struct ShardFileContents {
     var committed: [UInt8]?
     /// The last checkpoint, which survives a power loss.
     var durable: [UInt8]?
+    /// What the checksums will find: ``Damage/shard`` or ``Damage/page``.
+    var damage: Damage?
 }
 
 // MARK: Failures
@@ -158,14 +160,17 @@ enum DiskFailure: Sendable {
     case failing
 }
 
-/// Damage to the files of a stopped node.
-enum Damage: CaseIterable {
+/// Damage to the files of a stopped node. A flipped bit, a zeroed or outdated page and a cut file all show as a wrong
+/// checksum, so the cases differ in where and when the node finds that.
+package enum Damage: CaseIterable, Sendable {
     /// The log file is corrupt.
     case log
     /// The log has lost its end, including entries that a shard file has applied.
     case endOfLog
-    /// A shard file is corrupt.
+    /// A shard file cannot be opened.
     case shard
+    /// A page of a shard file is damaged. Any query, entry, copy or background check may be the first to read it.
+    case page
     /// A shard file is empty or missing.
     case wholeShard
     /// A shard file has lost everything after its last checkpoint.

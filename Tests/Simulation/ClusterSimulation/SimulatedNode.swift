@@ -23,10 +23,12 @@ package final class SimulatedNode {
     package var hasRoomForSnapshot = true
     /// The files whose reads and writes do not return until this is cleared.
     package var hanging: Files? { didSet { startWaitingJobs() } }
-    /// Whether its files were damaged and it has not started successfully since.
-    var isDamaged = false
-    /// The reason why it refuses to start. Such a node must be replaced.
-    package internal(set) var refusal: String?
+    /// Whether its files were damaged and the cluster has not been fully replicated since.
+    package internal(set) var isDamaged = false
+    /// Whether applying an entry can read a damaged page.
+    package var damagesEntries = true
+    /// Whether a test changes its shards, so that their digests differ.
+    package var mayDiverge = false
 
     unowned let cluster: SimulatedCluster
     private var clock = WallClock()
@@ -75,9 +77,9 @@ package final class SimulatedNode {
 
     // MARK: Starting and stopping
 
-    /// Starts a process from the disk. Does nothing if the node is running, has not joined or refuses to start.
+    /// Starts a process from the disk. Does nothing if the node is running, has not joined or has a damaged log.
     package func boot() throws {
-        guard process == nil, refusal == nil, !disk.logs.isEmpty, canWriteAtStart() else { return }
+        guard process == nil, !disk.logs.isEmpty, canWriteAtStart() else { return }
         boots += 1
         cluster.onEvent("\(identity.name) starts")
         disk.deleteOrphans()
@@ -89,7 +91,6 @@ package final class SimulatedNode {
         let coordinator = Coordinator(found, rules: rules, now: now, using: &cluster.random)
         process = NodeProcess(boot: boots, coordinator: coordinator, origin: origin)
         process?.appliers = appliers
-        isDamaged = false
         if let effects = process?.coordinator.start(now: now, using: &cluster.random) { carryOut(effects) }
         scheduleCheckpoint()
     }
@@ -203,8 +204,10 @@ package final class SimulatedNode {
 
     private func note(_ alarm: Alarm) {
         alarms.append(alarm)
+        if case .damaged(_, let detail) = alarm, !isDamaged, !mayDiverge { report("I8: on an intact disk, \(detail)") }
         guard case .forgotten(let group, _) = alarm else { return }
-        disk.unreadable = "node.db"
+        disk.isLogDamaged = true
+        if !isDamaged { report("I2: an intact disk lacks acknowledged entries of \(group)") }
         cluster.onEvent("\(identity.name) has lost acknowledged entries of \(group), and exits")
         cluster.after(.zero) { [unowned self] in crash() }
     }

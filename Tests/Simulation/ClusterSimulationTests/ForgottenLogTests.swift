@@ -6,10 +6,10 @@ import Testing
 
 @Suite("A node whose disk has lost acknowledged entries")
 struct ForgottenLogTests {
-    /// A corrupt write-ahead file can cause this: the end of the log is lost, and the disk shows no sign of it.
+    /// An old copy of the folder can cause this: the end of the log is lost, and the disk shows no sign of it.
     /// With seed 61 the founder also loses the entries that added the other voters, and elects itself.
     @Test(
-        "exits when its leader relies on those entries, and does not start again",
+        "exits when its leader relies on those entries, and returns with new replicas",
         arguments: 61...64 as ClosedRange<UInt64>)
     func ends(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
@@ -24,6 +24,7 @@ struct ForgottenLogTests {
                 return
             }
         }
+        let replica: UInt64? = one.storedReplica(of: shard)
         one.crash()
         #expect(try one.loseEnd(of: shard) > 0)
         try one.boot()
@@ -31,8 +32,9 @@ struct ForgottenLogTests {
         #expect(isSeen, "seed \(seed)")
         #expect(one.alarms.contains { if case .forgotten(.shard(shard), _) = $0 { true } else { false } })
         try one.boot()
-        #expect(!one.isRunning && one.refusal != nil)
-        // The other nodes keep working.
+        #expect(!one.isRunning)
+        #expect(try three.cluster.run(within: .seconds(60)) { !one.isDamaged })
+        #expect(one.storedReplica(of: shard) != replica)
         let two = try three.node("n2")
         try three.cluster.run(for: .seconds(5))
         let user = try three.user(in: shard, at: two)

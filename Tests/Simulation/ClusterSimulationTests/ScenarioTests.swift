@@ -188,7 +188,6 @@ struct ScenarioTests {
             let result = try run(.disks, seed: seed, atLeast: Floor(grants: 30, reports: 200))
             #expect(result.counters.failedWrites > 0, "seed \(seed)")
             #expect(result.counters.damages > 0, "seed \(seed)")
-            #expect(result.counters.removals >= result.counters.refusals, "seed \(seed)")
         }
     }
 

@@ -66,8 +66,6 @@ enum Limits {
     static let drainSeconds = 180.0
     /// Timeout for the exit of a node with a full disk. It notices at its next write, and it writes constantly.
     static let endSeconds = 60.0
-    /// How long a node serves with damage that it has not found: long enough for leases to be granted and to expire.
-    static let damagedServingSeconds = leaseSeconds + graceSeconds
     /// Free space on a small disk: enough for a node to start, and quick to fill.
     static let smallDiskKiB = 16 << 10
     /// Writes per second on a slow disk. A group commit then takes 0.1 s or more.

@@ -48,3 +48,8 @@ struct ElectionTimeoutTests {
         #expect(group.status.role == .preCandidate)
     }
 }
+
+extension Settings {
+    /// The settings of most tests.
+    init() { self.init(heartbeatInterval: .milliseconds(150)) }
+}

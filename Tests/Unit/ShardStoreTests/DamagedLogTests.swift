@@ -56,7 +56,7 @@ struct DamagedLogTests {
         #expect(try Data(contentsOf: URL(fileURLWithPath: path + "-wal")) == before)
     }
 
-    @Test("damage in the last transaction counts as a power cut, so that transaction was never acknowledged")
+    @Test("without a record of its sync, a damaged last transaction counts as torn by a power cut")
     func cutShort() throws {
         let folder = try ScratchFolder("torn-log")
         let (path, frames) = try killed(in: folder)

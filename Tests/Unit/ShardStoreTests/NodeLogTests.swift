@@ -159,7 +159,7 @@ struct NodeLogTests {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         do {
             let log = try founded(folder + "/node.db")
-            for start in 1...3 { try log.set(String(start), for: "starts") }
+            for start in 1...3 { try log.setStarts(String(start)) }
         }
         let log = try NodeLog(path: folder + "/node.db")
         #expect(try log.value(for: "starts") == "3")

@@ -118,7 +118,7 @@ struct ShardFolderTests {
             Issue.record("a missing file was not reported")
             return
         }
-        #expect(try folder.names == ["part"])
+        #expect(try folder.names.filter { !$0.hasPrefix("part-sums") } == ["part"])
     }
 
     @Test("an image is the same shard, in memory or in a file")

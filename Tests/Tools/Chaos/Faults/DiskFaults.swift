@@ -5,8 +5,7 @@ import NIOHTTP1
 import SeededRandom
 
 extension Injector {
-    /// Damages a file of a stopped node and starts it. The node is then replaced, unless it is certain to have
-    /// recovered.
+    /// Damages a file of a stopped node and starts it. It must heal by itself, never exit, and stay in the cluster.
     func damage(
         _ kind: FaultKind, _ name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
@@ -19,38 +18,12 @@ extension Injector {
             try await cluster.start(name)
             return await back([name])
         }
-        await cluster.suspect(name)
+        await cluster.noteDamage(of: name)
         let done = try Damage.inflict(on: file, &random)
         let shown = file.dropFirst(node.data.count + 1)
         tell("\(hard ? "kill -9" : "SIGTERM") \(name), \(done) in its \(shown), start")
         try await cluster.start(name)
-        await cluster.expectExit(name)
-        if let ended = await cluster.endsAtStart(name) {
-            if ended.status != 1 || !node.blamesItsData {
-                await cluster.incident("the damaged node \(name) exited with status \(ended.status): \(ended.words)")
-            }
-            return "it refused (\(ended.words)); " + (try await replace(name))
-        }
-        let comparison = await compare(name)
-        // From now on an exit is checked, even one that has already happened.
-        await cluster.forbidExit(name)
-        switch comparison {
-        case .same where file.hasSuffix("-wal"): return "it serves, and its digests match"
-        case .same:
-            // Only write-ahead files have checksums, and a digest reads no index. The node could find its damage later, and
-            // rightly exit in the middle of another fault. Until it is replaced, the watch judges its exit.
-            try await Task.sleep(for: .seconds(Limits.damagedServingSeconds))
-            return "it served, and its digests match; " + (try await replace(name))
-        case .ended: return "it served, and then exited"
-        case .unknown:
-            await cluster.incident(
-                "the damaged node \(name) serves, but gave no digests to compare in \(Int(Limits.digestSeconds)) s"
-            )
-            return "it serves, but its digests are unknown"
-        case .different(let shards):
-            return "it served, and digests show that it differs in shards \(shards.joined(separator: ", ")); "
-                + (try await replace(name))
-        }
+        return await back([name]) + "; " + (await awaitHealing(of: name))
     }
 
     private func files(_ kind: FaultKind, of node: Node) -> [String] {
@@ -58,33 +31,28 @@ extension Injector {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         return names.sorted().map { "\(folder)/\($0)" }.filter { file in
             let size = (try? FileManager.default.attributesOfItem(atPath: file))?[.size] as? Int ?? 0
-            return (file.hasSuffix(".db") || file.hasSuffix(".db-wal")) && size > 0
+            return [".db", ".db-wal", ".db-sums"].contains(where: file.hasSuffix) && size > 0
         }
     }
 
-    private enum Comparison {
-        case same, different([String])
-        /// The node has exited: it detected the damage or crashed.
-        case ended
-        case unknown
-    }
-
-    /// Compares this node's digests with those of the other replicas.
-    private func compare(_ name: String) async -> Comparison {
+    /// Waits until the cluster is complete and every replica has a digest. Digests must never differ.
+    private func awaitHealing(of name: String) async -> String {
         let deadline = ContinuousClock.now + .seconds(Limits.digestSeconds)
         repeat {
             let reply = await operate.ask(.GET, "/v1/cluster?digest=true", patience: 30)
             if let view = reply?.decoded(ClusterView.self) {
-                let own = view.shards.filter { shard in shard.replicas.contains { $0.node == name } }
-                if own.allSatisfy({ $0.replicas.allSatisfy { $0.digest != nil } }) {
-                    let different = own.filter { Set($0.replicas.map(\.digest)).count > 1 }.map(\.id)
-                    return different.isEmpty ? .same : .different(different)
+                if let shard = view.shards.first(where: { Set($0.replicas.compactMap(\.digest)).count > 1 }) {
+                    await cluster.incident("the replicas of shard \(shard.id) differ after \(name) was damaged")
+                    return "the digests differ"
+                }
+                if view.isSettled, view.isComplete, view.shards.flatMap(\.replicas).allSatisfy({ $0.digest != nil }) {
+                    return "the cluster is healthy, and all digests match"
                 }
             }
-            if await cluster.nodes[name]?.child?.isRunning != true { return .ended }
             try? await Task.sleep(for: .milliseconds(500))
         } while ContinuousClock.now < deadline
-        return .unknown
+        await cluster.incident("the damaged node \(name) has not healed in \(Int(Limits.digestSeconds)) s")
+        return "it has not healed"
     }
 
     /// Moves the node to a small disk and fills that disk. The node must exit with the reason, and start again when

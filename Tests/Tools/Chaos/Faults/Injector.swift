@@ -20,7 +20,6 @@ struct Injector {
     /// - Returns: its record, which is in the journal too.
     func perform(_ step: Schedule.Step, say: @escaping (String) -> Void) async throws -> FaultRecord? {
         try await cluster.followAuthority()
-        try await replaceDamaged(say)
         var random = SplitMix64(seed: step.draw)
         let running = await cluster.running.map(\.name)
         guard !running.isEmpty else { throw ChaosError.noNodeRuns }
@@ -172,22 +171,6 @@ extension Injector {
         await cluster.kill(name)
         await cluster.withdraw(name)
         return try await add(waits: false) + "; " + (await remove(name))
-    }
-
-    /// Replaces the nodes that have detected damaged files in the meantime.
-    func replaceDamaged(_ say: (String) -> Void) async throws {
-        for name in await cluster.damagedNodes.sorted() {
-            say("  \(name) is damaged, and replaced: \(try await replace(name))")
-        }
-    }
-
-    /// The same, without throwing.
-    func replaceDamagedOrReport(_ say: (String) -> Void) async {
-        do {
-            try await replaceDamaged(say)
-        } catch {
-            await cluster.incident("a damaged node was not replaced: \(error)")
-        }
     }
 
     /// Rotates the keys twice, by removing two nodes, while one node is unreachable. That node then shares no key with

@@ -17,8 +17,6 @@ actor ChaosCluster {
     private var removed = RemovedData()
     /// Whether starting nodes is forbidden, because the run is ending.
     private var isClosed = false
-    /// Nodes that found damage in their files and must be replaced.
-    private(set) var damagedNodes: Set<String> = []
 
     init(program: String, folder: String, network: Network, shards: Int, runLog: RunLog) {
         self.program = program
@@ -114,7 +112,6 @@ actor ChaosCluster {
         try checkOpen()
         guard let data = nodes[name]?.data else { return }
         nodes[name]?.kill()
-        nodes[name]?.isSuspect = false
         // The folder itself may be a mounted disk.
         for file in try FileManager.default.contentsOfDirectory(atPath: data) {
             try FileManager.default.removeItem(atPath: "\(data)/\(file)")
@@ -149,7 +146,7 @@ actor ChaosCluster {
     /// Kills a removed node and moves its data aside.
     func forget(_ name: String) {
         directory.remove(name)
-        damagedNodes.remove(name)
+        checkFindings(of: name)
         guard let node = nodes.removeValue(forKey: name) else { return }
         node.child?.kill()
         for folder in removed.keep(node) { runLog.say("  the data of \(folder) is deleted to free space") }
@@ -184,12 +181,6 @@ actor ChaosCluster {
                 guard let status = nodes[name]?.unexpectedEnd() else { continue }
                 guard let node = nodes[name] else { continue }
                 let words = node.logTail
-                // Damage excuses an exit only if the node gives its files as the reason.
-                if node.isSuspect, status == 1, node.blamesItsData {
-                    damagedNodes.insert(name)
-                    runLog.say("  \(name) has detected its damaged files: \(words)")
-                    continue
-                }
                 let signal = status > 128 ? " (signal \(status - 128))" : ""
                 incident("\(name) exited unexpectedly with status \(status)\(signal): \(words)")
                 do {
@@ -221,8 +212,17 @@ actor ChaosCluster {
     /// An exit of the node is an incident again.
     func forbidExit(_ name: String) { nodes[name]?.forbidExit() }
 
-    /// Allows the node to exit if it reports damaged files.
-    func suspect(_ name: String) { nodes[name]?.isSuspect = true }
+    func noteDamage(of name: String) { nodes[name]?.wasDamaged = true }
+
+    /// A repair could hide a bug. So a node may report damage only after a fault has damaged it, and only a checksum may
+    /// have found it: a different digest means that wrong data was applied.
+    func checkFindings(of name: String) {
+        guard let node = nodes[name] else { return }
+        for line in Files.lines(node.log)
+        where line.contains("found damage") || line.contains("digests of a shard differ") {
+            if !node.wasDamaged || line.contains("digest") { incident("\(name) has an unexpected finding: \(line)") }
+        }
+    }
 
     /// The node's exit status and last log line; `nil` if it still runs after `seconds`.
     func end(of name: String, within seconds: Double) async -> (status: Int32, words: String)? {
@@ -230,17 +230,6 @@ actor ChaosCluster {
         guard let status = await child.ended(within: seconds) else { return nil }
         nodes[name]?.hasEnded()
         return (status, node.logTail)
-    }
-
-    /// Waits until a started node is ready or has exited. Returns the exit, if any.
-    func endsAtStart(_ name: String) async -> (status: Int32, words: String)? {
-        let deadline = ContinuousClock.now + .seconds(Limits.readySeconds)
-        while ContinuousClock.now < deadline, let node = nodes[name] {
-            if let ended = await end(of: name, within: 0.2) { return ended }
-            if await isReady(node.endpoint, within: 0.2) { return nil }
-        }
-        incident("\(name) had neither exited nor become ready \(Int(Limits.readySeconds)) s after its start")
-        return nil
     }
 
     /// Recovers every node that is not running normally.

@@ -17,8 +17,8 @@ struct Node: Sendable {
     private let secret: String
     private(set) var child: ChildProcess?
     private(set) var state = State.down
-    /// Whether its files were damaged and it has not noticed yet.
-    var isSuspect = false
+    /// Whether its files were ever damaged.
+    var wasDamaged = false
 
     init(_ number: Int, in cluster: String, network: Network) {
         self.number = number
@@ -40,9 +40,6 @@ struct Node: Sendable {
     /// The address that its peers dial.
     var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
     var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
-
-    /// Whether its last line gives one of its files, or an entry of its log, as the reason for an exit.
-    var blamesItsData: Bool { logTail.contains(data) || logTail.hasPrefix("dmcheck: the log holds ") }
 
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {

@@ -219,7 +219,7 @@ extension Run {
     private func heal(_ injector: Injector) async {
         let cluster = injector.cluster
         for failure in await injector.undoActions.apply() { await cluster.incident(failure) }
-        await injector.replaceDamagedOrReport { runLog.say($0) }
+        for name in await cluster.names.sorted() { await cluster.checkFindings(of: name) }
         await cluster.recover()
         if let took = await cluster.settled() {
             runLog.say("healed: settled after \(tenths(took)) s")
@@ -233,7 +233,6 @@ extension Run {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0
         while ContinuousClock.now < deadline {
-            await injector.replaceDamagedOrReport { runLog.say($0) }
             empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
             if empty >= 3, crawl.isFinished { return }
             try? await Task.sleep(for: .milliseconds(500))

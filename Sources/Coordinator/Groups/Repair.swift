@@ -1,0 +1,272 @@
+import Checks
+import Coding
+import Consensus
+import HashRing
+
+// How a node finds that one of its replicas differs from the others, and how a damaged replica is replaced.
+//
+// The replica stops, and its node removes it from the registry. The group's leader then adds a replica with a new id, as
+// it does for a new node. Nothing is deleted before the group has committed an entry without the damaged replica.
+
+/// Damage in a file of this node.
+package struct FoundDamage: Hashable, Sendable {
+    package enum Severity: Sendable {
+        /// A background check has found it. The replica works as long as nobody reads the damaged page.
+        case latent
+        /// A query or a copy has failed. The replica can still apply entries.
+        case failedRead
+        /// The replica cannot continue.
+        case unusable
+    }
+
+    /// The shard of the file. The registry stands for `node.db`, on which all replicas of the node depend.
+    package var group: GroupKey
+    /// The generation of the shard's file.
+    package var generation: UInt64
+    package var severity: Severity
+    /// The file and what is wrong with it.
+    package var detail: String
+
+    package init(_ group: GroupKey, generation: UInt64 = 0, _ severity: Severity, detail: String) {
+        self.group = group
+        self.generation = generation
+        self.severity = severity
+        self.detail = detail
+    }
+}
+
+extension NodeState {
+    mutating func handleDamage(_ damage: FoundDamage) {
+        guard let position = position(of: damage.group), let replica = groups[position].raft?.id,
+            damage.group == .registry || damage.generation == groups[position].generation
+        else { return }
+        if groups[position].damagedReplica == nil { noteFinding(damage.detail, at: position) }
+        groups[position].damagedReplica = replica
+        switch damage.severity {
+        case .latent: break
+        case .failedRead where !hasConnectedMajority(besides: replica, at: position):
+            // The group needs this vote, and most calls still work. Another leader may be able to read the page.
+            if let next = successor(at: position) { groups[position].transferLeadership(to: next, in: &agenda) }
+        case .unusable where registry.replicas(of: damage.group).count <= 1:
+            groups[position].loseAwaited(as: .fault, in: &agenda)
+            agenda.raise(.cannotContinue(damage.group))
+        case .failedRead, .unusable: stopReplica(at: position)
+        }
+    }
+
+    mutating func noteFinding(_ detail: String, at position: Int) {
+        groups[position].finding = (detail, now.monotonic)
+        agenda.raise(.damaged(groups[position].key, detail: detail))
+    }
+
+    var findings: [NodeReport.Finding] {
+        groups.compactMap { group in
+            let isReplaced: Bool = group.damagedReplica == nil
+            guard let finding = group.finding, !isReplaced || now.monotonic - finding.time < Limits.findingLifetime
+            else { return nil }
+            return NodeReport.Finding(group: group.key, detail: finding.detail, isReplaced: isReplaced)
+        }
+    }
+
+    private func hasConnectedMajority(besides own: ReplicaID, at position: Int) -> Bool {
+        guard let status = groups[position].raft?.status else { return false }
+        // Only a leader knows of a replica that has stopped although its node is connected.
+        let silent: [ReplicaID] = status.followers.filter { !$0.isActive }.map(\.id) + [own]
+        return status.configuration.hasQuorum { replica in
+            !silent.contains(replica)
+                && registry.node(of: replica, in: groups[position].key).map(peers.isConnected) == true
+        }
+    }
+
+    /// To the other replicas this is like a crash. The log and the file stay on the disk.
+    private mutating func stopReplica(at position: Int) {
+        if let next = successor(at: position), let raft = groups[position].raft {
+            // This spares the group the election timeout.
+            let order = Consensus.Message(from: raft.id, to: next, term: raft.term, body: .campaignNow)
+            peers.post([order], of: groups[position].key, registry: registry)
+        }
+        groups[position].raft = nil
+        groups[position].disk = DiskWatch()
+        updateLeaderState(of: position)
+        groups[position].loseAwaited(in: &agenda)
+    }
+
+    // MARK: Periodic work
+
+    /// Starts the digests, comparisons and replacements that are due. Runs once in each ``Limits/announcementInterval``.
+    mutating func watchIntegrity() {
+        guard requests.ending == .none, registry.members.count > 1 else { return }
+        var needsReports: Bool = false
+        for position in groups.indices {
+            requestDigestIfDue(at: position)
+            if isComparisonDue(at: position) || groups[position].damagedReplica != nil { needsReports = true }
+        }
+        if needsReports { agenda.start(IntegritySurvey()) }
+    }
+
+    private mutating func isComparisonDue(at position: Int) -> Bool {
+        groups[position].digests.isComparisonDue(at: agenda.now.monotonic) && groups[position].raft != nil
+    }
+
+    /// No digest is begun while this node computes another one, which bounds the load.
+    private mutating func requestDigestIfDue(at position: Int) {
+        let due: Duration =
+            groups[position].digests.nextDigest
+            ?? now.monotonic + Limits.firstDigest.delay + Limits.firstDigest.spacing * position
+        groups[position].digests.nextDigest = due
+        guard due <= now.monotonic, case .shard(let shard) = groups[position].key, servesHere(shard),
+            registry.replicas(of: .shard(shard)).count > 1, groups.allSatisfy({ $0.digests.running == nil })
+        else { return }
+        groups[position].digests.nextDigest = now.monotonic + Limits.digestInterval.retry
+        propose(.digest, to: shard)
+    }
+
+    mutating func handleSurvey(_ survey: ReportSurvey) {
+        for position in groups.indices {
+            if isComparisonDue(at: position) { compareDigest(at: position, with: survey) }
+            guard let replica = groups[position].damagedReplica else { continue }
+            switch groups[position].key {
+            case .registry:
+                guard groups.indices.allSatisfy({ maySpareReplica(at: $0, survey) }), !handLeadershipOver() else {
+                    continue
+                }
+                agenda.raise(.cannotContinue(.registry))
+            case .shard(let shard):
+                guard maySpareReplica(at: position, survey) else { continue }
+                if let next = successor(at: position) {
+                    groups[position].transferLeadership(to: next, in: &agenda)
+                } else {
+                    stopReplica(at: position)
+                    agenda.start(ReplicaRemoval(shard: shard, replica: replica))
+                }
+            }
+        }
+    }
+
+    /// Whether the other voters are a majority and have a good copy. Of two damaged replicas that both still run, that of
+    /// the lower node id is replaced first.
+    private func maySpareReplica(at position: Int, _ survey: ReportSurvey) -> Bool {
+        let key: GroupKey = groups[position].key
+        guard let configuration = survey.leadership(of: key)?.configuration else { return false }
+        let running: [Registry.Replica] = registry.replicas(of: key).filter {
+            $0.node != identity.node && configuration.isVoter($0.id)
+                && survey.replica(of: key, on: $0.node)?.id == $0.id
+        }
+        let staying: [ReplicaID] = running.filter {
+            !survey.isDamaged(key, at: $0.node) || $0.node > identity.node || groups[position].raft == nil
+        }.map(\.id)
+        return configuration.hasQuorum(staying.contains) && running.contains { !survey.isDamaged(key, at: $0.node) }
+    }
+
+    private mutating func compareDigest(at position: Int, with survey: ReportSurvey) {
+        let key: GroupKey = groups[position].key
+        let holders: ArraySlice<Registry.Replica> = registry.replicas(of: key)
+        let own: NodeReport.Digest? = survey.replica(of: key, on: identity.node)?.digest
+        let digests: [NodeReport.Digest] = holders.compactMap { survey.replica(of: key, on: $0.node)?.digest }
+            .filter { $0.index == own?.index }
+        let majority: NodeReport.Digest? = digests.first { digest in digests.count { $0 == digest } > holders.count / 2
+        }
+        let isComplete: Bool = majority != nil || digests.count == holders.count
+        groups[position].digests.noteComparison(isComplete: isComplete, at: agenda.now.monotonic)
+        guard isComplete, let own, own != majority else { return }
+        let detail: String = "the digest of shard \(key.number) at entry \(own.index) differs from that of the majority"
+        // Without a majority nobody knows which copy is right, so all of them are kept.
+        guard majority != nil else { return agenda.raise(.digestsDisagree(key)) }
+        handleDamage(FoundDamage(key, generation: groups[position].generation, .unusable, detail: detail))
+    }
+}
+
+/// Collects the reports of all nodes for ``NodeState/handleSurvey(_:)``.
+private struct IntegritySurvey: Duty {
+    var survey = ReportSurvey()
+
+    mutating func begin(in node: inout NodeContext) {
+        survey.begin(in: &node, thenResume)
+        if survey.isFinished { node.end(with: .surveyed(survey)) }
+    }
+
+    mutating func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
+        survey.handleReply(reply)
+        if survey.isFinished { node.end(with: .surveyed(survey)) }
+    }
+}
+
+/// Removes a stopped replica from the registry, once its shard has committed an empty command without it. After a
+/// failure, the next survey starts it again.
+private struct ReplicaRemoval: Duty {
+    enum Step { case committed, removed }
+
+    let shard: ShardID
+    let replica: ReplicaID
+
+    func begin(in node: inout NodeContext) { node.propose(.touch([]), to: shard, then(.committed)) }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        guard step == .committed, reply.loss == nil else { return node.end() }
+        node.propose(.removeReplica(.shard(shard), replica), then(.removed))
+    }
+}
+
+/// Readmits a member whose `node.db` is damaged, and answers with the registry.
+///
+/// The member has forgotten its votes and entries, so it must never act as one of its replicas again. They are all
+/// removed, if every group commits without them. The member then starts like a new node, with a new replica of the registry.
+package struct RejoinCall: CoordinatorCall, Operation {
+    package typealias Answer = [UInt8]
+    enum Step { case refreshed, committed, removed, added }
+
+    /// The fingerprint of the key that the member has proved.
+    let key: [UInt8]
+    private var replicas: [Registry.Replica] = []
+    private var outstanding: Int = 0
+
+    package init(key: [UInt8]) { self.key = key }
+
+    package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[UInt8]> { Plan(self, as: nil) }
+
+    var delivery: DeliveryOutcome { .unknown }
+    /// The member may have asked another node since.
+    var endsIfAbandoned: Bool { true }
+
+    func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        guard let member = node.registry.members.first(where: { $0.key == key && !$0.isLeaving })?.node else {
+            throw .forbidden("this node is not a member")
+        }
+        switch step {
+        case .refreshed:
+            try reply.expect(registry: .current)
+            // A delayed request must not remove the replicas that the member has received since.
+            guard member != node.identity.node, !node.connectedPeers.contains(member) else {
+                throw .conflict("this node still seems to be running")
+            }
+            replicas = node.registry.replicas.filter { $0.node == member }
+            for case .shard(let shard) in replicas.map(\.group) {
+                outstanding += 1
+                node.propose(.touch([]), to: shard, then(.committed))
+            }
+            outstanding += 1
+            node.wakeNow(then(.committed))
+        case .committed:
+            guard reply.loss == nil else { throw .conflict("a shard has no majority without this node") }
+            outstanding -= 1
+            guard outstanding == 0 else { return }
+            for replica in replicas { node.propose(.removeReplica(replica.group, replica.id), then(.removed)) }
+            outstanding = replicas.count + 1
+            node.wakeNow(then(.removed))
+        case .removed:
+            guard reply.loss == nil else { throw reply.failure }
+            outstanding -= 1
+            if outstanding == 0 { node.propose(.addReplica(.registry, member), then(.added)) }
+        case .added:
+            try reply.expect(registry: .done)
+            finish(node.registry.encoded(), in: &node)
+        }
+    }
+}
+
+extension Refusal {
+    /// Whether a shard's store has failed the call.
+    package var isStoreFault: Bool { self == Loss.fault.refusal }
+}

@@ -1,0 +1,130 @@
+import Coding
+import Coordinator
+import Cryptography
+import Foundation
+import HashRing
+import Logging
+import Membership
+import ShardStore
+import Values
+
+/// Brings back a member whose `node.db` is damaged.
+///
+/// The process first replaces itself, so that none of its replicas keeps running. It then asks the other members for a
+/// ``RejoinCall``. Only after their answer does it delete its data. The node keeps its name, id and certificates.
+struct LogRepair {
+    /// The whole request on the peer port. The TLS handshake has proved who sends it.
+    static let request: [UInt8] = Array("dmcheck-rejoin-1".utf8)
+
+    private static let variable: String = "DMCHECK_DAMAGED_LOG"
+    /// What the previous program in this process has found wrong with `node.db`.
+    static let pendingDamage: String? = ProcessInfo.processInfo.environment[variable]
+    /// Peers reject the datagrams of a start that they have seen, and an old copy of a folder has forgotten some starts.
+    private static let skippedStarts: UInt64 = 1000
+    private static let writer = DispatchQueue(label: "peers")
+
+    private struct Answer: Codable {
+        var registry: Data?
+        var refusal: String?
+    }
+
+    let configuration: NodeConfiguration
+    let folder: DataFolder
+    let logger: Logger
+
+    /// Stores the peers in the background. After a failure the node still has the earlier list.
+    static func remember(_ peers: [KnownPeer], in folder: DataFolder) {
+        writer.async { try? PrivateFile.write(peers.encodedRows(), to: folder.peers) }
+    }
+
+    private var peers: [KnownPeer] { (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? [] }
+
+    /// Starts this program again in the same process, if the error is a damaged `node.db` and there are other members.
+    /// Otherwise it returns.
+    func restart(after error: any Error) {
+        guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), !peers.isEmpty else {
+            return
+        }
+        // The listening sockets must not stay open.
+        for descriptor in PrivateFile.names(in: "/dev/fd").compactMap({ Int32($0) }) where descriptor > STDERR_FILENO {
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        }
+        for number in StopSignal.numbers { signal(number, SIG_DFL) }
+        var environment: [String: String] = ProcessInfo.processInfo.environment
+        environment[Self.variable] = "\(file): \(detail)"
+        func list(_ texts: [String]) -> [UnsafeMutablePointer<CChar>?] { texts.map { strdup($0) } + [nil] }
+        execve(
+            Bundle.main.executablePath ?? CommandLine.arguments[0], list(CommandLine.arguments),
+            list(environment.map { "\($0.key)=\($0.value)" }))
+    }
+
+    /// Replaces the folder's log and shards with those of a new member.
+    ///
+    /// - Throws: if no member has agreed within half a minute. The folder is then unchanged.
+    func rejoin(as identity: IdentityFile, after damage: String) async throws {
+        logger.error("the log is damaged: asking the other nodes for new replicas", metadata: ["damage": "\(damage)"])
+        let certificate: NodeCertificate? = try CertificateFolder(path: folder.certificates).load()?.node
+        let members: [KnownPeer] = peers
+        let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
+        var refusal: String = "no member answers"
+        for pause in JoiningFolder.pauses {
+            guard let certificate else { break }
+            for address in addresses + configuration.join.filter({ !addresses.contains($0) }) {
+                let link = JoinConnection(
+                    address: address, authority: nil, certificate: certificate, isLocalOnly: false)
+                guard let reply = try? await link.ask({ _ in Self.request }),
+                    members.contains(where: { $0.key == reply.serverKey }),
+                    let answer = try? JSONDecoder().decode(Answer.self, from: Data(reply.answer))
+                else { continue }
+                if let image = answer.registry { return try replaceData(of: identity, with: Array(image)) }
+                refusal = answer.refusal ?? refusal
+            }
+            try await Task.sleep(for: pause)
+        }
+        throw StartError(
+            "the log is damaged (\(damage)), and the other nodes cannot replace it (\(refusal))",
+            remedy: "start this node again when a majority of them is healthy, or restore a backup")
+    }
+
+    /// `node.db` is deleted first and created last. So the next start repeats a repair that was interrupted.
+    private func replaceData(of identity: IdentityFile, with image: [UInt8]) throws {
+        let registry = try Registry(encoded: image)
+        guard let node = NodeID(identity.node), let replica = registry.replica(of: .registry, on: node) else {
+            throw StartError("the cluster's answer lacks this node", remedy: "start the node again")
+        }
+        for name in PrivateFile.names(in: folder.path) where name.hasPrefix("node.db") {
+            PrivateFile.remove("\(folder.path)/\(name)")
+        }
+        // The start deletes the shard files, because the new log names none of them.
+        let temporary: String = folder.log + ".part"
+        func writeLog() throws {
+            let log = try NodeLog(path: temporary)
+            try log.found(
+                values: Founding.facts(
+                    node: node, cluster: registry.cluster, shards: registry.shardCount,
+                    replicas: registry.replicationFactor, placement: registry.secrets.placement,
+                    tombstone: registry.secrets.tombstone),
+                groups: [LogCodec.created(.registry, replica: replica, generation: 0)])
+            try log.write([LogWrite(group: LogCodec.group(.registry), registryState: .init(applied: 0, bytes: image))])
+            try log.setStarts(String((identity.starts ?? 0) + Self.skippedStarts))
+            try log.checkpoint()
+        }
+        try writeLog()
+        try PageChecksums.moveDatabase(temporary, to: folder.log)
+    }
+
+    /// Answers another member's ``request``.
+    ///
+    /// - Parameter key: the public key that it has proved, as `SubjectPublicKeyInfo`.
+    static func answer(to key: [UInt8]?, by performer: (any CallPerforming)?) async -> [UInt8] {
+        var answer = Answer(refusal: "they have no leader")
+        if let performer, let key = try? key.map({ try PublicKey(der: $0) }) {
+            switch await performer.result(of: RejoinCall(key: key.fingerprint), for: .nobody) {
+            case .success(let image): answer = Answer(registry: Data(image))
+            case .failure(.conflict(let reason)), .failure(.forbidden(let reason)): answer.refusal = reason
+            case .failure: break
+            }
+        }
+        return (try? Array(JSONEncoder().encode(answer))) ?? []
+    }
+}

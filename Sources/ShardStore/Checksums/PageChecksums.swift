@@ -1,0 +1,167 @@
+import CSQLite
+import Files
+
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#elseif canImport(Darwin)
+    import Darwin
+#endif
+
+/// SQLite's default page size, which all releases have used.
+let pageBytes: Int = 4096
+
+/// It is 0 for a page of zeros. So a page that SQLite never writes matches a checksum that was never written.
+func checksum(ofPage page: UnsafeRawBufferPointer) -> UInt64 {
+    let hashOfZeros: UInt64 = 0xAC86_9B6F_32D8_BBDB
+    precondition(page.count == pageBytes, "a checksum covers a whole page")
+    return dmcheck_page_hash(page.baseAddress) ^ hashOfZeros
+}
+
+/// The file `NAME-sums`: a ``CommitMark``, and then eight bytes for each page of the database `NAME`.
+///
+/// A checksum inside its page would accept an outdated or misplaced page. A separate file also leaves the database in
+/// the format that earlier releases read. Pages and checksums change only in a checkpoint. If a crash interrupts it,
+/// SQLite takes those pages from the write-ahead file until the next checkpoint writes them again.
+package struct PageChecksums: Sendable {
+    static let suffix: String = "-sums"
+    /// The positions of the mark's fields and of the first checksum, in words of eight bytes.
+    private static let words: (salt: Int, frames: Int, isCheckpointed: Int, firstPage: Int) = (0, 1, 2, 3)
+
+    private let database: String
+    private let file: StoreFile
+
+    init(of database: String) throws(StoreError) {
+        self.database = database
+        file = try .updating(database + Self.suffix)
+    }
+
+    var pageCount: Int { file.size / 8 - Self.words.firstPage }
+
+    /// - Parameter page: counts from 0.
+    func verify(_ bytes: UnsafeRawBufferPointer, page: Int) throws(StoreError) {
+        guard bytes.count == pageBytes, try checksum(ofPage: bytes) == word(at: Self.words.firstPage + page) else {
+            throw .corrupt(file: database, detail: "page \(page + 1) does not match its checksum")
+        }
+    }
+
+    func record(_ bytes: UnsafeRawBufferPointer, page: Int) throws(StoreError) {
+        try write(checksum(ofPage: bytes), at: Self.words.firstPage + page)
+    }
+
+    /// The mark is not synced. After a power loss it may name an earlier commit, but never one that was not durable.
+    func record(_ commit: CommitMark) throws(StoreError) {
+        try write((commit.salt, commit.frames, UInt64(0)), at: Self.words.salt)
+    }
+
+    func truncate(toPages count: Int) throws(StoreError) { try file.truncate(to: (Self.words.firstPage + count) * 8) }
+
+    func finishCheckpoint() throws(StoreError) {
+        try write(UInt64.max, at: Self.words.isCheckpointed)
+        try file.sync()
+    }
+
+    /// Words after the end of the file are 0.
+    private func word(at position: Int) throws(StoreError) -> UInt64 {
+        var word: UInt64 = 0
+        guard pread(file.number, &word, 8, off_t(position * 8)) >= 0 else { throw Disk.failure(file.path) }
+        return word
+    }
+
+    private func write(_ value: some BitwiseCopyable, at position: Int) throws(StoreError) {
+        let isWritten: Bool = withUnsafeBytes(of: value) {
+            pwrite(file.number, $0.baseAddress, $0.count, off_t(position * 8)) == $0.count
+        }
+        guard isWritten else { throw Disk.failure(file.path) }
+    }
+
+    // MARK: Before a database is opened
+
+    /// Computes the checksums of a database that has none. Checks that its write-ahead file has the last synced commit.
+    static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents) throws(StoreError) {
+        guard Disk.exists(database + suffix), Disk.size(of: database) > 0 else { return try create(for: database) }
+        let stored = try PageChecksums(of: database)
+        let isSameFile: Bool = try writeAhead.lastCommit?.salt == stored.word(at: words.salt)
+        let frames: UInt64 = isSameFile ? writeAhead.lastCommit?.frames ?? 0 : 0
+        guard try frames < stored.word(at: words.frames) else { return }
+        guard try stored.word(at: words.isCheckpointed) != 0 else {
+            throw .corrupt(file: database + "-wal", detail: "it has lost transactions that were on the disk")
+        }
+        // The database has all of the frames. Recovering only the first of them would bring old pages back.
+        if isSameFile { try Disk.delete(database + "-wal") }
+    }
+
+    /// O(size of the database).
+    private static func create(for database: String) throws(StoreError) {
+        let output: StoreFile = try .creating(database + suffix + ".part", shownAs: database)
+        try output.write([UInt8](repeating: 0, count: words.firstPage * 8))
+        if Disk.exists(database) {
+            let hasTrailer: Bool = try SnapshotFile.readChecksums(of: database) { checksums throws(StoreError) in
+                try output.write(checksums.withUnsafeBytes { Array($0) })
+            }
+            if hasTrailer {
+                let input: StoreFile = try .updating(database)
+                try input.truncate(to: input.size / pageBytes * pageBytes)
+            }
+        }
+        try output.sync()
+        try Disk.move(database + suffix + ".part", to: database + suffix)
+    }
+
+    /// Deletes all checksum files in a folder. Each is computed again when its database is opened.
+    static func discardAll(in folder: String) throws(StoreError) {
+        let names: [String] = try Disk.names(in: folder).filter { $0.hasSuffix(suffix) }
+        for name in names { try Disk.delete("\(folder)/\(name)") }
+        if !names.isEmpty { try Disk.sync(folder) }
+    }
+
+    /// Durably renames a closed database and its checksums.
+    package static func moveDatabase(_ path: String, to target: String) throws(StoreError) {
+        try Disk.move(path + suffix, to: target + suffix)
+        try Disk.move(path, to: target)
+    }
+}
+
+/// Verifies the pages of a database in turn, to find damage in data that nobody reads.
+///
+/// Use it on the thread that runs the checkpoints, and keep it while the database is open (see ``StoreFile``).
+struct Scrubber {
+    let file: StoreFile
+    /// What the write-ahead file held at the start. A crash may have left those pages half written in the database.
+    private var recovered: WriteAheadFile.Contents
+    private var nextPage: Int = 0
+
+    init(_ database: String, recovered: WriteAheadFile.Contents) throws(StoreError) {
+        file = try .reading(database)
+        self.recovered = recovered
+    }
+
+    mutating func noteCheckpoint() { recovered = WriteAheadFile.Contents() }
+
+    /// Verifies the next `minimum` pages, or more if that is needed to cover the file in ``Limits/scrubSteps`` calls.
+    mutating func step(minimum: Int) throws(StoreError) {
+        let checksums = try PageChecksums(of: file.path)
+        let count: Int = recovered.pageCount ?? max(checksums.pageCount, file.size / pageBytes)
+        for _ in 0..<min(count, max(minimum, count / Limits.scrubSteps + 1)) {
+            let page: Int = nextPage % count
+            nextPage = page + 1
+            guard !recovered.pages.contains(page) else { continue }
+            var bytes: [UInt8] = try file.read(pageBytes, at: page * pageBytes)
+            bytes += repeatElement(0, count: pageBytes - bytes.count)
+            try bytes.forEachPage { bytes, _ throws(StoreError) in try checksums.verify(bytes, page: page) }
+        }
+    }
+}
+
+extension [UInt8] {
+    /// Calls `body` with each page and its position in the array. The last page may be incomplete.
+    func forEachPage(_ body: (UnsafeRawBufferPointer, Int) throws(StoreError) -> Void) throws(StoreError) {
+        try withUnsafeBufferPointer { all throws(StoreError) in
+            for start in stride(from: 0, to: count, by: pageBytes) {
+                let page = UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(all)[start...].prefix(pageBytes))
+                try body(page, start / pageBytes)
+            }
+        }
+    }
+}
