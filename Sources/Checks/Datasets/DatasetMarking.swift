@@ -116,13 +116,9 @@ struct DatasetMarking: ShardPart {
             // With figures, the end of the entry counts it.
             standing = try context.hasJobs ? .countedElsewhere : needs.ownCount(of: user, in: part, firstRow: row).0
         }
-        try tables.save(
-            DatasetAccount(uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing))
-        part.progress.count(standing, 1)
-        if user.marks.contains(.aliases) { identities.noteChange(of: user.uid) }
-        guard context.hasJobs || user.marks.contains(.aliases) else { return }
-        datasets.save(part)
-        datasets.noteChange(ofUser: user.uid)
+        let account = DatasetAccount(
+            uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing)
+        try datasets.add(account, of: user, to: &part)
     }
 
     /// The ``DatasetRow/addedAt`` of a new row. An account keeps the time that it had in the replaced version of the dataset.
@@ -148,10 +144,7 @@ struct DatasetMarking: ShardPart {
 
     /// Takes a check of a user with unbound rows. If it has lost their name, they go to a new user, which is looked up by name.
     func settleRows(of user: UserRow, hasName: Bool) throws {
-        let rows: [(dataset: DatasetID, number: Int)] = try tables.unboundRows(of: user)
-        try users.mark(user.uid, .unboundRows, false)
-        for (id, number) in rows { try tables.bindRow(number, of: id, .bound) }
-        datasets.noteChange(ofUser: user.uid)
+        let rows: [(dataset: DatasetID, number: Int)] = try datasets.bindRows(of: user)
         guard !hasName, !rows.isEmpty, var user = try users.find(uid: user.uid), let name = user.ownName else { return }
         if user.name == name { try keys.free(&user) }
         _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
@@ -178,10 +171,7 @@ struct DatasetMarking: ShardPart {
             datasets.save(part)
             if uid != user.uid { datasets.noteLeaving(user.uid, part) }
         }
-        for (id, _) in rows where try datasets.hasPrivateData && !tables.contains(user.uid, in: id) {
-            try datasets.reach.erase(user.uid, in: id)
-        }
-        if context.hasJobs { identities.noteChange(of: user.uid) }
+        try datasets.finishMovingRows(of: user.uid, in: rows.map(\.dataset))
     }
 
     /// Gives the rows that have only the name of a user, which has lost it, to a new user with that name.

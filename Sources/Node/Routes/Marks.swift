@@ -16,7 +16,7 @@ extension Endpoints {
     }
 
     private func count(_ operation: CountTasks, _ call: Call) async throws -> Counts {
-        let services: MeantServices = meantServices(operation.service)
+        let services: TargetServices = targetServices(operation.service)
         var answer: Counts = Counts(try await counts(of: services, for: call), now: environment.now())
         guard answer.pending + answer.bucketed > 0, let registry = environment.registry(),
             answer.leased == 0 || services.all.count > 1
@@ -141,10 +141,10 @@ extension Endpoints {
         let registry = environment.registry()
         var parts: [(service: ServiceName, users: [ScreenName]?)] = []
         for question in questions {
-            let meant = MeantServices(named: service, else: question, in: registry, takingWork: true)
-            if question != .dm, let registry { try require(meant, for: question, of: users, in: registry) }
-            for service in meant.all {
-                let own = users?.filter { meant.service(on: $0.platform) == service }
+            let targets = TargetServices(named: service, else: question, in: registry, takingWork: true)
+            if question != .dm, let registry { try require(targets, for: question, of: users, in: registry) }
+            for service in targets.all {
+                let own = users?.filter { targets.service(on: $0.platform) == service }
                 // A call without users still goes to one service, which checks the caller.
                 if own != [] || (users == [] && parts.isEmpty) { parts.append((service, own)) }
             }
@@ -153,10 +153,12 @@ extension Endpoints {
     }
 
     /// Refuses a question that would silently go unasked on a platform. For all users, a revoked service is passed over.
-    private func require(_ meant: MeantServices, for question: Question, of users: [ScreenName]?, in registry: Registry)
+    private func require(
+        _ targets: TargetServices, for question: Question, of users: [ScreenName]?, in registry: Registry
+    )
         throws(MalformedCall)
     {
-        for platform in Platform.allCases where !meant.covers(platform) {
+        for platform in Platform.allCases where !targets.covers(platform) {
             let name = question.service(on: platform)
             let isRevoked = registry.service(name)?.state == .revoked
             guard users?.contains(where: { $0.platform == platform }) ?? !isRevoked else { continue }

@@ -110,7 +110,7 @@ private struct LocalAPI: PageSource {
         }
         return WorkTotals(
             stats: Stats(report), services: services,
-            servicesOfDM: endpoints.meantServices(nil).all, rowsPerUser: report.perUser(report.store.rows))
+            servicesOfDM: endpoints.targetServices(nil).all, rowsPerUser: report.perUser(report.store.rows))
     }
 
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>] {

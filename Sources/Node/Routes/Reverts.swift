@@ -62,7 +62,7 @@ extension Endpoints {
 
     private func origin(_ operation: ShowOrigin, _ call: Call) async throws -> API.VerdictOrigin {
         let name: ScreenName = try await call.run(AccountCall(name: operation.screenName)).key
-        let service = meantServices(operation.service).service(on: name.platform)
+        let service = targetServices(operation.service).service(on: name.platform)
         let origin: Checks.VerdictOrigin = try await call.run(
             QueryCall.origin(of: name, in: service, asOf: operation.asOf))
         var sources: [API.VerdictOrigin.Source] = []

@@ -38,7 +38,7 @@ extension Endpoints {
             throw MalformedCall.tooManyUsers
         }
         let registry = try await call.run(RegistryReadCall())
-        let services = MeantServices(named: operation.service, in: registry, takingWork: true).all
+        let services = TargetServices(named: operation.service, in: registry, takingWork: true).all
             .compactMap(registry.service)
         guard let schema = services.first?.schema else { throw Refusal(.unknownService) }
         var known = KnownImport(schema: schema, platforms: services.map(\.platform))

@@ -4,7 +4,7 @@ import Coordinator
 /// Lists users, each with its state in the service of its own platform. A shard lists for one service at a time.
 struct UserListing {
     let call: Call
-    let services: MeantServices
+    let services: TargetServices
     /// Its service is replaced by each of ``services``.
     let filter: UserFilter
 

@@ -8,7 +8,7 @@ extension Endpoints {
     var users: [Route] {
         [
             Route(ListUsers.self) { operation, call in
-                let services = meantServices(operation.service)
+                let services = targetServices(operation.service)
                 let filter = UserFilter(
                     service: services.all[0],
                     state: operation.state,

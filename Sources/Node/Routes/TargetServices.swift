@@ -1,9 +1,9 @@
 import Checks
 import Coordinator
 
-/// The services that a call means: the one that it names, or else those that answer a question, one for each platform.
-struct MeantServices: Sendable {
-    /// Never empty. The first also gets the users of a platform without a service, and calls them unsuitable.
+/// The services that a call applies to: the one that it names, or else those that answer a question, one for each platform.
+struct TargetServices: Sendable {
+    /// Never empty. The first also gets the users of a platform without a service, and reports them as `unsuitable`.
     let all: [ServiceName]
     private let byPlatform: [Platform: ServiceName]
 
@@ -20,16 +20,18 @@ struct MeantServices: Sendable {
 
     func service(on platform: Platform) -> ServiceName { byPlatform[platform] ?? all[0] }
 
-    /// Whether a built-in service answers the question there.
+    /// Whether a built-in service answers the question on this platform.
     func covers(_ platform: Platform) -> Bool { byPlatform[platform] != nil }
 }
 
 extension Endpoints {
     /// The named service, or else the question `dm` on each platform.
-    func meantServices(_ name: ServiceName?) -> MeantServices { MeantServices(named: name, in: environment.registry()) }
+    func targetServices(_ name: ServiceName?) -> TargetServices {
+        TargetServices(named: name, in: environment.registry())
+    }
 
     /// The sum of the services' counts.
-    func counts(of services: MeantServices, for call: Call) async throws -> ShardCounts {
+    func counts(of services: TargetServices, for call: Call) async throws -> ShardCounts {
         var sum = ShardCounts()
         for var counts in try await call.run(all: services.all.map(CountsCall.init)) {
             // These are figures of the whole cluster, which the counts of every service repeat.
