@@ -54,6 +54,17 @@ package struct DatasetRows: Sendable {
         }
     }
 
+    /// Finds the columns of counts from the first rows, because reading all rows twice would double an export's time.
+    private func countColumns() async throws -> CountColumns {
+        let sampleRows: Int = 10_000
+        var counts = CountColumns(headings: record.headings, excluding: [record.accountColumn])
+        var sample: DatasetRows = self
+        while !counts.isEmpty, sample.position ?? 0 < sampleRows, let rows = try await sample.next() {
+            for (_, row) in rows where row.answer != nil { counts.examine(row.ownCells) }
+        }
+        return counts
+    }
+
     /// Writes the remaining rows as an answer table.
     consuming func writeTable(
         _ format: TableFormat, keeping filter: RowFilter, to write: ([UInt8]) async throws -> Void
@@ -62,9 +73,11 @@ package struct DatasetRows: Sendable {
     {
         let table = AnswerTable(of: record)
         let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
+        let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
         while let rows = try await next() {
             let kept: [AnswerRow] = rows.map(\.row).filter(filter.keeps)
-            let bytes: [UInt8] = try writer.add(kept.map(table.cells), looks: kept.map(\.look))
+            let cells: [[Cell]] = kept.map(table.cells).map { counts?.withNumbers($0) ?? $0 }
+            let bytes: [UInt8] = try writer.add(cells, looks: kept.map(\.look))
             if !bytes.isEmpty { try await write(bytes) }
         }
         try await writer.finish(write)
