@@ -230,6 +230,15 @@ extension Call {
         Self(ExportDataset(only: only)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
     }
 
+    /// Counts, as `matching`, the rows that an export leaves out only because they are doubtful.
+    package static func doubtfulRows(_ name: String, only: String, changedSince: String?) -> Self
+    where Answer == DatasetView {
+        Self(ViewDataset(only: only, flags: AnswerFlag.doubtful.rawValue, limit: 0), waitSeconds: secondsForAllRows) {
+            $0.$name = name
+            $0.$changedSince = changedSince
+        }
+    }
+
     package static func datasetGraph(_ name: String, format: String, asOf: String?, within: Bool = false) -> Self
     where Answer == Done {
         Self(ExportDatasetGraph(within: within)) { ($0.$name, $0.$format, $0.$asOf) = (name, format, asOf) }

@@ -171,6 +171,14 @@ package struct TableRow: Hashable, Sendable {
         self.user = user
         self.earlier = earlier
     }
+
+    /// Takes the account away from a row whose cell only looks like one.
+    mutating func invalidate(_ cell: String) {
+        invalid = InvalidRow(line: line, value: cell, reason: .invalidScreenName)
+        user = nil
+        earlier = nil
+        isDoubtful = false
+    }
 }
 
 /// A rejected row, as an import lists it.
@@ -239,8 +247,8 @@ struct Record {
 
     subscript(column: Int) -> String { column < cells.count ? cells[column].text : "" }
 
-    /// The text that names the cell's account. A link counts if the cell shows only a label, such as `profile`.
-    /// Otherwise the text does, because a link stays when its cell is edited.
+    /// The link if the cell's text could be a label, such as `profile`, and otherwise the text. This is evidence for
+    /// choosing a column. Within the chosen column, ``ColumnForm`` decides.
     func account(at column: Int) -> String {
         let text = self[column]
         guard !links.isEmpty, let link = links[column] else { return text }

@@ -2,7 +2,9 @@ import Values
 
 /// Why a file cannot be read or written. The description is one line with the cause and the remedy.
 package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
-    package var description: String
+    var cause: String
+    var remedy: Remedy?
+    package var description: String { remedy.map { "\(cause). \($0.text)" } ?? cause }
     /// The parameter or field that an HTTP answer names.
     package var field: String
     /// Whether the file is past one of the ``TableLimits``.
@@ -10,8 +12,9 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether the fault is this machine's, such as a full disk, and not the file's.
     package var isLocal: Bool = false
 
-    package init(_ description: String, field: String = "screenName", isTooLarge: Bool = false) {
-        self.description = description
+    package init(_ cause: String, field: String = "screenName", isTooLarge: Bool = false, remedy: Remedy? = nil) {
+        self.cause = cause
+        self.remedy = remedy
         self.field = field
         self.isTooLarge = isTooLarge
     }
@@ -22,7 +25,8 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package static func noAccount(in layout: TableLayout) -> TableError {
         let column: String = quoted(layout.headings.dropFirst(layout.accountColumn).first ?? "")
         return TableError(
-            "no row has a valid account in the column \(column); correct it, or choose another with --column")
+            "no row has a valid account in the column \(column); correct it, or choose another with --column",
+            remedy: layout.notes.remedy)
     }
 
     static func tooLarge(_ description: String) -> TableError { TableError(description, isTooLarge: true) }

@@ -18,7 +18,7 @@ package struct TableLayout: Sendable {
 
 /// What the owner of a file needs to know to see whether it was read rightly.
 package struct ReadingNotes: Sendable {
-    private static let shownInvalid: Int = 10
+    private static let shownCells: Int = 10
 
     package var sheet: String?
     /// The other sheets that have rows.
@@ -33,10 +33,22 @@ package struct ReadingNotes: Sendable {
     package private(set) var emptyCells: Int = 0, invalidCells: Int = 0
     package private(set) var firstInvalid: [InvalidRow] = []
 
+    package private(set) var doubtfulCells: Int = 0
+    package private(set) var firstDoubtful: [(line: Int, value: String)] = []
+    /// Other sentences about how the file was read.
+    package var hints: [String] = []
+    /// What to tell the user if no row has an account.
+    var remedy: Remedy?
+
+    mutating func countDoubtful(_ cell: String, line: Int) {
+        doubtfulCells += 1
+        if firstDoubtful.count < Self.shownCells { firstDoubtful.append((line, InvalidRow.shown(cell))) }
+    }
+
     mutating func count(_ row: InvalidRow, isEmpty: Bool) {
         guard !isEmpty else { return emptyCells += 1 }
         invalidCells += 1
-        if firstInvalid.count < Self.shownInvalid { firstInvalid.append(row) }
+        if firstInvalid.count < Self.shownCells { firstInvalid.append(row) }
     }
 }
 
@@ -61,7 +73,7 @@ package struct FileShape: Sendable {
     /// The columns of an earlier answer table.
     var added: [AnswerColumn: Int] = [:]
     package var answerPrefix = AnswerPrefix()
-    /// The keys of JSON objects, by column.
+    /// The headings of all columns, or the keys of JSON objects.
     var keys: [String] = []
     /// Whether a text has a title, a byte order mark or another encoding than UTF-8.
     var hasExtras: Bool = false

@@ -17,11 +17,13 @@ extension ScreenName {
 
 /// The forms in which people write the name of an account.
 package enum WrittenName {
-    /// Removes blanks, invisible characters and a spreadsheet's marks for text (`="123"`, `'123`) around a value.
+    /// Removes blanks, invisible characters and a spreadsheet's marks for text (`="123"`, `'123`) around a value. Of a
+    /// Markdown link, it keeps the address.
     ///
     /// - Returns: `nil` if non-ASCII text remains. No name or id contains it, and comparing it can be slow.
     package static func trimmed(_ text: String) -> Substring? {
-        var plain = text.withoutBlanks
+        var plain: Substring = text.withoutBlanks
+        if let link = markdownLink(plain) { plain = link.address }
         // The wide form of `@`, as East Asian keyboards have it.
         if plain.unicodeScalars.first == "\u{FF20}" { plain = "@" + Substring(plain.unicodeScalars.dropFirst()) }
         guard plain.utf8.allSatisfy({ $0 < 0x80 }) else {
@@ -34,6 +36,27 @@ package enum WrittenName {
             plain = plain.dropFirst(2).dropLast().withoutBlanks
         }
         return plain.hasPrefix("'") ? plain.dropFirst().withoutBlanks : plain
+    }
+
+    /// The parts of `[label](address)`, which may be an item of a list, or of `<address>`.
+    package static func markdownLink(_ text: Substring) -> (label: Substring, address: Substring)? {
+        let bytes: Substring.UTF8View = text.utf8
+        if bytes.last == UInt8(ascii: ">"), bytes.starts(with: "<http".utf8) {
+            return ("", Substring(bytes.dropFirst().dropLast()))
+        }
+        guard bytes.last == UInt8(ascii: ")") else { return nil }
+        let link: Substring.UTF8View = bytes.drop(while: "-* ".utf8.contains).dropLast()
+        guard link.first == UInt8(ascii: "["), let middle = link.firstRange(of: "](".utf8) else { return nil }
+        let address: Substring.UTF8View = link[middle.upperBound...]
+        guard address.contains(UInt8(ascii: "/")), !address.contains(UInt8(ascii: ")")) else { return nil }
+        return (
+            Substring(link[..<middle.lowerBound].dropFirst()), Substring(address.prefix { $0 != UInt8(ascii: " ") })
+        )
+    }
+
+    /// Whether an address leads to any page of a platform, which need not be a profile.
+    package static func isOnPlatform(_ address: String) -> Bool {
+        page(address[...]).map { XPlatform.hosts.contains($0.host) || BlueskyPlatform.hosts.contains($0.host) } ?? false
     }
 
     fileprivate static func cleanedName(_ text: String) -> ScreenName? {

@@ -37,6 +37,7 @@ package struct AnswerRow: Sendable {
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
         self.init(
             ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
+        if stored.isDoubtful == true { answer?.flags.insert(.doubtful) }
         users = row.users
         look = stored.look?.limited(to: columns)
         events = row.facts.events

@@ -61,12 +61,14 @@ package struct DatasetUpload: Sendable {
         let replaced: DatasetID?
         let layout: TableLayout
         do {
-            layout = try await storeRows(of: file, in: id, for: owners, withLooks: hasJobs, with: access)
+            layout = try await storeRows(of: file, in: id, for: owners, version: stateVersion, with: access)
             var record = DatasetRecord(id: id, name: name)
             record.title = title ?? name.text
             record.about = about ?? ""
             record.questions = terms?.questions ?? settings.questions
-            (record.headings, record.accountColumn, record.terms) = (layout.headings, layout.accountColumn, terms)
+            record.headings = layout.headings
+            record.accountColumn = layout.accountColumn
+            record.terms = terms
             try await access.runInAllShards { _ in
                 terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
             }
@@ -82,9 +84,9 @@ package struct DatasetUpload: Sendable {
         return (replaced != nil, layout.notes)
     }
 
-    /// - Parameter withLooks: every node can read how a workbook has shown a row.
+    /// - Parameter version: the state version in force, which decides what all nodes can read of a row.
     private func storeRows<Chunks: AsyncSequence>(
-        of file: Chunks, in id: DatasetID, for owners: RowOwners?, withLooks: Bool, with access: DatasetAccess
+        of file: Chunks, in id: DatasetID, for owners: RowOwners?, version: UInt32, with access: DatasetAccess
     ) async throws -> TableLayout where Chunks.Element == [UInt8] {
         let options = ReadingOptions(
             purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
@@ -93,8 +95,12 @@ package struct DatasetUpload: Sendable {
         let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
             var numbered: [DatasetRow] = zip(count..., rows).compactMap { number, row in
                 guard !isAnswered(number, row) else { return nil }
-                let cells = StoredCells(cells: row.cells, earlier: row.earlier, look: withLooks ? row.look : nil)
-                return DatasetRow(number: number, user: row.user, cells: cells.bytes)
+                var cells = StoredCells(
+                    cells: row.cells, earlier: row.earlier, look: version >= StateVersion.jobs ? row.look : nil)
+                // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
+                let keepsAccount: Bool = !row.isDoubtful || version >= StateVersion.reach
+                if row.isDoubtful, keepsAccount { cells.markDoubtful() }
+                return DatasetRow(number: number, user: keepsAccount ? row.user : nil, cells: cells.bytes)
             }
             count += rows.count
             hasAccount = hasAccount || rows.contains { $0.user != nil }
@@ -110,9 +116,24 @@ package struct DatasetUpload: Sendable {
 extension FileReading {
     package init(_ notes: ReadingNotes) {
         self.init()
-        (sheet, otherSheets, encoding) = (notes.sheet, notes.otherSheets, notes.encoding)
-        (idColumn, remarks) = (notes.idColumn, notes.remarks)
-        (emptyCells, invalidCells) = (notes.emptyCells, notes.invalidCells)
-        firstInvalid = notes.firstInvalid.map { row in .with { ($0.line, $0.value) = (row.line, row.value) } }
+        sheet = notes.sheet
+        otherSheets = notes.otherSheets
+        encoding = notes.encoding
+        idColumn = notes.idColumn
+        remarks = notes.remarks
+        hints = notes.hints.isEmpty ? nil : notes.hints
+        emptyCells = notes.emptyCells
+        invalidCells = notes.invalidCells
+        firstInvalid = notes.firstInvalid.map { Self.cell($0.value, line: $0.line) }
+        guard notes.doubtfulCells > 0 else { return }
+        doubtfulCells = notes.doubtfulCells
+        firstDoubtful = notes.firstDoubtful.map { Self.cell($0.value, line: $0.line) }
+    }
+
+    private static func cell(_ value: String, line: Int) -> InvalidCell {
+        .with {
+            $0.line = line
+            $0.value = value
+        }
     }
 }

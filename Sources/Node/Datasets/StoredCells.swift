@@ -8,9 +8,19 @@ struct StoredCells: Hashable, PackedRecord {
     var earlier: EarlierAnswer?
     /// From state version 8 on.
     var look: RowLook?
+    /// From state version 9 on. It is `true` or absent.
+    var isDoubtful: Bool?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look))
+        try Self(
+            cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look),
+            isDoubtful: coder.trailing(\.isDoubtful))
+    }
+
+    mutating func markDoubtful() {
+        // A trailing field can only be written after all the fields before it.
+        look = look ?? RowLook()
+        isDoubtful = true
     }
 
     var bytes: [UInt8] { encoded() }

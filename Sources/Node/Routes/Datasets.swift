@@ -94,7 +94,8 @@ extension Endpoints {
         var upload = DatasetUpload(name: name, questions: questions)
         (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
         upload.choices = ReadingChoices(
-            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet, encoding: operation.encoding
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
+            encoding: operation.encoding, headerRow: operation.headerRow
         )
         upload.lane = operation.priority ?? .normal
         (upload.settings.maxConnections, upload.settings.maxAgeSeconds) = (
@@ -125,7 +126,8 @@ extension Endpoints {
     private func preview(_ operation: PreviewDataset, _ call: Call) async throws -> DatasetPreview {
         guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
         let choices = ReadingChoices(
-            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet, encoding: operation.encoding
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
+            encoding: operation.encoding, headerRow: operation.headerRow
         )
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
@@ -137,7 +139,11 @@ extension Endpoints {
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
-                    .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.user?.screenName.folded) }
+                    .with {
+                        $0.cells = row.cells.map(\.text)
+                        $0.account = row.user?.screenName.folded
+                        $0.doubtful = row.isDoubtful ? true : nil
+                    }
                 }
             }
             preview.reading = FileReading(whole.notes)

@@ -13,6 +13,7 @@ extension Endpoints {
         let parameters = [
             ("service", operation.$service), ("priority", operation.$priority), ("ask", operation.ask),
             ("column", operation.column), ("sheet", operation.sheet), ("idColumn", operation.idColumn),
+            ("headerRow", operation.headerRow),
         ]
         if let name = parameters.first(where: { $0.1 != nil })?.0 {
             throw MalformedCall(
@@ -32,7 +33,9 @@ extension Endpoints {
 
     /// Reads a file in batches: while one is stored the next is read, and no more than that is read ahead.
     private func addStream(_ stream: RowStream, _ operation: AddUsers, _ call: Call) async throws -> ImportOutcome {
-        let choices = ReadingChoices(column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet)
+        let choices = ReadingChoices(
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
+            headerRow: operation.headerRow)
         var options = ReadingOptions(purpose: .users, choices: choices, scratchFolder: environment.scratchFolder)
         options.isNDJSON = stream.isNDJSON
         let mark = ImportMark(service: operation.service, ask: operation.ask, lane: operation.priority)
@@ -58,7 +61,7 @@ extension Endpoints {
             }
             try await settle()
             tally.add(batch, try await store(batch, operation, call, mark))
-            tally.accountColumn = layout.headings[layout.accountColumn]
+            tally.describe(layout)
             return tally
         } catch {
             // The count in the answer includes the batch that was under way.
@@ -111,6 +114,12 @@ extension Endpoints {
 }
 
 extension ImportOutcome {
+    /// Adds how the file was read.
+    package mutating func describe(_ layout: TableLayout) {
+        accountColumn = layout.headings[layout.accountColumn]
+        if layout.notes.doubtfulCells > 0 || !layout.notes.hints.isEmpty { reading = FileReading(layout.notes) }
+    }
+
     /// Adds one stored batch to the totals.
     mutating func add(_ batch: ImportBatch, _ stored: UserTally) {
         added += stored.added

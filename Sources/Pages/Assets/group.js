@@ -41,6 +41,9 @@ function refusalOfX(path) {
       `dmcheck check ${link} --checker-token-file x.token --limit 500 -o members.csv`
     );
   }
+  if (["verified_followers", "followers_you_follow"].includes(path[1])) {
+    return `Only all followers can be read. ${refusalOfX([path[0], "followers"]) ?? ""}`;
+  }
   const isGroup = path[0] === "search" || (path.length > 2 && ["likes", "retweets", "reposts", "quotes"].includes(path.at(-1) ?? ""));
   return isGroup ? `Likes, reposts and searches cannot be read. ${workingKinds}` : undefined;
 }

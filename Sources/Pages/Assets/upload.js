@@ -9,9 +9,10 @@ import { counted } from "./words.js";
 
 /**
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
- *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[] }} Reading
+ *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[],
+ *   doubtfulCells?: number, firstDoubtful?: { line: number, value: string }[], hints?: string[] }} Reading
  * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading,
- *   rows: { cells: string[], account?: string }[] }} Preview
+ *   rows: { cells: string[], account?: string, doubtful?: boolean }[] }} Preview
  */
 
 // The node chooses the column by the first megabyte.
@@ -44,8 +45,10 @@ async function freeName(title) {
 }
 
 /** What its owner should know about how a file is read. @param {Reading} reading @returns {string[]} */
-function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCells, firstInvalid }) {
-  const cells = firstInvalid.map(({ line, value }) => `“${value}” in row ${line}`).join(", ");
+function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCells, firstInvalid, doubtfulCells, firstDoubtful, hints }) {
+  const [cells, doubts] = [firstInvalid, firstDoubtful ?? []].map(list =>
+    list.map(({ line, value }) => `“${value}” in row ${line}`).join(", "),
+  );
   return [
     otherSheets.length > 0 ? `Only the sheet “${sheet}” is read. These have rows too: ${otherSheets.join(", ")}.` : "",
     encoding && encoding !== "UTF-8" ? `The text is read as ${encoding}.` : "",
@@ -53,6 +56,8 @@ function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCe
     ...remarks.filter(remark => !remark.startsWith("if ")).map(remark => `Ids: ${remark.replace(/; --id-column.*/, "")}.`),
     emptyCells > 0 ? `Rows with an empty cell: ${emptyCells}.` : "",
     invalidCells > 0 ? `Cells that name no account: ${invalidCells}, such as ${cells}.` : "",
+    doubtfulCells ? `Doubtful cells, which may name a stranger: ${doubtfulCells}, such as ${doubts}.` : "",
+    ...(hints ?? []).map(hint => `Note: ${hint}.`),
   ].filter(Boolean);
 }
 
@@ -74,7 +79,8 @@ class UploadForm {
   /** @param {string} column @returns {URLSearchParams} */
   #options(column) {
     const sheet = this.#sheet.value || input("sheet-name").value.trim();
-    const choices = { column, sheet, idColumn: this.#ids.value, encoding: input("encoding").value.trim() };
+    const headerRow = input("header-row").value.trim();
+    const choices = { column, sheet, headerRow, idColumn: this.#ids.value, encoding: input("encoding").value.trim() };
     return new URLSearchParams(Object.entries(choices).filter(([, value]) => value));
   }
 
@@ -89,8 +95,8 @@ class UploadForm {
   forget() {
     this.#source = undefined;
     this.#sheet.replaceChildren();
-    for (const id of ["sheet-name", "encoding"]) input(id).value = "";
-    for (const id of ["preview", "sheets", "sheet-names", "encodings"]) part(id).hidden = true;
+    for (const id of ["sheet-name", "header-row", "encoding"]) input(id).value = "";
+    for (const id of ["preview", "sheets", "sheet-names", "header-rows", "encodings"]) part(id).hidden = true;
     input("agreed").checked = false;
     this.#say("");
     return this.#beginReading();
@@ -101,6 +107,7 @@ class UploadForm {
     const file = input("file").files?.[0];
     this.forget();
     find("pasted", HTMLTextAreaElement).value = "";
+    part("header-rows").hidden = !file;
     if (file) await this.#take({ file, title: file.name.replace(/\.\w+(\.gz)?$/, ""), remarks: [] });
   }
 
@@ -189,7 +196,7 @@ class UploadForm {
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
     this.#column.value = isChosen ? String(column) : "";
-    const cells = rows.map(row => [...(isChosen ? [row.account ?? "no account"] : []), ...row.cells]);
+    const cells = rows.map(row => [...(isChosen ? [(row.account ?? "no account") + (row.doubtful ? " (doubtful)" : "")] : []), ...row.cells]);
     part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
     const [onX, onBluesky] = [byPlatform.x, byPlatform.bluesky].map(count => (isChosen ? Math.round((count ?? 0) * scale) : 0));
     const about = scale > 1 ? "about " : "";
@@ -276,7 +283,7 @@ export function enableUpload(section) {
     if (event instanceof InputEvent && ["insertFromPaste", "insertFromDrop"].includes(event.inputType)) form.takePasted();
     else form.forget();
   });
-  for (const id of ["sheet", "sheet-name", "encoding"]) part(id).addEventListener("change", () => form.preview(""));
+  for (const id of ["sheet", "sheet-name", "header-row", "encoding"]) part(id).addEventListener("change", () => form.preview(""));
   for (const id of ["column", "id-column"]) {
     part(id).addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
   }

@@ -34,6 +34,7 @@ struct StartForm {
             <p id="reading" role="status"></p><div class="fields">
             <div id="sheets" hidden><label for="sheet">Sheet</label><select id="sheet"></select></div>
             <div id="sheet-names" hidden><label for="sheet-name">Name of the sheet</label><input id="sheet-name" type="text"></div>
+            <div id="header-rows" hidden><label for="header-row">Row of the headings, or “none”</label><input id="header-row" type="text" placeholder="found by itself"></div>
             <div id="encodings" hidden><label for="encoding">Encoding, such as Windows-1250</label><input id="encoding" type="text"></div></div>
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>

@@ -19,16 +19,23 @@ package enum AccountCell {
         certainID(in: text).map { ScreenName(id: $0) } ?? ScreenName(typed: text)?.withoutVariant
     }
 
-    /// Among marked names, a word of this length is an abbreviation.
-    package static let longestAbbreviation: Int = 3
-
     /// A cell that is read as this name. Only a word that could also mean "no account" gets an `@`.
-    ///
-    /// - Parameter mayBeFiller: the other cells of its column may make it look like such a word.
-    package static func text(naming name: String, mayBeFiller: Bool = false) -> String {
+    package static func text(naming name: String) -> String {
         let word: String = name.lowercased()
-        let isWord: Bool = Fillers.usual.contains(word) || word == "total" || word == "sum"
-        return isWord || mayBeFiller && word.utf8.allSatisfy(\.isLetter) ? "@" + name : name
+        return ColumnForm.fillers.contains(word) || word == "total" || word == "sum" ? "@" + name : name
+    }
+
+    /// A column for accounts that a user has typed. The names lose their `@`, unless that would put one of them in doubt.
+    package static func column(naming typed: [String]) -> [String] {
+        let texts: [String] = typed.map {
+            $0.hasPrefix("@") && isName(String($0.dropFirst())) ? text(naming: String($0.dropFirst())) : $0
+        }
+        let rows: [Record] = texts.map { Record(line: 0, cells: [Cell($0)]) }
+        let form = ColumnForm(rows[...], column: 0, heading: Heading(""), mayHaveHeading: false, purpose: .dataset)
+        let allFit: Bool = rows.allSatisfy { row in
+            ScreenName(typed: row[0]).map { form.fit(of: $0, in: row) == .fits } ?? true
+        }
+        return allFit ? texts : typed
     }
 
     /// What a cell of ids holds.
@@ -90,23 +97,17 @@ package enum AccountCell {
     ]
     private static let missingIDs: Set<String> = ["null", "none", "nan", "na", "n/a", "#n/a", "-"]
 
-    /// The id in a text that ``isCertainID(_:)``.
+    /// An id that is no number, or the id in the address of a profile.
     static func certainID(in text: String) -> AccountID? {
-        guard let plain = WrittenName.trimmed(text)?.trimmingPrefix("@"), isCertainID(plain) else { return nil }
+        guard
+            text.utf8.contains(where: { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "%") }
+            ), let plain = WrittenName.trimmed(text)?.trimmingPrefix("@")
+        else { return nil }
         let marks: [String] = Platform.allCases.flatMap { $0.definition.pagesByID }
         if let end = marks.lazy.compactMap({ plain.firstRange(of: $0)?.upperBound }).first {
             return AccountID(String(plain[end...].prefix { !"/?&#".contains($0) }))
         }
-        return AccountID(String(WrittenName.pageOwner(plain)?.owner ?? plain))
-    }
-
-    /// Whether a text is an id that is no number, or the address of a profile that has an id in place of the name.
-    static func isCertainID(_ plain: Substring) -> Bool {
-        if let id = AccountID(String(WrittenName.pageOwner(plain)?.owner ?? plain)),
-            !id.platform.definition.idsAreNumbers
-        {
-            return true
-        }
-        return Platform.allCases.contains { $0.definition.pagesByID.contains { plain.contains($0) } }
+        let id: AccountID? = AccountID(String(WrittenName.pageOwner(plain)?.owner ?? BlueskyPlatform.unescaped(plain)))
+        return id?.platform.definition.idsAreNumbers == false ? id : nil
     }
 }

@@ -38,7 +38,8 @@ struct ColumnChoice {
             return Column(index: index, text: text, heading: Heading(text), shape: ColumnShape(rows, column: index))
         }
         self.rows = rows
-        hasHeader = headings != nil
+        // Generated headings say no more about their columns than missing ones.
+        hasHeader = columns.contains { !$0.text.isEmpty && !Heading.isGenerated($0.text) }
         self.origin = origin
         self.purpose = purpose
     }
@@ -105,14 +106,11 @@ struct ColumnChoice {
             let ids = filled.first(where: holdsIDs)
                 ?? (filled.count == 1 && filled[0].shape.isNumbers ? filled[0] : nil)
         {
-            let hasOthers = filled.contains { $0.shape.isMostlyNames }
             var error = TableError.idsOnly("in column \(label(ids))")
-            if hasOthers { error.description += ". If it has one, \(remedy(.names))" }
+            error.remedy = remedy(insteadOf: ids.index)
             throw error
         }
-        let nested: [String] = columns.flatMap { NestedColumn.paths(below: $0.text, in: rows.first?[$0.index] ?? "") }
-        let hint: String = ", but JSON in it may: give --column " + TableError.listing(nested.map(TableError.quoted))
-        throw unclear("no column clearly holds accounts" + (nested.isEmpty ? "" : hint))
+        throw unclear("no column clearly holds accounts")
     }
 
     /// Whether the heading means an account, and the cells do not say otherwise.
@@ -238,17 +236,6 @@ struct ColumnChoice {
         return found.count == 1 ? found.first : nil
     }
 
-    /// The platform to which a column's heading confines its names. `X` can mean other things, as in `handle_x`, so
-    /// the cells must agree with it.
-    func platform(of names: Int) -> Platform? {
-        guard let own = columns.first(where: { $0.index == names }) else { return nil }
-        guard let named = own.heading.platform, named.definition.namesResemble == .words else {
-            return own.heading.platform
-        }
-        let found: [Platform] = rows.compactMap { ScreenName(typed: $0.account(at: names))?.platform }
-        return found.count { $0 == named } * 2 >= found.count ? named : nil
-    }
-
     /// Whether another column may hold other accounts of the same platform.
     func hasRival(of names: Int) -> Bool {
         guard let own = columns.first(where: { $0.index == names }) else { return false }
@@ -309,29 +296,5 @@ struct ColumnChoice {
 
     func platforms(in column: Column) -> Set<Platform> {
         Set(rows.compactMap { ScreenName(typed: $0.account(at: column.index))?.platform })
-    }
-
-    // MARK: Refusals
-
-    func twoColumns(_ first: Column, _ second: Column) -> TableError {
-        let labels = [first, second].sorted { $0.index < $1.index }.map(label)
-        return unclear("two columns hold accounts, \(labels[0]) and \(labels[1])")
-    }
-
-    /// - Parameter option: the one that the user gave, and whose value is at fault.
-    func unclear(_ cause: String, option: Option? = nil) -> TableError {
-        TableError("\(cause); \(remedy(option ?? .names))", field: option?.rawValue ?? "screenName")
-    }
-
-    private func remedy(_ option: Option) -> String {
-        let shown: [Column] = columns.filter { !$0.text.isEmpty || $0.shape.filled > 0 }
-        return "choose one with \(option.flag) HEADING or \(option.flag) NUMBER (over HTTP: \(option.rawValue)=). "
-            + "The columns are: " + TableError.listing(shown.map(label))
-    }
-
-    /// The number of a column, with its heading or else its first cell.
-    func label(_ column: Column) -> String {
-        let text = hasHeader ? column.text : rows.lazy.map { $0[column.index] }.first { !$0.isEmpty } ?? ""
-        return "\(column.index + 1) \(TableError.quoted(text))"
     }
 }

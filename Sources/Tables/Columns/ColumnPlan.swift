@@ -16,9 +16,9 @@ struct ColumnPlan {
     /// The number of columns.
     let count: Int
     let names: Int
-    /// The platform that the heading of the names stands for.
-    let platform: Platform?
-    let fillers: Fillers
+    let form: ColumnForm
+    /// What to tell the user if no row turns out to have an account.
+    let remedy: Remedy?
     /// Set if the names stand within JSON values.
     let nested: NestedColumn?
     /// Whether the column `names` has ids, and whether a spreadsheet has rounded them.
@@ -33,10 +33,12 @@ struct ColumnPlan {
     let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
     let firstLine: Int
-    /// Whether the names of an answer table are the labels of links that it has lost. Nobody edits most rows.
+    /// Whether the account cells of an answer table are the labels of lost links: too many differ to be corrections.
     let hasLabels: Bool
     private(set) var headerRow: Record?
     private(set) var hasTitles: Bool = false
+    /// See ``FileShape/headerOffset``.
+    private(set) var headerOffset: Int = 0
 
     /// The heading of the ids that are used.
     var idHeading: String? {
@@ -51,21 +53,28 @@ struct ColumnPlan {
         if let odd = top.first(where: { $0.cells.contains(where: \.text.hasEndlessMarks) }) {
             throw TableError("a letter on line \(odd.line) has thousands of accents; remove it")
         }
-        let found = HeaderSearch(sample).find(column: options.choices.column)
-        var header = found.header.map { sample[$0].cells.map(\.text) }
+        let found: HeaderSearch.Finding = try HeaderSearch(sample).find(options.choices, isText: origin == .text)
+        var header: [String]? = found.header.map {
+            Array(repeating: "", count: found.offset) + sample[$0].cells.map(\.text)
+        }
         // Some programs fill every row up to the last column that they have.
         if let all = header, all.count > TableLimits.columns {
             header = Array(all[...(all.lastIndex { !$0.isEmpty } ?? 0)])
         }
         try self.init(
             header: header, rows: sample[found.body...], origin: origin, line: sample[found.header ?? 0].line, options)
-        (headerRow, hasTitles) = (found.header.map { sample[$0] }, (found.header ?? found.body) > 0)
+        headerRow = found.header.map { sample[$0] }
+        hasTitles = (found.header ?? found.body) > 0
+        headerOffset = found.offset
     }
 
     /// Finds the columns from the first JSON objects.
     ///
     /// - Parameter isPage: the objects stood in a page of an API.
     init(keys: [String], rows sample: [Record], isPage: Bool, _ options: ReadingOptions) throws(TableError) {
+        guard options.choices.headerRow == nil else {
+            throw TableError("the keys of JSON objects are their headings; leave --header-row out", field: "headerRow")
+        }
         try self.init(header: keys, rows: sample[...], origin: .objects, line: 1, isPage: isPage, options)
     }
 
@@ -76,6 +85,11 @@ struct ColumnPlan {
         let widths = rows.lazy.map { ($0.cells.lastIndex { !$0.isBlank } ?? 0) + 1 }
         let count = header?.count ?? widths.max() ?? 1
         guard count <= TableLimits.columns else { throw .tooManyColumns(line: line) }
+        if options.purpose == .dataset, header == nil, rows.count == 1, let only = rows.first, only.filled == 1,
+            let remedy = Remedy(forLink: only[0])
+        {
+            throw TableError("it holds only a link", remedy: remedy)
+        }
         let choices: ReadingChoices = options.choices
         let nested: NestedColumn? = header.flatMap { NestedColumn(choices, header: $0) }
         let rows: ArraySlice<Record> = nested.map { rows.map($0.opened)[...] } ?? rows
@@ -87,13 +101,15 @@ struct ColumnPlan {
         self.count = count
         self.nested = nested
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
-        platform = choice.platform(of: names)
+        form = ColumnForm(
+            rows, column: names, heading: Heading(header?[names] ?? ""),
+            mayHaveHeading: header == nil && choices.headerRow == nil, purpose: options.purpose)
+        remedy = choice.remedy(insteadOf: names)
         let (added, prefix) = sets.answers(
-            ofColumn: names, platform: platform, path: nested == nil ? nil : choices.column)
+            ofColumn: names, platform: form.platform, path: nested == nil ? nil : choices.column)
         self.added = added
         answerPrefix = prefix
         answerColumns = sets.all
-        fillers = Fillers(rows, column: names, purpose: options.purpose)
         areAnswersOwn = added != nil && (prefix.isRequired || choices.areAnswersOwn || !choice.hasRival(of: names))
         hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
@@ -101,6 +117,9 @@ struct ColumnPlan {
         areOnlyIDsRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
         let isSettled: Bool = hasOnlyIDs || nested?.hasIDs == true || added?.usesIDs == true && choices.idColumn != nil
         if !isSettled { ids = try choice.ids(beside: names, choices, isPage: isPage) }
+        if let added, added.usesIDs, added.areIDsRounded {
+            ids.remarks.append("the long ids of the earlier answers are not used, because they look rounded")
+        }
     }
 }
 
@@ -163,7 +182,8 @@ struct AddedColumns {
         all = Set(positions.values)
         let ids: Int = positions[.accountID] ?? 0
         usesIDs = [nil, header[ids], String(ids + 1)].contains(idColumn)
-        areIDsRounded = IDShape(rows, column: ids).hasSurelyLostDigits
+        let shape = IDShape(rows, column: ids)
+        areIDsRounded = idColumn == nil ? shape.hasProbablyLostDigits : shape.hasSurelyLostDigits
     }
 
     func areLabels(in column: Int, of rows: ArraySlice<Record>) -> Bool {
@@ -183,11 +203,14 @@ struct AddedColumns {
         return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id
     }
 
+    func hasLostID(in record: Record) -> Bool { !text(.accountID, record).isEmpty && accountID(in: record) == nil }
+
     func answer(in record: Record) -> EarlierAnswer {
         var answer = EarlierAnswer(
             verdict: text(.verdict, record), checkedAt: text(.checkedAt, record),
             changedAt: text(.changedAt, record), previousVerdict: text(.previousVerdict, record))
-        (answer.currentName, answer.flags) = (text(.currentName, record), text(.flags, record))
+        answer.currentName = text(.currentName, record)
+        answer.flags = text(.flags, record)
         answer.followings = positions[.followings].map { record[$0] }
         answer.followers = positions[.followers].map { record[$0] }
         answer.details = positions[.bio].map { _ in AnswerColumn.details.map { text($0, record) } }

@@ -7,6 +7,8 @@ struct HeaderSearch {
         var header: Int?
         /// The position of the first record that is neither a title nor the header.
         var body: Int
+        /// The columns to the left of the first heading.
+        var offset: Int = 0
     }
 
     /// A row with a heading of accounts or ids.
@@ -28,8 +30,53 @@ struct HeaderSearch {
 
     private var top: Range<Int> { records.indices.prefix(TableLimits.titleRows + 1) }
 
+    func find(_ choices: ReadingChoices, isText: Bool) throws(TableError) -> Finding {
+        guard choices.headerRow != ReadingChoices.noColumn else { return Finding(header: nil, body: 0) }
+        var found: Finding = find(column: choices.column)
+        if let wanted = choices.headerRow {
+            guard let header = records.firstIndex(where: { $0.line == Int(wanted) }) else {
+                throw TableError(
+                    "row \(TableError.quoted(wanted)) is empty, or not among its first rows; give --header-row "
+                        + "(over HTTP: headerRow=) the number of the row with the headings, or none", field: "headerRow"
+                )
+            }
+            found = Finding(header: header, body: header + 1)
+        }
+        let header: Int = found.header ?? 0
+        // Above numbered rows, a short first row is the header even if it looks like a title.
+        let isHeader: Bool =
+            found.header != nil
+            || (records[0].filled > 1 || Heading(records[0][0]).isExact)
+                && !records[0][0].isDigits && records.dropFirst().allSatisfy { $0[0].isDigits }
+        return isText && isHeader && lacksFirstHeading(header)
+            ? Finding(header: header, body: header + 1, offset: 1) : found
+    }
+
+    /// Whether every row begins with a cell that has no heading, as the row names of R do. The extra cell is the last one
+    /// instead if it is always empty, or if a heading of accounts would lose its accounts.
+    private func lacksFirstHeading(_ position: Int) -> Bool {
+        let headings: [Cell] = records[position].cells
+        let rows: ArraySlice<Record> = records[(position + 1)...]
+        guard rows.count(where: { $0.cells.count == headings.count + 1 }) * 10 > rows.count * 9 else { return false }
+        let isLastFilled: Bool =
+            rows.contains { !$0[headings.count].withoutBlanks.isEmpty }
+            || headings.last?.text.hasSuffix(AnswerColumn.flags.rawValue) == true
+        let meanings: [Heading.Meaning] = headings.map { Heading($0.text).meaning }
+        guard let best = meanings.max(), best >= .phrase, let column = meanings.firstIndex(of: best) else {
+            return isLastFilled
+        }
+        let below = ColumnShape(rows, column: column)
+        let next = ColumnShape(rows, column: column + 1)
+        let isWeaker: Bool =
+            next.isProse && !below.isProse || below[.domain] > 0 && next[.domain, .marked, .address] == 0
+        let isLoss: Bool =
+            next.names == 0 && next.filled > 0 && below.names > 0 || below.isCertain && !next.isCertain
+            || isWeaker && !rows.allSatisfy { $0[0].isDigits }
+        return isLastFilled ? !isLoss : below.names == 0 && next.names > 0
+    }
+
     /// - Parameter column: what the user gave as the column of accounts.
-    func find(column: String?) -> Finding {
+    private func find(column: String?) -> Finding {
         let known = byHeadings()
         if let column, Int(column) == nil {
             let naming = top.filter { ColumnChoice.columns(called: column, in: records[$0].cells.map(\.text)) != [] }
@@ -68,7 +115,7 @@ struct HeaderSearch {
             let isValidName = shapes[column].isName
             if heading.meaning == .screenName, !(isAlone && isValidName && text.utf8.contains(where: \.isDigit)) {
                 // It may be written `@handle`.
-            } else if shapes[column].isCertain {
+            } else if shapes[column].isCertain || ScreenName(text.prefix { $0 != " " })?.isUnmistakable == true {
                 hasAccount = true
                 continue
             } else if !isHeading(heading, text, shapes[column], in: shapes, isAlone: isAlone) {
@@ -171,13 +218,19 @@ struct HeaderSearch {
         guard record.fault == nil, let text = texts.first, !shapes.contains(where: { $0.certainty > 0 || $0.isCertain })
         else { return false }
         if width > 1 {
-            return texts.count == 1
+            return texts.count == 1 && text != "0" && CellShape.ofWords(in: text).first?.certainty != 2
                 || texts.count * 2 <= width && records[min(position + 1, records.count - 1)].followsGap
         }
-        // A misspelt account stays a row, so that it is reported.
-        guard !text.contains("@"), !text.contains("://") else { return false }
+        guard !containsAccount(text) else { return false }
         return texts.count > 1
             || shapes == [.other] && (text.withoutBlanks.contains(" ") || !text.utf8.contains(where: \.isLetter))
+    }
+
+    /// A misspelt account, or one with a remark beside it, stays a row, so that it is reported.
+    private func containsAccount(_ text: String) -> Bool {
+        let words: [CellShape] = CellShape.ofWords(in: text)
+        return text.contains("@") || text.contains("://") || words.contains { $0.certainty == 2 || $0.isCertain }
+            || words.count > 1 && words.first == .plain && text.contains(where: "_(".contains)
     }
 
     private func isHeader(_ position: Int, column chosen: Int?) -> Bool {
@@ -186,9 +239,26 @@ struct HeaderSearch {
         let below = records[(position + 1)...]
         guard !below.isEmpty, !shapes.contains(where: { $0.isCertain || $0 == .domain }) else { return false }
         let hasNumber = shapes.contains(where: \.isNumeric)
+        // Without headings, pandas numbers the columns from 0.
+        let texts: [String] = record.cells.map(\.text).filter { !$0.isEmpty }
+        if !texts.isEmpty, texts == texts.indices.map({ String($0) }),
+            texts.count > 1 || record[0].isEmpty || width == 1 && below.first?[0] != "1"
+        {
+            return true
+        }
         return shapes.indices.contains { column in
-            let (shape, text) = (shapes[column], record[column])
-            guard shape.isName || shape == .other, !text.contains("@"), !text.contains("://") else { return false }
+            let shape: CellShape = shapes[column]
+            let text: String = record[column]
+            guard shape.isName || shape == .other, !containsAccount(text) else { return false }
+            if !hasNumber, Heading.isGenerated(text),
+                !below.contains(where: {
+                    $0[column].utf8.last?.isDigit == true
+                        && Heading($0[column]).folded.count == Heading(text).folded.count
+                        && $0[column].count == text.count
+                })
+            {
+                return true
+            }
             let rest = ColumnShape(below, column: column)
             let heading = Heading(text)
             if !hasNumber, heading.isCommon, !text.utf8.contains(where: \.isDigit),

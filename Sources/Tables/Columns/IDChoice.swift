@@ -67,6 +67,12 @@ struct IDShape {
     var hasSurelyLostDigits: Bool {
         long.count(where: AccountCell.looksRounded) * 2 > long.count || isRounded && longCount >= Self.convincing
     }
+    /// The same for an answer table, whose names can replace the ids. A real id of X mostly fits a floating-point number
+    /// only if its sequence number, the last 12 bits, is zero.
+    var hasProbablyLostDigits: Bool {
+        hasSurelyLostDigits
+            || isRounded && (longCount * 2 >= Self.convincing || long.contains { (UInt64($0.text) ?? 0) & 0xFFF != 0 })
+    }
     var isMostlyLong: Bool { longCount * 2 > filled }
 
     /// Whether it has ids of both of X's ages. Neither posts nor a database's rows have that.
@@ -98,7 +104,8 @@ extension ColumnChoice {
                 continue
             }
             let platforms: Set<Platform> = platforms(in: own)
-            (found.index, found.isStrict) = (column.index, isStrict)
+            found.index = column.index
+            found.isStrict = isStrict
             found.isRounded = purpose == .dataset && shape.isRounded && !isExact(column)
             found.believesNumbers = platforms.isEmpty || platforms.contains { $0.definition.idsAreNumbers }
             if found.isRounded {

@@ -5,8 +5,8 @@ struct NestedColumn {
     /// Where the id may stand. The first path that leads somewhere counts.
     private let idPaths: [[String]]
 
-    /// How many keys deep a refusal looks for names.
-    private static let suggestedDepth: Int = 3
+    /// How many keys deep, and in how many members of each value, a search looks for accounts.
+    private static let searched: (depth: Int, members: Int) = (6, 200)
 
     /// `nil` unless the chosen column is a heading followed by keys.
     init?(_ choices: ReadingChoices, header: [String]) {
@@ -37,13 +37,18 @@ struct NestedColumn {
         return record
     }
 
-    /// The paths below a heading that look as if they lead to accounts.
-    static func paths(below heading: String, in text: String, depth: Int = suggestedDepth) -> [String] {
-        guard depth > 0, text.utf8.first == .openBrace else { return [] }
-        return members(of: text).flatMap { key, cell in
-            Heading(key).meaning == .screenName && cell.isValue
-                ? ["\(heading).\(key)"] : paths(below: "\(heading).\(key)", in: cell.text, depth: depth - 1)
+    /// The paths to the values that look like accounts. A path weighs more if both its keys and its value say so.
+    static func paths(to cell: Cell, at keys: [String]) -> [(path: String, weight: Int)] {
+        guard keys.count <= searched.depth, !Heading(keys.last ?? "").isForeign else { return [] }
+        if let first = cell.text.utf8.first, first == .openBrace || first == .openBracket {
+            return members(of: cell.text).prefix(searched.members).flatMap { paths(to: $1, at: keys + [$0]) }
         }
+        let shape = CellShape(cell.text)
+        guard cell.isValue, shape.isName || shape.isCertain else { return [] }
+        let meaning: Heading.Meaning = Heading(keys.last { !$0.isDigits } ?? "").meaning
+        let byKey: Int = meaning >= .account || meaning == .phrase ? 2 : 0
+        let weight: Int = byKey + (shape.isCertain ? 2 : shape == .domain || cell.text.contains("_") ? 1 : 0)
+        return weight > 0 ? [(keys.joined(separator: "."), weight)] : []
     }
 
     private static func value(at path: [String], in text: String) -> Cell? {
@@ -53,7 +58,7 @@ struct NestedColumn {
     }
 
     /// The elements of an array have their positions as keys, from 0.
-    private static func members(of text: String) -> [(key: String, cell: Cell)] {
+    static func members(of text: String) -> [(key: String, cell: Cell)] {
         var text: String = text
         return text.withUTF8 { bytes in
             (JSONScanner.items(of: bytes, in: bytes.indices) ?? []).enumerated().map { position, item in

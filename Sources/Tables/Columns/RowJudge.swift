@@ -4,6 +4,9 @@ import Values
 struct RowJudge {
     let plan: ColumnPlan
     private(set) var layout: TableLayout
+    /// Whether a name was invalid because it stood among Bluesky handles without a domain.
+    private(set) var hasNameWithoutDomain: Bool = false
+    private var form: ColumnForm
     private let options: ReadingOptions
     private var headingBytes: Int = 0
     private var count: Int = 0
@@ -18,6 +21,7 @@ struct RowJudge {
     init(_ plan: ColumnPlan, _ options: ReadingOptions) throws(TableError) {
         self.plan = plan
         self.options = options
+        form = plan.form
         layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
         let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
         headingNames = Set(words.compactMap(ScreenName.init(typed:)))
@@ -48,7 +52,9 @@ struct RowJudge {
     mutating func row(_ record: Record) throws(TableError) -> TableRow {
         let record: Record = plan.nested?.opened(record) ?? record
         var row = TableRow(line: record.line, cells: record.cells)
-        (row.look, row.span) = (record.look, record.span)
+        row.look = record.look
+        row.span = record.span
+        form.advance(to: record)
         while row.cells.count > plan.count, plan.origin != .objects, row.cells.last?.isBlank == true {
             row.cells.removeLast()
         }
@@ -57,12 +63,14 @@ struct RowJudge {
         case .success(let user): row.user = user
         case .failure(let invalid): row.invalid = invalid
         }
+        let hasOwnID: Bool = row.user?.accountID != nil
         if let added = plan.added {
             row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
             row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
             row.wasAnswered = !added.answer(in: record).checkedAt.isEmpty
             takeEarlierAnswer(of: record, added, into: &row)
         }
+        if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
         // Text that is no object has no key. It is shown where the account would be.
         if plan.origin == .objects, record.fault != nil {
             row.cells = Array(repeating: Cell(""), count: layout.accountColumn) + record.cells
@@ -112,12 +120,26 @@ struct RowJudge {
 
     // MARK: The account
 
+    /// Compares a row with the form of its column. An earlier answer's id settles the doubt, unless that answer was doubtful.
+    private mutating func applyForm(to row: inout TableRow, of record: Record) {
+        let wasDoubtful: Bool = row.earlier?.flags.contains(AnswerFlag.doubtful.rawValue) == true
+        guard let user = row.user, user.accountID == nil || wasDoubtful else { return }
+        let fit: ColumnForm.Fit = form.fit(of: user.screenName, in: record, wasDoubtful: wasDoubtful)
+        switch fit {
+        case .fits: break
+        case .doubtful: row.isDoubtful = true
+        case .invalid, .lacksDomain:
+            row.invalidate(record[plan.names])
+            if fit == .lacksDomain { hasNameWithoutDomain = true }
+        }
+    }
+
     /// - Parameter extra: how many more cells the record has than the header.
-    private func user(of record: Record, extra: Int) -> Result<NamedAccount, InvalidRow> {
+    private mutating func user(of record: Record, extra: Int) -> Result<NamedAccount, InvalidRow> {
         let isLenient = options.purpose == .dataset
         if let fault = record.fault, !(isLenient && fault.reason == .unclosedQuote) { return .failure(fault) }
         let column = filled(plan.names, or: otherNames, in: record) ?? plan.names
-        let text = record.account(at: column)
+        let text: String = form.account(in: record, at: column)
         func invalid(_ reason: InvalidRow.Reason, _ value: String) -> Result<NamedAccount, InvalidRow> {
             .failure(InvalidRow(line: record.line, value: value, reason: reason))
         }
@@ -139,9 +161,10 @@ struct RowJudge {
             return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),
-            !isPlaceholder(text, name), !plan.fillers.contains(text, name), !isHeader(record, name),
-            isOfColumn(text, name)
-        else {
+            !isHeader(record, name)
+        else { return invalid(.invalidScreenName, text) }
+        guard !form.excludes(text, name, isNumber: record.cells[column].kind == .number) else {
+            if form.platform == .bluesky, !ColumnForm.fillers.contains(name.folded) { hasNameWithoutDomain = true }
             return invalid(.invalidScreenName, text)
         }
         let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
@@ -166,9 +189,7 @@ struct RowJudge {
 
     /// The id that stands in place of a name.
     private func id(in cell: Cell, written text: String) -> AccountID? {
-        if text.utf8.contains(where: { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "/") }) {
-            return AccountCell.certainID(in: text)
-        }
+        if let certain = AccountCell.certainID(in: text) { return certain }
         guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
         let hasLostDigits: Bool =
             plan.origin == .workbook && cell.kind == .number
@@ -186,7 +207,7 @@ struct RowJudge {
         // A line that ends before the name may be a count below the table.
         guard plan.ids.believesNumbers, place == plan.ids.index,
             plan.origin != .text || plan.names < record.cells.count,
-            case .known(let id) = AccountCell.Identifier(cell.text), plan.platform ?? id.platform == id.platform
+            case .known(let id) = AccountCell.Identifier(cell.text), form.platform ?? id.platform == id.platform
         else { return nil }
         let hasLostDigits: Bool =
             plan.origin == .workbook && cell.kind == .number
@@ -219,16 +240,7 @@ struct RowJudge {
         return others.first { !record[$0].isEmpty }
     }
 
-    private func isPlaceholder(_ text: String, _ name: ScreenName) -> Bool {
-        name.folded.utf8.count <= 4 && AccountCell.isPlaceholder(text.withoutBlanks)
-    }
-
-    /// Under `Bluesky`, `alice` is a handle without its domain, and not a stranger's account on X.
-    private func isOfColumn(_ text: String, _ name: ScreenName) -> Bool {
-        guard let platform = plan.platform, platform != name.platform else { return true }
-        return CellShape(text) == .address || name.isUnmistakable
-    }
-
+    /// Whether the row repeats the header, as in files that were joined.
     private func isHeader(_ record: Record, _ name: ScreenName) -> Bool {
         guard headingNames.contains(name) else { return false }
         let own = record[plan.names].withoutBlanks
@@ -255,19 +267,16 @@ struct RowJudge {
 
     private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
         guard let user = row.user else { return }
-        let (id, answer): (AccountID?, EarlierAnswer) = (added.accountID(in: record), added.answer(in: record))
-        let text: String = record.account(at: plan.names)
+        let id: AccountID? = added.accountID(in: record)
+        let answer: EarlierAnswer = added.answer(in: record)
+        let text: String = form.account(in: record, at: plan.names)
         let isOtherPlatform: Bool = id.map { $0.platform != user.screenName.platform } ?? false
         // The word is all that is left of a link, a part of a cell that a separator too many has moved here, or a
         // total below which rows were added.
         let isLeftOver: Bool =
-            plan.areAnswersOwn && isOtherPlatform && plan.platform == nil
+            plan.areAnswersOwn && isOtherPlatform && form.platform == nil
             || answer.flags == AnswerFlag.invalid.rawValue && (text.utf8.first == .space || mayBeTotal(row))
-        if isLeftOver, CellShape(text) == .word {
-            row.user = nil
-            row.invalid = InvalidRow(line: record.line, value: text, reason: .invalidScreenName)
-            return
-        }
+        if isLeftOver, CellShape(text) == .word { return row.invalidate(text) }
         let isLabel: Bool = plan.hasLabels && plan.areAnswersOwn && text.utf8.allSatisfy(\.isLetter)
         guard !isOtherPlatform, isLabel || !isEdited(user.screenName, since: answer, about: id) else {
             // The owner's own column of ids still has the account that was named before.
@@ -282,6 +291,10 @@ struct RowJudge {
             return
         }
         if let id, added.usesIDs { row.user?.accountID = id }
+        // The id was lost, and the former name of a renamed account may have a new owner.
+        row.isDoubtful =
+            added.usesIDs && row.user?.accountID == nil && added.hasLostID(in: record)
+            && answer.flags.contains(AnswerFlag.renamed.rawValue) && ScreenName(answer.currentName) != user.screenName
         row.earlier = answer
     }
 

@@ -58,6 +58,9 @@ struct CSVRecords {
         let plan = try ColumnPlan(rows: try sample(opening[...], separator), origin: .text, collector.options)
         try collector.begin(plan)
         collector.shape.kind = .text(separator: separator)
+        if separator == .space, declared == nil {
+            collector.shape.obstacle = "blanks separate its cells, so none can be empty; save it as CSV"
+        }
         var joiner = CSVJoiner(separator: separator, limit: limit, plan: plan, purpose: collector.options.purpose)
         for line in opening where line.number >= plan.firstLine { try joiner.read(line, receive) }
         self.joiner = joiner
@@ -85,7 +88,16 @@ struct CSVRecords {
 
     /// The separator that gives a known heading, rows of one length, and cells with accounts.
     private func detectSeparator() throws(TableError) -> UInt8 {
-        let first = opening.prefix(2 * TableLimits.titleRows)
+        let headerLine: Int = collector.options.choices.headerRow.flatMap { Int($0) } ?? 0
+        let first = opening.drop { $0.number < headerLine }.prefix(2 * TableLimits.titleRows)
+        // By default, R quotes every text and separates the cells with blanks.
+        let spaced: Int = first.count { $0.bytes.contains("\" \"".utf8) }
+        if let header = first.first?.bytes, header.first == .quote, header.last == .quote,
+            !header.contains(where: Self.separators.contains),
+            header.contains("\" \"".utf8) || spaced * 2 >= first.count
+        {
+            return .space
+        }
         var best: (separator: UInt8, score: [Int]) = (.comma, [0])
         for separator in Self.separators where first.contains(where: { $0.bytes.contains(separator) }) {
             let all = try sample(first, separator)
@@ -132,6 +144,8 @@ private struct CSVJoiner {
         /// The lines inside the quotation marks, and how many of them are rows on their own.
         var inside: Int = 0
         var rows: Int = 0
+        /// The rows that cannot be lines of an ordinary text: they have tabs, or a name that is no word.
+        var clearRows: Int = 0
     }
 
     private enum Step { case isOpen, isWhole, isBroken }
@@ -161,7 +175,8 @@ private struct CSVJoiner {
         case .isWhole:
             var bytes = open.lines[0].bytes
             for line in open.lines.dropFirst() { bytes += line.previousEnd.bytes + line.bytes }
-            let (number, span): (Int, Range<Int>) = (open.lines[0].number, open.lines[0].start..<line.end)
+            let number: Int = open.lines[0].number
+            let span: Range<Int> = open.lines[0].start..<line.end
             open = OpenRecord()
             try receive(Record(line: number, cells: fields.cells(of: bytes).cells, span: span))
         case .isBroken:
@@ -210,9 +225,12 @@ private struct CSVJoiner {
         let close = line.bytes.withUnsafeBufferPointer { CSVFields.closingQuote(in: $0, from: 0) }
         // A line with the closing mark can be a row whose last cell ends with a mark of its own (`5,alice,height 6"`).
         let separators = close.map { line.bytes.prefix($0).count { $0 == fields.separator } } ?? .max
-        if let plan, separators > plan.names {
+        if let plan, separators > plan.names || isRow(open.lines[0], plan) && isRow(line, plan) {
             open.inside += 1
-            if isRow(line, plan) { open.rows += 1 }
+            if isRow(line, plan) {
+                open.rows += 1
+                if isClearRow(line, plan) { open.clearRows += 1 }
+            }
         }
         var step = Step.isOpen
         if let close {
@@ -228,21 +246,31 @@ private struct CSVJoiner {
     /// Whether two stray marks explain the open record better than one cell does.
     private var enclosesRows: Bool {
         // An answer table was written by a program.
-        guard let plan, plan.added == nil, open.rows * 2 > open.inside else { return false }
+        guard let plan, plan.answerColumns.isEmpty, open.rows > 0 else { return false }
+        let isFirstWhole: Bool = fields.cells(of: open.lines[0].bytes).cells.count == plan.count
+        if isFirstWhole, open.clearRows * 2 >= open.inside { return true }
+        guard open.rows * 2 > open.inside else { return false }
         // Any word is a name on X, so without ids the lines of an address look like rows.
         if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids.index == nil,
-            open.rows <= Self.addressLines
+            open.rows <= Self.addressLines, open.clearRows == 0
         {
             return false
         }
         // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
-        guard open.rows <= 2 else { return true }
-        return fields.cells(of: open.lines[0].bytes).cells.count == plan.count && open.rows + plan.count > 3
+        return open.rows > 2 || isFirstWhole && open.rows + plan.count > 3
+    }
+
+    private func isClearRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
+        guard fields.separator != .tab else { return true }
+        let name: String = fields.cells(of: line.bytes).cells[plan.names].text
+        return CellShape(name).certainty > 0 && (plan.count > 2 || !name.utf8.allSatisfy(\.isLetter))
     }
 
     /// Whether a line is a valid row on its own. A blank after a separator indicates prose, so it does not count.
     private func isRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
         let cells = fields.cells(of: line.bytes).cells
+        // People type no tabs within a cell, so several tabs show a row even if it has no account.
+        if fields.separator == .tab, cells.count == plan.count, plan.count > 2 { return true }
         guard cells.count == plan.count, !cells.contains(where: { $0.text.utf8.first == .space }) else { return false }
         let id = plan.ids.index.map { cells[$0].text } ?? ""
         guard let name = ScreenName(typed: cells[plan.names].text) else { return false }

@@ -8,6 +8,7 @@ import Foundation
 enum CodePage {
     static let utf8: String = "UTF-8"
     static let western: String = "Windows-1252"
+    private static let macRoman: String = "Macintosh"
     static let remedy: String =
         "name it with --encoding (over HTTP: encoding=), such as Windows-1250, Windows-1251, Windows-1252 or "
         + "Shift_JIS, or save the file as UTF-8"
@@ -24,10 +25,9 @@ enum CodePage {
         "GB18030": "GB18030", "BIG5": "Big5", "UHC": "CP949", "EUC-KR": "CP949", "KOI8-R": "KOI8-R",
     ]
 
-    /// `nil` if it is unsure.
-    ///
     /// - Parameter isCut: the text goes on, so the sample may end within a character.
-    static func detect(in sample: [UInt8], isCut: Bool) -> String? {
+    /// - Throws: if it is unsure.
+    static func detect(in sample: [UInt8], isCut: Bool) throws(TableError) -> String {
         // No code page has these bytes within a character.
         let pieces: [ArraySlice<UInt8>] = sample.split { $0 < .space || $0 == .comma || $0 == 0x3B || $0 == .quote }
         var seen: Set<ArraySlice<UInt8>> = []
@@ -38,9 +38,59 @@ enum CodePage {
         guard odd.count * 2 >= max(cells.count, 1) else { return utf8 }
         let words: Set<[Unicode.Scalar]> = Set(odd.flatMap { WesternText.words(in: String(cell: $0)) })
         let strange: Int = words.count { !WesternText.isPlausible($0) }
-        guard strange > 0 else { return western }
         let text: [UInt8] = Array(odd.joined(separator: [.lineFeed])) + [.lineFeed]
-        let guess: String = guess(of: text)
+        // uchardet does not know Mac Roman, and takes names in Big5 for other code pages.
+        let onMac: [UInt8] = (try? Converter(from: macRoman).convert(text[...])) ?? []
+        let macWords: Set<[Unicode.Scalar]> = Set(WesternText.words(in: String(decoding: onMac, as: UTF8.self)))
+        let strangeOnMac: Int = macWords.count { !WesternText.isPlausible($0) }
+        let likely: String
+        if isBig5(text) {
+            if text.count(where: { $0 >= 0x80 }) >= enough.bytes { return "Big5" }
+            likely = "Big5"
+        } else if !onMac.isEmpty, strangeOnMac * 4 <= macWords.count,
+            strangeOnMac < strange || strangeOnMac == strange && WesternText.hasMacLetters(text)
+        {
+            if strangeOnMac == 0, min(strange, macWords.count) >= enough.words { return macRoman }
+            likely = macRoman
+        } else {
+            guard strange > 0 else { return western }
+            let guess: String = guess(of: text)
+            if let page = page(for: guess, of: text, words: words, strange: strange) { return page }
+            likely = pages[guess].flatMap { (try? Converter(from: $0).convert(text[...])) == nil ? nil : $0 } ?? western
+        }
+        let example: [UInt8]? = try? Converter(from: likely).convert(odd[0])
+        throw TableError(
+            "it is not UTF-8, and its encoding is unclear; \(remedy)", field: "encoding",
+            remedy: example.map {
+                Remedy(
+                    if: "\(TableError.quoted(String(decoding: $0, as: UTF8.self))) is right",
+                    use: "--encoding \(likely)")
+            })
+    }
+
+    /// Whether the text has words of Big5's common characters. Unlike the other code pages of two bytes, Big5 often has
+    /// ASCII as the second byte of such a character.
+    private static func isBig5(_ text: [UInt8]) -> Bool {
+        var characters: [(first: UInt8, second: UInt8)] = []
+        var words: Int = 0
+        var rest: ArraySlice<UInt8> = text[...]
+        while let first = rest.popFirst() {
+            guard first >= 0x80, let second = rest.popFirst() else { continue }
+            characters.append((first, second))
+            if rest.first ?? 0 < 0x80 { words += 1 }
+        }
+        let common: Int = characters.count { (0xA1...0xC6).contains($0.first) }
+        let withASCII: Int = characters.count { $0.second < 0x80 }
+        return common * 5 >= characters.count * 4 && withASCII * 20 >= characters.count
+            && characters.count * 2 > words * 3
+            && (try? Converter(from: "Big5").convert(text[...])) != nil
+    }
+
+    /// The code page for uchardet's guess; `nil` if the guess is not believable.
+    ///
+    /// - Parameter strange: how many of the words are implausible in Windows-1252.
+    private static func page(for guess: String, of text: [UInt8], words: Set<[Unicode.Scalar]>, strange: Int) -> String?
+    {
         guard let page = pages[guess] else { return nil }
         guard page != western else {
             return strange * 4 <= words.count || words.allSatisfy(WesternText.isWord) ? western : nil
@@ -76,6 +126,17 @@ private enum WesternText {
     static func words(in text: String) -> [[Unicode.Scalar]] {
         text.unicodeScalars.split { $0.isASCII ? !UInt8($0.value).isLetter : signs.contains($0) }
             .filter { !$0.allSatisfy(\.isASCII) }.map(Array.init)
+    }
+
+    /// Finds the letters of Mac Roman that are punctuation or rare letters in Windows-1252: `Mu–oz`, `Garc’a`, `Kšln`.
+    static func hasMacLetters(_ bytes: [UInt8]) -> Bool {
+        let pattern =
+            #/
+            [A-Z] ( [a-z]? [–—] [a-z] | [a-z]+ [–—] [a-z]{1,2} \b | [a-z]{2,} ’ (?! (s|t|d|re|ve|ll) \b ) [a-z] )
+            | [a-z] § | [a-z] [‘“”•™] [a-z] | [B-DF-HJ-NP-TV-Zb-df-hj-np-tv-z] [šŠŽ] [b-df-hj-np-tv-z]
+            | [A-Z] [ŠŽÕ] [A-Z]? [a-z] | \s Ñ \s
+            /#
+        return String(cell: bytes.prefix(TableLimits.pieceBytes)).contains(pattern.wordBoundaryKind(.simple))
     }
 
     /// Whether it could be a word of any language in Latin letters.
@@ -138,7 +199,7 @@ final class Converter {
 
     /// People mean the page of Windows by `Shift-JIS`. The standard one has `¥` for the backslash, and fewer letters.
     private static func systemName(_ name: String) -> String {
-        ["shiftjis", "sjis"].contains(name.lowercased().filter(\.isLetter)) ? "CP932" : name
+        ["shiftjis": "CP932", "sjis": "CP932", "macroman": "MACINTOSH"][name.lowercased().filter(\.isLetter)] ?? name
     }
 
     func convert(_ bytes: ArraySlice<UInt8>) throws(TableError) -> [UInt8] {

@@ -51,6 +51,7 @@ struct JSONRecords {
     private var page: (value: Value, rows: ArraySlice<Range<Int>>) = (Value(bytes: []), [])
     private var columns: [String: Int] = [:]
     private var keyBytes: Int = 0
+    private var hasEnded: Bool = false
     private var count: Int = 0
 
     /// The keys under which APIs and exports have their list.
@@ -93,6 +94,7 @@ struct JSONRecords {
     mutating func finish() throws(TableError) {
         if let last = lines.finish() { add(last) }
         try splitter.finish()
+        hasEnded = true
     }
 
     private mutating func add(_ line: LineSplitter.Line) {
@@ -108,6 +110,9 @@ struct JSONRecords {
         if let range = page.rows.popFirst() {
             let bytes = page.value.bytes.dropFirst(range.lowerBound).prefix(range.count)
             try read(Value(bytes: bytes, line: page.value.line, isElement: true), mayBePage: false)
+        } else if count == 0, waiting.count == 1, !hasEnded {
+            // The first value is read differently if it is the only one.
+            return false
         } else if let value = waiting.popFirst() {
             try read(value, mayBePage: true)
         } else {
@@ -139,6 +144,14 @@ struct JSONRecords {
             collector.shape.kind = .json(isLines: false)
             return
         }
+        if isObject, !value.isElement, count == 0, waiting.isEmpty,
+            !items.contains(where: { "\(collector.options.choices.column ?? "").".hasPrefix($0.key + ".") }),
+            let people = Self.people(in: String(cell: value.bytes))
+        {
+            waiting = people.map { Value(bytes: $0[...], isElement: true) }[...]
+            collector.shape.kind = .json(isLines: false)
+            return
+        }
         let limit = collector.options.purpose == .users ? TableLimits.lineBytes : 8 * TableLimits.rowBytes
         guard value.bytes.count <= limit else { return try refuse(value, line: line, .lineTooLong) }
         let cells = value.bytes.withUnsafeBufferPointer { bytes in
@@ -159,6 +172,35 @@ struct JSONRecords {
         }
         count += 1
         try collector.add(Record(line: line, cells: row, span: value.span))
+    }
+
+    /// The rows of a file that is one object with a key for each person, or for each list of people; `nil` for any other
+    /// object. Each row keeps its key in the column `_key`.
+    private static func people(in object: String) -> [[UInt8]]? {
+        let members: [(key: String, cell: Cell)] = NestedColumn.members(of: object)
+        guard !members.contains(where: { $0.cell.isValue && Heading($0.key).meaning >= .phrase }) else { return nil }
+        let withAccounts: [(key: String, cell: Cell)] = members.filter { key, cell in
+            CellShape(key).certainty == 2 || NestedColumn.paths(to: cell, at: [key]).contains { $0.weight > 1 }
+        }
+        func row(_ key: String, _ cell: Cell) -> [UInt8] {
+            let own: [(key: String, cell: Cell)] =
+                cell.kind == .json && cell.text.hasPrefix("{")
+                ? NestedColumn.members(of: cell.text) : [("account", cell)]
+            return TableWriter.jsonObject(
+                keys: TableWriter.keys(for: ["_key"] + own.map(\.key)), cells: [Cell(key)] + own.map(\.cell))
+        }
+        func isList(_ cell: Cell) -> Bool { cell.kind == .json && cell.text.hasPrefix("[") }
+        guard let first = withAccounts.first else { return nil }
+        if withAccounts.allSatisfy({ isList($0.cell) }) {
+            return withAccounts.flatMap { list in
+                NestedColumn.members(of: list.cell.text).map { row(list.key, $0.cell) }
+            }
+        }
+        guard withAccounts.count > 1 else { return first.cell.text.hasPrefix("{") ? people(in: first.cell.text) : nil }
+        let areAlike: Bool = members.allSatisfy {
+            $0.cell.text.isEmpty || $0.cell.kind == first.cell.kind && !isList($0.cell)
+        }
+        return areAlike ? members.map { row($0.key, $0.cell) } : nil
     }
 
     /// Puts each cell into the column of its key; `nil` if a key appears twice.

@@ -32,7 +32,14 @@ final class RowCollector {
 
     var layout: TableLayout {
         var layout = judge?.layout ?? TableLayout(headings: ["account"], accountColumn: 0)
-        (layout.shape, layout.notes) = (shape, notes)
+        layout.shape = shape
+        layout.notes = notes
+        if let judge, judge.hasNameWithoutDomain {
+            let place: String = judge.plan.form.platform == nil ? "there" : "in a column with another heading"
+            layout.notes.hints.append(
+                "among Bluesky handles, a name without a domain is invalid; write the whole handle, or for X write @name \(place)"
+            )
+        }
         return layout
     }
 
@@ -41,9 +48,18 @@ final class RowCollector {
     /// For a format that finds the columns itself.
     func begin(_ plan: ColumnPlan) throws(TableError) {
         judge = try RowJudge(plan, options)
-        (notes.idColumn, notes.remarks) = (plan.idHeading, plan.ids.remarks)
-        (shape.header, shape.hasExtras) = (plan.headerRow.map { ($0.line, $0.span) }, plan.hasTitles)
-        (shape.width, shape.added) = (plan.headerRow?.cells.count ?? 0, plan.added?.positions ?? [:])
+        notes.idColumn = plan.idHeading
+        notes.remarks = plan.ids.remarks
+        notes.remedy = plan.remedy
+        if plan.headerOffset > 0 {
+            notes.hints.append("the header is one cell shorter than the rows, so the first column has no heading")
+        }
+        shape.header = plan.headerRow.map { ($0.line, $0.span) }
+        shape.headerOffset = plan.headerOffset
+        shape.hasExtras = plan.hasTitles
+        shape.width = (plan.headerRow?.cells.count ?? 0) + plan.headerOffset
+        shape.added = plan.added?.positions ?? [:]
+        shape.keys = plan.header ?? []
         shape.answerPrefix = plan.answerPrefix
     }
 
@@ -58,6 +74,9 @@ final class RowCollector {
 
     func add(_ record: Record) throws(TableError) {
         guard !record.isBlank else { return addGap() }
+        var record: Record = record
+        if isAfterGap { record.followsGap = true }
+        isAfterGap = false
         if let row = try judge?.row(record) {
             shape.width = max(shape.width, record.cells.count)
             shape.firstRow = min(shape.firstRow, record.span.lowerBound)
@@ -67,8 +86,6 @@ final class RowCollector {
             return add(row)
         }
         sample.append(record)
-        sample[sample.count - 1].followsGap = isAfterGap
-        isAfterGap = false
         sampleBytes += record.size
         if sample.count >= TableLimits.sampleRows || sampleBytes >= TableLimits.sampleBytes { try decide() }
     }
@@ -82,11 +99,7 @@ final class RowCollector {
         // A program that sends NDJSON may have nothing to send.
         let mayBeEmpty = options.isNDJSON && options.purpose == .users
         if judge == nil, !(sample.isEmpty && mayBeEmpty) { try decide() }
-        if let total = held.first {
-            held[0].invalid = InvalidRow(
-                line: total.line, value: total.cells[layout.accountColumn].text, reason: .invalidScreenName)
-            (held[0].user, held[0].earlier) = (nil, nil)
-        }
+        if let total = held.first?.cells[layout.accountColumn].text { held[0].invalidate(total) }
         release()
         if !rows.isEmpty { full.append(rows) }
         rows = []
@@ -129,13 +142,17 @@ final class RowCollector {
 
     private func append(_ row: TableRow) {
         rows.append(row)
-        if let invalid = row.invalid {
-            let cell: Cell? = row.cells.dropFirst(judge?.layout.accountColumn ?? 0).first
-            notes.count(invalid, isEmpty: AccountCell.isPlaceholder((cell?.text ?? "").withoutBlanks))
+        if row.invalid != nil || row.isDoubtful {
+            let text: String = row.cells.dropFirst(judge?.layout.accountColumn ?? 0).first?.text ?? ""
+            if let invalid = row.invalid {
+                notes.count(invalid, isEmpty: AccountCell.isPlaceholder(text.withoutBlanks))
+            }
+            if row.isDoubtful { notes.countDoubtful(text, line: row.line) }
         }
         for cell in row.cells { bytes += cell.text.utf8.count + MemoryLayout<Cell>.stride }
         guard rows.count >= TableLimits.batchRows || bytes >= TableLimits.batchBytes else { return }
         full.append(rows)
-        (rows, bytes) = ([], 0)
+        rows = []
+        bytes = 0
     }
 }

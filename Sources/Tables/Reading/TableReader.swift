@@ -15,7 +15,8 @@ package enum TableReader {
         _ chunks: Chunks, _ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void
     ) async throws -> TableLayout where Chunks.Element == [UInt8] {
         var iterator = chunks.makeAsyncIterator()
-        var (fileBytes, rowBytes): (Int, Int) = (0, 0)
+        var fileBytes: Int = 0
+        var rowBytes: Int = 0
         func next() async throws -> [UInt8]? {
             let chunk: [UInt8]? = try await iterator.next()
             fileBytes += chunk?.count ?? 0
@@ -54,7 +55,9 @@ package enum TableReader {
         }
         if beginning.starts(with: zipSignature) {
             let file: ScratchFile = try await spool(beginning, hasEnded: hasEnded, next, options)
-            return try await Workbook(file).read(options, each: each)
+            let archive = try Archive(file)
+            if let lists = XArchive(archive) { return try await lists.read(options, each: each) }
+            return try await Workbook(archive).read(options, each: each)
         }
         var table = try TextTable(options)
         var waiting: [UInt8]? = beginning
@@ -81,7 +84,10 @@ package enum TableReader {
         try file.write(beginning)
         while !hasEnded, let chunk = try await next() {
             try file.write(chunk)
-            try TableLimits.check(unpacked: file.size, packed: file.size)
+            guard file.size > TableLimits.unpackedBytes else { continue }
+            throw TableError.tooLarge(
+                "it is too large: the limit for a packed file is \(TableLimits.unpackedBytes >> 30) GiB; unpack it, and give "
+                    + "the table in it, or data/following.js of an X archive")
         }
         return file
     }
@@ -162,10 +168,7 @@ package struct TextTable {
             json = JSONRecords(shape, collector)
             return
         }
-        let opening = String(decoding: start.prefix(16), as: UTF8.self).lowercased()
-        if ["<?xml", "<!", "<html", "<table", "<head", "<body", "<meta", "<div"].contains(where: opening.hasPrefix) {
-            throw TableError("it is HTML or XML; save the table as CSV or .xlsx")
-        }
+        try OtherFormats.refuse(text: start)
         csv = CSVRecords(collector)
     }
 }

@@ -85,28 +85,26 @@ struct TextEncoding {
         // A list of users keeps only names and ids, which are ASCII in every code page.
         guard options.purpose == .dataset else { return waiting[...] }
         let sample: [UInt8] = last + waiting.prefix(TableLimits.codePageBytes)
-        guard let found = CodePage.detect(in: sample, isCut: waiting.count >= TableLimits.codePageBytes) else {
-            throw TableError("it is not UTF-8, and its encoding is unclear; \(CodePage.remedy)", field: "encoding")
-        }
+        let found: String = try CodePage.detect(in: sample, isCut: waiting.count >= TableLimits.codePageBytes)
         name = found
         if found != CodePage.utf8, found != CodePage.western { encoding = .converted(try Converter(from: found)) }
         return try decode(waiting[...])
     }
 
     private mutating func begin(with start: ArraySlice<UInt8>) throws(TableError) -> ArraySlice<UInt8> {
-        if let kind = Self.foreignKinds.first(where: { start.starts(with: $0.signature) }) {
-            throw TableError(kind.advice)
-        }
+        try OtherFormats.refuse(bytes: start)
         let chosen: Converter? = try options.choices.encoding.map { name throws(TableError) in
             try Converter(from: name)
         }
         if start.starts(with: [0xEF, 0xBB, 0xBF]) {
-            (encoding, mark) = (.unchanged, Array(start.prefix(3)))
+            encoding = .unchanged
+            mark = Array(start.prefix(3))
         } else if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) {
             mark = Array(start.prefix(2))
             useUTF16(isBigEndian: start.first == 0xFE)
         } else if let chosen, let given = options.choices.encoding {
-            (encoding, name) = (.converted(chosen), given)
+            encoding = .converted(chosen)
+            name = given
         } else {
             try detectWidth(start.prefix(TableLimits.beginningBytes))
         }
@@ -130,32 +128,11 @@ struct TextEncoding {
     }
 
     private mutating func useUTF16(isBigEndian: Bool) {
-        (encoding, name) = (.utf16(UTF16Pieces(isBigEndian: isBigEndian)), isBigEndian ? "UTF-16BE" : "UTF-16LE")
+        encoding = .utf16(UTF16Pieces(isBigEndian: isBigEndian))
+        name = isBigEndian ? "UTF-16BE" : "UTF-16LE"
     }
 
     private static let notText: TableError = TableError("it is not text; save it as CSV or .xlsx")
-
-    /// Signatures of unsupported file types that users often try to import.
-    private static let foreignKinds: [(signature: [UInt8], advice: String)] = [
-        ([0x50, 0x4B, 0x05, 0x06], "it is an empty ZIP archive; save the table as CSV or .xlsx"),
-        (
-            [0xD0, 0xCF, 0x11, 0xE0],
-            "it is an old Excel workbook (.xls), or one with a password; save it as .xlsx without a password, or as CSV"
-        ),
-        ([0x37, 0x7A, 0xBC, 0xAF], "it is a 7-Zip archive; unpack it first"),
-        (Array("Rar!\u{1A}".utf8), "it is a RAR archive; unpack it first"),
-        (Array("PAR1\u{15}".utf8), "it is a Parquet file; save it as CSV"),
-        (Array("SQLite format 3".utf8), "it is a database; export the table as CSV"),
-        (Array("{\\rtf".utf8), "it is rich text (RTF); save it as plain text"),
-        ([0x89, 0x50, 0x4E, 0x47], "it is a picture; save the table as CSV"),
-        ([0xFF, 0xD8, 0xFF], "it is a picture; save the table as CSV"),
-        ([0x42, 0x5A, 0x68, 0x39, 0x31, 0x41, 0x59, 0x26], "it is compressed with bzip2; unpack it first"),
-        ([0xFD, 0x37, 0x7A, 0x58, 0x5A], "it is compressed with xz; unpack it first"),
-        ([0x28, 0xB5, 0x2F, 0xFD], "it is compressed with zstd; unpack it first"),
-        ([0x25, 0x50, 0x44, 0x46], "it is a PDF; save the list as CSV"),
-        ([0xFF, 0xFE, 0x00, 0x00], "its encoding is UTF-32; save it as UTF-8"),
-        ([0x00, 0x00, 0xFE, 0xFF], "its encoding is UTF-32; save it as UTF-8"),
-    ]
 }
 
 /// UTF-16 that arrives in pieces which may end within a character.

@@ -24,6 +24,12 @@ final class Archive {
 
     func contains(_ path: String) -> Bool { zip_name_locate(archive, path, zip_flags_t(ZIP_FL_NOCASE)) >= 0 }
 
+    /// The path of a file with this name in any folder.
+    func path(ofFile name: String) -> String? {
+        let index: zip_int64_t = zip_name_locate(archive, name, zip_flags_t(ZIP_FL_NODIR))
+        return index < 0 ? nil : zip_get_name(archive, zip_uint64_t(index), 0).map { String(cString: $0) }
+    }
+
     /// Calls `each` with the pieces of a part. The checksum is compared at the end.
     func read(_ path: String, pieceBytes: Int = TableLimits.blockBytes, each: ([UInt8]) async throws -> Void)
         async throws

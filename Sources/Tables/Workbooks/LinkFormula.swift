@@ -5,6 +5,8 @@ struct LinkFormula {
     private enum Part {
         case text(String)
         case cell(column: Int)
+        /// The same expression as the label, whose value the cell shows.
+        case label
     }
 
     /// `nil` if it is computed in another way.
@@ -17,7 +19,7 @@ struct LinkFormula {
         guard let start = bytes.map({ $0.isLowercase ? $0 - 0x20 : $0 }).firstRange(of: "HYPERLINK(".utf8)?.upperBound
         else { return nil }
         let arguments: [ArraySlice<UInt8>] = Self.split(bytes[start...], at: .comma)
-        address = arguments.first.flatMap { Self.parts(of: $0, row: row) }
+        address = arguments.first.flatMap { Self.parts(of: $0, row: row, label: arguments.dropFirst().first) }
         label = arguments.count > 1 ? Self.parts(of: arguments[1], row: row) : address
     }
 
@@ -25,14 +27,15 @@ struct LinkFormula {
     func shown(in record: Record) -> String? { label.map { Self.text(of: $0, in: record) } }
 
     /// The profile that it leads to; empty if that is none, or not known. Its label names nobody then.
-    func link(in record: Record) -> String {
-        address.map { Self.text(of: $0, in: record) }.flatMap { CellShape($0).isCertain ? $0 : nil } ?? ""
+    func link(in record: Record, showing label: String) -> String {
+        address.map { Self.text(of: $0, in: record, label: label) }.flatMap { CellShape($0).isCertain ? $0 : nil } ?? ""
     }
 
-    private static func text(of parts: [Part], in record: Record) -> String {
+    private static func text(of parts: [Part], in record: Record, label: String = "") -> String {
         parts.prefix(mostParts).map { part in
             switch part {
             case .text(let text): text
+            case .label: label
             case .cell(let column): String(record[column].withoutBlanks.prefix(TableLimits.pieceBytes))
             }
         }.joined()
@@ -40,7 +43,7 @@ struct LinkFormula {
 
     private static let mostParts: Int = 8
 
-    private static func parts(of expression: ArraySlice<UInt8>, row: Int) -> [Part]? {
+    private static func parts(of expression: ArraySlice<UInt8>, row: Int, label: ArraySlice<UInt8>? = nil) -> [Part]? {
         let joining: String? = ["CONCATENATE(", "CONCAT(", "_xlfn.CONCAT("].first { expression.starts(with: $0.utf8) }
         let terms: [ArraySlice<UInt8>] =
             joining.map { split(expression.dropFirst($0.utf8.count), at: .comma) }
@@ -53,7 +56,8 @@ struct LinkFormula {
             let place: String = ["TRIM(", "LOWER(", ")", "$"].reduce(String(decoding: term, as: UTF8.self)) {
                 $0.replacing($1, with: "")
             }
-            return Int(place.drop(while: \.isLetter)) == row ? SheetParser.column(of: place).map(Part.cell) : nil
+            guard Int(place.drop(while: \.isLetter)) == row else { return term == label ? Part.label : nil }
+            return SheetParser.column(of: place).map(Part.cell)
         }
         return parts.count == terms.count && parts.count <= mostParts ? parts : nil
     }

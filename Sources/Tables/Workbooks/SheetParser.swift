@@ -50,6 +50,8 @@ final class SheetParser: XMLHandler {
     private let countsFrom1904: Bool
     private let links: [Int: [Int: String]]
     private(set) var outline: SheetOutline
+    /// Whether a formula has no value, or the 0 that programs write when they do not compute it.
+    private(set) var lacksFormulaValues: Bool = false
     /// Whether each column is hidden, as far as rows have reached.
     private var hidden: [Bool] = []
     /// The links among the formulas that other cells share, by their numbers.
@@ -153,7 +155,10 @@ final class SheetParser: XMLHandler {
                 column = link.column
                 try place(Cell(shown))
             }
-            if !record[link.column].isEmpty { record.links[link.column] = link.formula.link(in: record) }
+            if !record[link.column].isEmpty {
+                record.links[link.column] = link.formula.link(
+                    in: record, showing: link.hasValue ? record[link.column] : "")
+            }
         }
         if !outline.hidden.isEmpty {
             while hidden.count < min(outline.width, TableLimits.columns) {
@@ -196,6 +201,7 @@ final class SheetParser: XMLHandler {
                 type == "str" ? !run.bytes.isEmpty || !text.hasPrefix("HYPERLINK(") : !run.bytes.isEmpty
             let isZero: Bool = type != "str" && run.bytes == [UInt8(ascii: "0")]
             if let link, rowLinks.count < TableLimits.columns { rowLinks.append((column, link, hasValue && !isZero)) }
+            if !hasValue || isZero { lacksFormulaValues = true }
             if !hasValue, !text.isEmpty { return Cell("=" + text) }
         }
         guard !run.bytes.isEmpty else { return Cell("") }

@@ -18,10 +18,55 @@ struct Workbook {
 
     /// Bytes kept of a part that lists sheets, formats or links. Excel allows about 65,000 of each.
     private static let listBytes: Int = 32 << 20
+    private static let computing = Remedy(
+        "Its formulas have no saved values; open it in a spreadsheet, recalculate it, and save it again as .xlsx")
 
-    init(_ file: ScratchFile) throws(TableError) { archive = try Archive(file) }
+    init(_ archive: Archive) { self.archive = archive }
 
+    /// Reads the chosen sheet. If that has no accounts, the remedy names a sheet that has some.
     func read(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws
+        -> TableLayout
+    {
+        var hasAccount: Bool = false
+        do {
+            var layout: TableLayout = try await readSheet(options) { layout, rows in
+                hasAccount = hasAccount || rows.contains { $0.user != nil }
+                try await each(layout, rows)
+            }
+            if !hasAccount, let remedy = await otherSheet(options) { layout.notes.remedy = remedy }
+            return layout
+        } catch var error as TableError where !hasAccount && !error.isTooLarge && !error.isLocal {
+            if error.remedy == nil || error.remedy?.isGuess == true, let remedy = await otherSheet(options) {
+                error.remedy = remedy
+            }
+            throw error
+        }
+    }
+
+    private func otherSheet(_ options: ReadingOptions) async -> Remedy? {
+        /// Only an error ends the reading after the first rows.
+        struct FirstRows: Error { let hasAccount: Bool }
+        let all: [Sheet] = (try? await sheets(in: mainPart()).sheets) ?? []
+        for (number, sheet) in zip(1...TableLimits.shownColumns, all)
+        where all.count > 1 || options.choices.sheet != nil {
+            var other: ReadingOptions = options
+            other.choices.sheet = sheet.name
+            do {
+                _ = try await readSheet(other) { _, rows in
+                    throw FirstRows(hasAccount: rows.contains { $0.user != nil })
+                }
+            } catch {
+                let further: String? = (error as? TableError)?.remedy.flatMap { $0.isGuess ? nil : $0.options }
+                guard further != nil || (error as? FirstRows)?.hasAccount == true else { continue }
+                return Remedy(
+                    if: "the accounts are in the sheet \(TableError.quoted(sheet.name))",
+                    use: "--sheet \(Remedy.word(sheet.name) ?? String(number))" + (further.map { " " + $0 } ?? ""))
+            }
+        }
+        return nil
+    }
+
+    private func readSheet(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws
         -> TableLayout
     {
         let main = try await mainPart()
@@ -41,7 +86,8 @@ struct Workbook {
         let strings = try StringsParser(scratchFolder: options.scratchFolder)
         if let path = part("sharedStrings") { try await archive.parse(path, with: strings) }
         let collector = RowCollector(options)
-        (collector.origin, collector.notes.sheet) = (.workbook, sheet.name)
+        collector.origin = .workbook
+        collector.notes.sheet = sheet.name
         for other in sheets.filter({ $0.relation != sheet.relation }).prefix(TableLimits.shownColumns + 1)
         where await hasValues(Self.path(relations[other.relation]?.target ?? "", from: main)) {
             collector.notes.otherSheets.append(other.name)
@@ -65,10 +111,14 @@ struct Workbook {
         do {
             try await archive.parse(path, with: parser, afterPiece: handOut)
             try collector.finish()
-        } catch var error as TableError where !hasRows && !error.isTooLarge && sheets.count > 1 {
-            error.description += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
+        } catch var error as TableError where !hasRows && !error.isTooLarge {
+            if sheets.count > 1 {
+                error.cause += ". That is the sheet \(TableError.quoted(sheet.name)); \(Self.advice(sheets))"
+            }
+            if parser.lacksFormulaValues, error.remedy?.isGuess ?? true { error.remedy = Self.computing }
             throw error
         }
+        if parser.lacksFormulaValues { collector.notes.remedy = Self.computing }
         collector.shape.kind = .workbook(parser.outline)
         if archive.contains("_xmlsignatures/origin.sigs") {
             collector.shape.obstacle = "it is signed, and the signature would not hold"
@@ -151,7 +201,7 @@ struct Workbook {
         var room = Self.listBytes
         try await archive.tags(in: path) { tag throws(TableError) in
             guard let id = tag["Id"], let target = tag["Target"], let kind = tag["Type"]?.split(separator: "/").last,
-                kind != "hyperlink" || CellShape(target).isCertain
+                kind != "hyperlink" || CellShape(target).isCertain || WrittenName.isOnPlatform(target)
             else { return }
             try Self.take(id, target, String(kind), from: &room)
             relations[id] = Relation(kind: String(kind), target: target)

@@ -66,13 +66,28 @@ package enum BlueskyPlatform: PlatformDefinition {
     package static let certainEndings: [String] = [".bsky.social"]
     package static let headingWords: [Substring] = ["bluesky", "bsky"]
 
-    private static let hosts: [String] = ["bsky.app", "www.bsky.app", "staging.bsky.app"]
+    static let hosts: [String] = ["bsky.app", "www.bsky.app", "staging.bsky.app"]
 
-    /// `alice.example` for `bsky.app/profile/alice.example/post/1`.
+    /// `alice.example` for `bsky.app/profile/alice.example/post/1`, and for `at://alice.example`. A handle that Bluesky
+    /// gave out is also the host of its profile.
     package static func owner(ofPage path: ArraySlice<Substring>, at host: String) -> Substring? {
+        if host == "at:" {
+            let collection: Substring? = path.dropFirst().first
+            return [nil, "app.bsky.actor.profile", "app.bsky.feed.post"].contains(collection)
+                ? path.first.map(unescaped) : nil
+        }
+        if certainEndings.contains(where: { host.hasSuffix($0) }), !host.hasPrefix("www.") {
+            return path.allSatisfy(\.withoutQuery.isEmpty) ? host[...] : nil
+        }
         guard hosts.contains(host), path.first == "profile" else { return nil }
         let rest: [Substring] = path.dropFirst(2).map(\.withoutQuery)
-        return rest.contains(where: groupPages.contains) ? nil : path.dropFirst().first?.withoutQuery ?? ""
+        return rest.contains(where: groupPages.contains) ? nil : unescaped(path.dropFirst().first?.withoutQuery ?? "")
+    }
+
+    /// Restores the colons of a DID that a browser has escaped.
+    package static func unescaped(_ owner: Substring) -> Substring {
+        guard owner.utf8.starts(with: "did%3".utf8) else { return owner }
+        return owner.replacing("%3A", with: ":").replacing("%3a", with: ":").replacing("%25", with: "%")
     }
 
     /// Pages below a profile that show other people.
@@ -90,10 +105,16 @@ package enum BlueskyPlatform: PlatformDefinition {
     package static func group(ofPage path: [String], at host: String) -> AccountGroup.Kind? {
         guard let last = path.last, isRecordKey(last) else { return nil }
         if host == "go.bsky.app" { return path.count == 1 ? .shortLink(last) : nil }
+        if host == "at:", path.count == 3 {
+            let pages: [String: [String]] = [
+                "app.bsky.graph.list": ["profile", path[0], "lists", last],
+                "app.bsky.graph.starterpack": ["starter-pack", path[0], last],
+            ]
+            return pages[path[1]].flatMap { group(ofPage: $0, at: hosts[0]) }
+        }
         guard hosts.contains(host), path.count >= 2 else { return nil }
         if path == ["starter-pack-short", last] { return .shortLink(last) }
-        // A browser may have escaped the colons of a DID.
-        let written = ShortText(String(path[1].replacing("%3A", with: ":").trimmingPrefix("@")))
+        let written = ShortText(String(unescaped(path[1][...]).trimmingPrefix("@")))
         guard let owner = isID(written) ? written.string : folded(written)?.string else { return nil }
         return switch [path[0]] + path.dropFirst(2) {
         case ["profile", "followers"]: .followers(of: owner)

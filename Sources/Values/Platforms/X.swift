@@ -42,7 +42,7 @@ package enum XPlatform: PlatformDefinition {
     package static let certainEndings: [String] = []
     package static let headingWords: [Substring] = ["twitter", "x"]
 
-    private static let hosts: Set<String> = Set(
+    static let hosts: Set<String> = Set(
         ["", "www.", "m.", "mobile."].flatMap { [$0 + "twitter.com", $0 + "x.com"] })
 
     /// `alice` for `mobile.twitter.com/alice/status/1?s=20`.
@@ -51,16 +51,27 @@ package enum XPlatform: PlatformDefinition {
         let parts: ArraySlice<Substring> = path.dropFirst(path.first == "#!" ? 1 : 0)
         if parts.first == "intent", let query = parts.last?.split(whereSeparator: { "?&#".contains($0) }) {
             let key: String = "screen_name="
-            return query.first { $0.hasPrefix(key) }?.dropFirst(key.count)
+            return query.first { $0.hasPrefix(key) }.map { $0.dropFirst(key.count) }.flatMap {
+                missingNames.contains($0.lowercased()) ? nil : $0
+            }
         }
         let owner: Substring = parts.first?.withoutQuery ?? ""
         let rest: [Substring] = parts.dropFirst().map(\.withoutQuery).filter { !$0.isEmpty }
-        let isGroup: Bool = rest.count > 1 && rest.contains(where: groupPages.contains)
-        return isGroup || ownPages.contains(owner.lowercased()) ? nil : owner
+        let isGroup: Bool =
+            rest.count > 1 && rest.contains(where: groupPages.contains)
+            || rest.contains { partialFollowers.contains(String($0)) }
+        let isMissing: Bool =
+            missingNames.contains(owner.lowercased()) || owner.lowercased() == "n" && rest.first?.lowercased() == "a"
+        return isGroup || isMissing || ownPages.contains(owner.lowercased()) ? nil : owner
     }
 
     /// Pages that show other people. Directly below a profile, they are its own tabs.
     private static let groupPages: Set<Substring> = ["lists", "likes", "retweets", "reposts", "quotes"]
+
+    /// Pages that show some of an account's followers. The API does not offer them.
+    package static let partialFollowers: [String] = ["verified_followers", "followers_you_follow"]
+    /// What programs put into an address when the name is missing.
+    private static let missingNames: Set<String> = ["0", "false", "na", "nan", "nil", "none", "null", "undefined"]
 
     package static let pagesByID: [String] = [".com/i/user/", ".com/intent/user?user_id="]
 
@@ -79,8 +90,9 @@ package enum XPlatform: PlatformDefinition {
 
     /// Reserved paths of the platform that look like profiles.
     private static let ownPages: Set<String> = [
-        "compose", "explore", "hashtag", "home", "i", "intent", "login", "messages", "notifications", "search",
-        "settings", "share",
+        "account", "compose", "explore", "hashtag", "home", "i", "intent", "login", "messages", "notifications",
+        "search",
+        "logout", "privacy", "settings", "share", "signup", "tos",
     ]
 
     // MARK: In the cluster

@@ -85,6 +85,7 @@ struct DatasetCommand: AsyncParsableCommand {
             (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.column, source.sheet)
             (upload.idColumn, upload.encoding, upload.details) = (file.source.idColumn, source.encoding, source.details)
             (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
+            upload.headerRow = file.source.headerRow
             upload.priority = urgent ? .urgent : nil
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
             upload.everySeconds = terms.every?.seconds
@@ -234,6 +235,14 @@ struct DatasetCommand: AsyncParsableCommand {
                 name, format: try cluster.tableFormat(format, for: output).rawValue, only: verdicts.only,
                 changedSince: changedSince?.text)
             try await cluster.download(call, of: name, to: OutputFile(output))
+            guard let only = verdicts.only else { return }
+            // The table is written, so a failure to count is no error. An older node does not know the flag.
+            let count: Int? = try? await cluster.connected {
+                try await $0.send(.doubtfulRows(name, only: only, changedSince: changedSince?.text)).matching
+            }
+            guard let count, count > 0 else { return }
+            Terminal.printError(
+                "--only has left out \(Wording.count(count, "doubtful row")); export without it to see them")
         }
     }
 

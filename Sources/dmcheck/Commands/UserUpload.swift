@@ -1,6 +1,7 @@
 import CheckClient
 import Checks
 import Foundation
+import Node
 import Tables
 
 /// Sends users to a node in batches. The file is read here, so that an older node gets it right too, and so that the
@@ -13,7 +14,7 @@ struct UserUpload: Sendable {
     private(set) var isNodeOlder: Bool = false
 
     private let client: ClusterClient
-    private let call: Call<ImportOutcome>
+    private let call: CheckClient.Call<ImportOutcome>
     /// The next batch as CSV, and the line of the file for each of its rows.
     private var batch: [UInt8] = []
     private var lines: [Int] = []
@@ -57,7 +58,7 @@ struct UserUpload: Sendable {
                 Terminal.progress("stored \(outcome.added + outcome.existing) users")
             }
             self.layout = layout
-            outcome.accountColumn = layout.headings[layout.accountColumn]
+            outcome.describe(layout)
             try await send()
             try await settle()
         } catch {

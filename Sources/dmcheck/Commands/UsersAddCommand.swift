@@ -35,6 +35,9 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
     var sheet: String?
 
+    @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
+    var headerRow: String?
+
     @Flag(help: "Mark the users for a check: whether they accept direct messages.")
     var mark = false
 
@@ -48,12 +51,18 @@ struct UsersAddCommand: AsyncParsableCommand {
     @OptionGroup var lane: UsersCommand.Lane
     @OptionGroup var cluster: ClusterOptions
 
+    private var choices: ReadingChoices {
+        ReadingChoices(column: column, idColumn: idColumn, sheet: sheet, headerRow: headerRow)
+    }
+
     func validate() throws {
+        try choices.validate()
         guard (file == nil) != user.isEmpty else {
             throw ValidationError("Give either a FILE or --user NAME.")
         }
         if file == nil, column != nil || sheet != nil { throw ValidationError("--column and --sheet need a FILE.") }
         if file == nil, idColumn != nil { throw ValidationError("--id-column needs a FILE.") }
+        if file == nil, headerRow != nil { throw ValidationError("--header-row needs a FILE.") }
         if known != nil, mark || replaceIds || lane.priority != nil || questions.ask != nil {
             throw ValidationError("--known cannot be combined with --mark, --ask, --priority or --replace-ids.")
         }
@@ -62,7 +71,6 @@ struct UsersAddCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let choices = ReadingChoices(column: column, idColumn: idColumn, sheet: sheet)
         let source = file.map { UserFile(path: $0, choices: choices, isNDJSON: format == .ndjson) }
         if let known {
             let list = if let source { try await KnownImport(source, known) } else { KnownImport(names: user, known) }

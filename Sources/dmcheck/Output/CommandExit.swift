@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import Foundation
+import Tables
 
 /// The output and exit code for a command that threw an error.
 package struct CommandExit: Hashable, Sendable {
@@ -28,7 +29,27 @@ package struct CommandExit: Hashable, Sendable {
     }
 
     private init(failure: String) {
-        self.init(standardOutput: "", standardError: "dmcheck: " + failure.oneLine, code: 1)
+        let message: String = Self.completingRemedy(in: failure.oneLine, arguments: CommandLine.arguments.dropFirst())
+        self.init(standardOutput: "", standardError: "dmcheck: " + message, code: 1)
+    }
+
+    /// If the refusal of a file ends with options that read it, replaces them with the user's command plus those options.
+    package static func completingRemedy(in message: String, arguments: ArraySlice<String>) -> String {
+        guard let mark = message.ranges(of: Remedy.optionMark).last, !arguments.contains("--"),
+            let options = message[mark.upperBound...].prefixMatch(of: #/(?: ?--[a-z-]+ (?:[\w-]+|"[\w .@:-]+"))+/#)?
+                .output
+        else { return message }
+        let replaced: [String] = options.split(separator: " ").filter { $0.hasPrefix("--") }.map(String.init)
+        var words: [String] = ["dmcheck"]
+        var rest: ArraySlice<String> = arguments
+        while let word = rest.popFirst() {
+            if replaced.contains(word) {
+                rest = rest.dropFirst()
+            } else if !replaced.contains(where: { word.hasPrefix($0 + "=") }) {
+                words.append(word.shellWord)
+            }
+        }
+        return "\(message[..<mark.lowerBound]), run: \(words.joined(separator: " ")) \(options)"
     }
 
     private init(standardOutput: String, standardError: String, code: Int32) {

@@ -29,6 +29,7 @@ enum RowSource: Hashable, Sendable {
             throw ValidationError(
                 "'\(first)' is no group that can be read. These are: followers, follows, lists and starter packs "
                     + "(\(forms.joined(separator: ", "))). Likes, reposts and searches are not. For one account, write @NAME."
+                    + (Remedy(forLink: first).map { " " + $0.text } ?? "")
             )
         } else {
             self = .file(first)
@@ -57,14 +58,13 @@ enum RowSource: Hashable, Sendable {
     private static func isAccount(_ text: String) -> Bool {
         guard !text.hasPrefix("@") else { return true }
         guard let owner = WrittenName.pageOwner(text[...])?.owner, !owner.isEmpty else { return false }
-        return text.prefix { $0 != "?" && $0 != "#" }.split(separator: "/").last == owner
+        let last: Substring = text.prefix { $0 != "?" && $0 != "#" }.split(separator: "/").last ?? ""
+        return BlueskyPlatform.unescaped(last).lowercased() == owner.lowercased()
     }
 
     private static func isAddress(_ text: String) -> Bool {
-        let hosts: [String] = Platform.allCases.flatMap { $0.definition.groupForms }.map {
-            String($0.prefix { $0 != "/" })
-        }
-        return text.contains("://") || hosts.contains { text.hasPrefix($0 + "/") }
+        text.contains("://") || text.hasPrefix("go.bsky.app/") || WrittenName.isOnPlatform(text)
+            || Remedy(forLink: text) != nil
     }
 
     private static func unexpected(_ argument: String) -> ValidationError {

@@ -26,7 +26,8 @@ struct SourceFile: Sendable {
     )
         async throws
     {
-        (self.source, origin) = (source, try source.rows)
+        self.source = source
+        origin = try source.rows
         if let failure = origin.missingAtSign { throw failure }
         guard !origin.isFile else { return }
         let terms: [String] =
@@ -39,11 +40,11 @@ struct SourceFile: Sendable {
         switch origin {
         case .file: break
         case .names(let names):
-            let rows: [[UInt8]] = names.map {
-                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell(Self.cell(of: $0, among: names))])
+            let rows: [[UInt8]] = AccountCell.column(naming: names).map {
+                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell($0)])
                     + "\n".utf8
             }
-            guard names.contains(where: { ScreenName(typed: $0) != nil || $0.contains("did:") }) else {
+            guard names.contains(where: { AccountCell.account(in: $0) != nil }) else {
                 kept.remove()
                 throw CommandFailure("\(names[0]) is no account; write \(ScreenName.writtenFormat)")
             }
@@ -53,17 +54,13 @@ struct SourceFile: Sendable {
                 of: group, source, into: kept, at: path, withAnswers: withAnswers, senders: senders, isQuiet: isQuiet)
             (self.group, self.source.limit) = try await download.run()
             self.source.idColumn = AnswerColumn.accountID.rawValue
-            (self.source.sheet, self.source.encoding) = (nil, nil)
+            self.source.sheet = nil
+            self.source.encoding = nil
+            self.source.headerRow = nil
         }
-        (self.source.file, self.source.others, self.source.column) = (path, [], Self.accountHeading)
-    }
-
-    /// An `@` stays where the name could be taken for a word that means no account, as short and repeated ones can.
-    private static func cell(of typed: String, among names: [String]) -> String {
-        let name = String(typed.dropFirst())
-        guard typed.hasPrefix("@"), ScreenName(name) != nil else { return typed }
-        let isRepeated: Bool = names.count { $0.lowercased() == typed.lowercased() } > 1
-        return AccountCell.text(naming: name, mayBeFiller: isRepeated || name.count <= AccountCell.longestAbbreviation)
+        self.source.file = path
+        self.source.others = []
+        self.source.column = Self.accountHeading
     }
 
     /// Removes the file, unless the same command is to go on with it.

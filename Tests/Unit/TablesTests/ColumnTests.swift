@@ -25,7 +25,7 @@ struct ColumnTests {
         ("old_handle\nold_gate", "old_handle old_gate"),
         ("bluesky.example\na.example", "bluesky.example a.example"),
         ("bsky.app\na.example", "bsky.app a.example"),
-        ("alice\nbob.example\ncarol.example", "alice bob.example carol.example"),
+        ("@alice\nbob.example\ncarol.example", "alice bob.example carol.example"),
         ("Alice\nBob", "alice bob"),
         ("Members\nold_gate\nwet_stone", "old_gate wet_stone"),
         ("Abgeordnete\n@old_gate\n@wet_stone", "old_gate wet_stone"),
@@ -234,6 +234,7 @@ struct ColumnTests {
     func missing(column: String) async {
         let error = await #expect(throws: TableError.self) { try await Table("Name,Twitter\nAnn,a", column: column) }
         #expect(error?.field == "column")
-        #expect(error?.description.hasSuffix(#"1 "Name", 2 "Twitter""#) == true)
+        #expect(error?.description.contains(#"1 "Name", 2 "Twitter""#) == true)
+        #expect(error?.description.hasSuffix("--column 2") == true)
     }
 }

@@ -37,6 +37,8 @@ struct EncodingTests {
             "Windows-1252", "Müller 50 m² Miloš Žižek Hélène Nº 5",
             "4dfc6c6c6572203530206db2204d696c6f9a208e699e656b2048e96ce86e65204eba2035"
         ),
+        ("Big5", "台北市 新竹市 台中市 高雄市", "a578a55fa5ab20b773a6cba5ab20a578a4a4a5ab20b0aab6afa5ab"),
+        ("Macintosh", "Zürich Genève Besançon Málaga", "5a9f726963682047656e8f766520426573616e8d6f6e204d876c616761"),
     ]
 
     static func bytes(_ hex: String) -> [UInt8] {
@@ -48,6 +50,19 @@ struct EncodingTests {
         let start = "Name;Bluesky\r\n" + String(repeating: "Ann;a.example\r\n", count: rows)
         let table = try await Table(Array(start.utf8) + Self.bytes(sample.hex) + Array(";b.example\r\n".utf8))
         #expect(table.texts.last == [sample.text, "b.example"] && table.layout.notes.encoding == sample.page)
+    }
+
+    /// Köln, España and Almería in Mac Roman, and 台北 in Big5.
+    @Test(
+        "a word that Windows-1252 would garble is refused with its likely code page",
+        arguments: [
+            ("4b9a6c6e", "Macintosh"), ("457370619661", "Macintosh"), ("416c6d65729261", "Macintosh"),
+            ("a578a55f", "Big5"),
+        ])
+    func garbled(hex: String, page: String) async throws {
+        let file = Array("City;Bluesky\n".utf8) + Self.bytes(hex) + Array(";a.example".utf8)
+        let error = await #expect(throws: TableError.self) { try await Table(file) }
+        #expect(error?.description.hasSuffix("--encoding \(page)") == true)
     }
 
     @Test("too little text is refused with the option, which then decides")

@@ -72,6 +72,7 @@ struct WorkbookTests {
             (#"IF(A2="","",HYPERLINK(CONCATENATE("https://x.com/", $A2), "Open"))"#, "old_gate wet_stone"),
             (#"HYPERLINK("https://x.com/"&amp;TRIM(A2),"Open")"#, "old_gate wet_stone"),
             (#"HYPERLINK("https://x.com/"&amp;MID(A2,2,9),C2)"#, "- -"),
+            (#"HYPERLINK("https://x.com/"&amp;MID(A2,2,9),MID(A2,2,9))"#, "open open"),
             (#"HYPERLINK("https://x.com/"&amp;A1,"Open")"#, "- -"),
         ])
     func links(formula: String, accounts: String) async throws {
@@ -121,7 +122,7 @@ struct WorkbookTests {
     func sheets() async throws {
         #expect(try await Table(Self.workbook(), sheet: "lookup").accounts == "hidden_one")
         let error = await #expect(throws: TableError.self) { try await Table(Self.workbook(), sheet: "Other") }
-        #expect(error?.description.hasSuffix(#""Lookup", "People""#) == true)
+        #expect(error?.description.contains(#""Lookup", "People". If "#) == true)
     }
 
     @Test("damage and other archives are refused, with the remedy")

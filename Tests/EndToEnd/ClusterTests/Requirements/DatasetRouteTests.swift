@@ -106,6 +106,20 @@ struct DatasetRouteTests {
         }
     }
 
+    @Test("a doubtful row keeps its flag beside its verdict, and only leaves it out")
+    func doubtful() async throws {
+        try await TestNode.run { node in
+            let added = try await put(node, "people?headerRow=2", "press\nwho_is\n@a_1\n@b_2\nScientists\n")
+            #expect(added.json["reading"]["firstDoubtful"] == [["line": 5, "value": "Scientists"]])
+            try await check(node, node.registered(1), open: ["a_1", "scientists"])
+            let all = try await node.api.operate(.GET, "/v1/datasets/people/rows").json["items"].array
+            #expect(all.map { $0["flags"] == "doubtful" } == [false, false, true])
+            #expect(all.last?["verdict"] == "dm")
+            let open = try await node.api.operate(.GET, "/v1/datasets/people/rows?only=dm").json["items"].array
+            #expect(open.map { $0["who_is"] } == ["@a_1"])
+        }
+    }
+
     @Test("a bad file stores nothing, a name is taken once, and only operators see a dataset")
     func refusals() async throws {
         try await TestNode.run { node in

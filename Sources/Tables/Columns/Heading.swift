@@ -1,112 +1,5 @@
 import Values
 
-/// What a cell looks like, as evidence for a column of accounts.
-enum CellShape: Hashable {
-    case empty
-    /// `@name`, or a handle that Bluesky gave out. It can only be an account.
-    case marked
-    /// The address of a profile.
-    case address
-    /// A DID, or an address with an id.
-    case certainID
-    /// A domain name: a handle, or a web site.
-    case domain
-    /// A valid name of X, such as `old_gate`.
-    case plain
-    /// A capital and small letters. It is a valid name, but more often a first name, a place or a heading.
-    case word
-    case digits
-    /// A number or a date that is not only digits.
-    case number
-    case other
-
-    init(_ text: String) {
-        guard text.utf8.count <= Self.longest, let plain = WrittenName.trimmed(text) else {
-            self = .other
-            return
-        }
-        let bytes = plain.utf8
-        if AccountCell.isPlaceholder(plain) {
-            self = .empty
-        } else if bytes.allSatisfy(\.isDigit) {
-            self = .digits
-        } else if let name = ScreenName(plain) {
-            self = Self.bare(name, written: plain)
-        } else if ScreenName(typed: text) != nil {
-            self = bytes.first == UInt8(ascii: "@") ? .marked : .address
-        } else if AccountCell.isCertainID(plain) {
-            self = .certainID
-        } else {
-            let isNumber =
-                bytes.contains(where: \.isDigit) && bytes.allSatisfy { !$0.isLetter || "ETZe".utf8.contains($0) }
-            self = isNumber ? .number : .other
-        }
-    }
-
-    private static func bare(_ name: ScreenName, written: Substring) -> CellShape {
-        if name.isID { return .marked }
-        let folded = name.folded
-        guard name.platform.definition.namesResemble == .domains else {
-            if answers.contains(folded) { return .other }
-            let bytes = written.utf8
-            return bytes.first?.isUppercase == true && bytes.dropFirst().allSatisfy(\.isLowercase) ? .word : .plain
-        }
-        if name.isUnmistakable { return .marked }
-        return folded.hasPrefix("www.") || fileEndings.contains(folded.split(separator: ".").last ?? "")
-            ? .other : .domain
-    }
-
-    /// Whether the cell can be nothing but an account.
-    var isCertain: Bool { self == .marked || self == .address || self == .certainID }
-    var isName: Bool { certainty > 0 || self == .word }
-    var isNumeric: Bool { self == .digits || self == .number }
-
-    /// How much the cell looks like a name, from 0 to 2.
-    var certainty: Int {
-        switch self {
-        case .marked, .address, .domain: 2
-        case .plain: 1
-        case .empty, .certainID, .word, .digits, .number, .other: 0
-        }
-    }
-
-    /// No name or address is longer.
-    private static let longest: Int = 1024
-    private static let answers: Set<String> = ["yes", "no", "true", "false"]
-    private static let fileEndings: Set<Substring> = [
-        "csv", "doc", "docx", "gif", "htm", "html", "jpeg", "jpg", "json", "mp3", "mp4", "pdf", "png", "pptx", "svg",
-        "txt", "webp", "xls", "xlsx", "xml",
-    ]
-}
-
-/// The shapes of a column's first cells.
-struct ColumnShape {
-    private var counts: [CellShape: Int] = [:]
-    /// Cells that are not empty.
-    private(set) var filled: Int = 0
-
-    init(_ records: ArraySlice<Record>, column: Int) {
-        for record in records where column < record.cells.count {
-            let shape = CellShape(record.account(at: column))
-            counts[shape, default: 0] += 1
-            if shape != .empty { filled += 1 }
-        }
-    }
-
-    subscript(shapes: CellShape...) -> Int { shapes.reduce(0) { $0 + counts[$1, default: 0] } }
-
-    var names: Int { self[.marked, .address, .domain, .plain, .word] }
-    var isMostlyNames: Bool { names > 0 && names * 2 >= filled }
-    /// Whether the cells alone show that the column holds accounts.
-    var isCertain: Bool { self[.marked, .address] > 0 && self[.marked, .address, .certainID] * 3 >= filled }
-    /// Whether the cells look like the names of people or things: `Ann`, `Bob Smith`.
-    var isProse: Bool { self[.word, .other] * 2 > filled || names * 2 < filled }
-    /// Whether many cells cannot be names at all, and none is surely one.
-    var isFreeText: Bool { self[.other] * 3 >= filled && self[.marked, .address, .domain] == 0 }
-    var isCertainIDs: Bool { names == 0 && self[.certainID] * 2 > filled }
-    var isNumbers: Bool { names == 0 && self[.digits, .number] * 2 > filled }
-}
-
 /// What a heading says about its column. Only its Latin letters count, in any case.
 struct Heading {
     enum Meaning: Int, Comparable {
@@ -174,6 +67,12 @@ struct Heading {
         } else if !platforms.isEmpty {
             meaning = .mention
         }
+    }
+
+    /// Whether a program has made the heading up by counting columns: `0`, `V1`, `Column2`, `Unnamed: 3`.
+    static func isGenerated(_ text: String) -> Bool {
+        text.utf8.last?.isDigit == true && text.utf8.count(where: \.isDigit) <= 2
+            && ["", "c", "col", "column", "field", "q", "unnamed", "v", "var", "x"].contains(Heading(text).folded)
     }
 
     /// How surely its words mean a platform's accounts, from 0 to 2. Any site has `username`.

@@ -1,0 +1,213 @@
+import Values
+
+/// How a column writes its accounts, learned from its first rows. A cell that is unlike them gets no plain verdict.
+///
+/// On X almost every word is somebody's name, so a title or a remark that is looked up gets a stranger's verdict.
+struct ColumnForm {
+    enum Fit {
+        case fits, doubtful, invalid
+        /// A bare name among Bluesky handles. It is invalid, and the summary explains why.
+        case lacksDomain
+    }
+
+    /// How a valid name is written, from the strongest form to the weakest.
+    private enum Style {
+        /// A link, or `@name`.
+        case marked
+        case handle
+        /// `old_gate`: neither a word nor a part of a handle has an underscore.
+        case underscored
+        case word
+        /// `Journalists`
+        case capitalised
+
+        init(_ text: String, _ name: ScreenName) {
+            let length: Int = name.folded.utf8.count
+            let bytes = (text.utf8.count == length ? text[...] : WrittenName.trimmed(text) ?? "").utf8
+            if bytes.count != length || name.isID {
+                self = .marked
+            } else if let sign = bytes.first(where: { !$0.isLetter && !$0.isDigit }) {
+                self = sign == UInt8(ascii: "_") ? .underscored : .handle
+            } else {
+                let isMixedCase: Bool =
+                    bytes.dropFirst().contains(where: \.isUppercase) && bytes.contains(where: \.isLowercase)
+                self = bytes.first?.isUppercase == true && !isMixedCase ? .capitalised : .word
+            }
+        }
+
+        var isBare: Bool { self != .marked && self != .handle }
+    }
+
+    /// Where a row stands. Titles and other tables begin below an empty row, and end where accounts begin again.
+    private enum Section { case top, list, belowGap, otherTable }
+
+    /// What people and formulas write for "no account". An account with such a name is written with `@`.
+    static let fillers: Set<String> = [
+        "0", "deactivated", "deleted", "empty", "false", "inactive", "kein", "keine", "keiner", "keins", "link",
+        "missing", "na", "nan", "nein", "nil", "no", "non", "none", "nope", "null", "pending", "private", "profile",
+        "protected", "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "xxx",
+        "yes",
+    ]
+    /// How many cells, or how many times more cells, count as clear evidence.
+    private static let many: Int = 3
+    private static let longestAbbreviation: Int = 3
+
+    /// The platform that the heading names. `X` can mean other things, as in `handle_x`, so the cells must agree with it.
+    private(set) var platform: Platform?
+    private let column: Int
+    private let isDataset: Bool
+    /// Programs send lists of users under `screenName`, with the names of both platforms in one column.
+    private let isFromProgram: Bool
+    private let hasRareGaps: Bool
+    private let hasWideRows: Bool
+    /// The cells that can only be accounts, and how many of them are on Bluesky.
+    private var strong: Int = 0, handles: Int = 0
+    /// The names in those cells. They are beyond doubt in other rows too.
+    private var confirmed: Set<ScreenName> = []
+    /// The number of different bare names in each style.
+    private var underscored: Int = 0, words: Int = 0, capitalised: Int = 0
+    /// How many rows have each bare name, and the median of those counts.
+    private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
+    /// Whether cells with links mostly show labels, such as `Profile` or a person's name.
+    private var hasLabels: Bool = false
+    /// The lines at the top that might be headings.
+    private var possibleHeadings: [Int] = []
+    private var section: Section = .top
+
+    /// - Parameter mayHaveHeading: no header was found, and the user has not said that there is none.
+    init(
+        _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, purpose: ReadingOptions.Purpose
+    ) {
+        self.column = column
+        isDataset = purpose == .dataset
+        isFromProgram = purpose == .users && heading.folded == "screenname"
+        hasRareGaps = rows.count(where: \.followsGap) * 2 < rows.count
+        hasWideRows = rows.count { $0.filled > 1 } * 2 > rows.count
+        let names: [ScreenName?] = rows.map { AccountCell.account(in: $0.account(at: column)) }
+        let hasTitles: Bool = countStyles(of: rows, names)
+        let isMostlyX: Bool = handles * 2 <= names.count { $0 != nil }
+        platform = heading.platform == .x && !isMostlyX ? nil : heading.platform
+        let known: Set<ScreenName?> = Set(names).subtracting([nil])
+        hasLabels =
+            zip(rows, names).count { $1 != nil && known.contains(ScreenName(typed: $0[column])) } * 2 < known.count
+
+        // A further row of headings has no number or date in a column where every later row has one.
+        let body: ArraySlice<Record> = rows.dropFirst(rows.count > Self.many + 1 ? 2 : 1)
+        let numeric: [Int] = (body.first?.cells.indices ?? 0..<0).filter { index in
+            body.count > 1 && body.allSatisfy { CellShape($0[index]).isNumeric }
+        }
+        possibleHeadings = rows.prefix { row in
+            CellShape(row[column]).certainty == 0 && !numeric.isEmpty
+                && !numeric.contains { CellShape(row[$0]).isNumeric }
+        }.map(\.line)
+        guard let first = rows.first, let name = names[0], mayHaveHeading || hasTitles else { return }
+        let isOnlyWord: Bool =
+            words == 1 && underscored >= Self.many || name.folded.isDigits || name.folded.utf8.count == 1
+        if Style(first[column], name) == .capitalised ? areCapitalsRare : mayHaveHeading && isOnlyWord {
+            possibleHeadings.append(first.line)
+        }
+    }
+
+    /// Returns whether a capitalised word follows an empty row. Such words say nothing about the form of the column.
+    private mutating func countStyles(of rows: ArraySlice<Record>, _ names: [ScreenName?]) -> Bool {
+        var hasTitles: Bool = false
+        for (row, name) in zip(rows, names) {
+            advance(to: row)
+            guard let name else { continue }
+            let style = Style(row.account(at: column), name)
+            if !style.isBare {
+                confirmed.insert(name)
+                strong += 1
+                if name.platform.definition.namesResemble == .domains { handles += 1 }
+            } else if section == .belowGap || section == .otherTable {
+                hasTitles = hasTitles || style == .capitalised && row.filled == 1
+            } else if !Self.fillers.contains(name.folded) {
+                repeats[name, default: 0] += 1
+                guard repeats[name] == 1 else { continue }
+                if style == .underscored {
+                    underscored += 1
+                } else if style == .word {
+                    words += 1
+                } else {
+                    capitalised += 1
+                }
+            }
+        }
+        if repeats.count > 1 { usualRepeats = repeats.values.sorted()[(repeats.count - 1) / 2] }
+        section = .top
+        return hasTitles
+    }
+
+    /// Whether the form is links, `@names` or handles. A capitalised word counts half, because it may be a title.
+    private var isStrong: Bool { 2 * strong >= 2 * (underscored + words) + capitalised + (strong > 1 ? 0 : 1) }
+    private var areCapitalsRare: Bool { capitalised <= strong + underscored + words }
+
+    /// Call it for every row, in the order of the file, before asking about that row.
+    mutating func advance(to row: Record) {
+        if row.followsGap, hasRareGaps, section != .top { section = .belowGap }
+        guard section != .list else { return }
+        let text: String = row.account(at: column)
+        let style: Style? = AccountCell.account(in: text).map { Style(text, $0) }
+        if section == .belowGap, row.filled > 1, style?.isBare != false, Heading(text).isAboutOthers {
+            section = .otherTable
+        } else if let style, style != .capitalised, !text.isDigits, section != .otherTable || style != .word {
+            section = .list
+        }
+    }
+
+    /// The text that names a cell's account. In a column of names it is the visible text, because a link stays behind
+    /// when its cell is corrected.
+    func account(in row: Record, at column: Int) -> String {
+        guard !row.links.isEmpty, !hasLabels, let link = row.links[column], let shown = ScreenName(typed: row[column]),
+            ScreenName(typed: link)?.platform == shown.platform, !Self.fillers.contains(shown.folded),
+            !Heading(shown.folded).isExact
+        else { return row.account(at: column) }
+        return row[column]
+    }
+
+    /// Whether a valid name means "no account" in this column, even with an id beside it.
+    func excludes(_ text: String, _ name: ScreenName, isNumber: Bool) -> Bool {
+        if let platform, platform != name.platform { return CellShape(text) != .address && !name.isUnmistakable }
+        guard isDataset || isStrong || isNumber || text == "0" && !isFromProgram else {
+            return name.folded.utf8.count <= 4 && AccountCell.isPlaceholder(text.withoutBlanks)
+        }
+        return Self.fillers.contains(name.folded) && Style(text, name).isBare
+    }
+
+    /// Judges the name of a row that has no believable id.
+    ///
+    /// - Parameter wasDoubtful: an earlier answer table flags the row, whose surroundings may since have been lost.
+    func fit(of name: ScreenName, in row: Record, wasDoubtful: Bool = false) -> Fit {
+        let text: String = account(in: row, at: column)
+        let other: String? =
+            row.links[column]
+            ?? WrittenName.markdownLink(text[...]).flatMap { $0.label.hasPrefix("@") ? String($0.label) : nil }
+        if let linked = other.flatMap(ScreenName.init(typed:)) { return linked == name ? .fits : .doubtful }
+        guard !isFromProgram else { return .fits }
+        let style = Style(text, name)
+        guard style.isBare else {
+            // Among accounts on X, a rare domain name is more probably a web site.
+            return style == .handle && strong > 2 * Self.many * max(handles, 1) && !name.isUnmistakable
+                ? .doubtful : .fits
+        }
+        guard !confirmed.contains(name) else { return .fits }
+        if isStrong, style != .underscored || strong >= Self.many * underscored { return fit(ofWeaker: name, style) }
+        guard style != .underscored else { return wasDoubtful ? .doubtful : .fits }
+        let standsApart: Bool = section == .belowGap || style == .capitalised && hasWideRows && row.filled == 1
+        let isOdd: Bool =
+            standsApart && areCapitalsRare || section == .otherTable || possibleHeadings.contains(row.line)
+            || repeats[name, default: 0] >= Self.many * usualRepeats
+        return isOdd || wasDoubtful ? .doubtful : .fits
+    }
+
+    /// Judges a bare name among links, `@names` or handles.
+    private func fit(ofWeaker name: ScreenName, _ style: Style) -> Fit {
+        // Lists of users have always mixed the platforms, so it takes clear evidence to refuse one of their names.
+        let isClear: Bool = isDataset || style != .underscored && strong >= Self.many * max(words + underscored, 1)
+        if isClear, handles * 2 > strong { return .lacksDomain }
+        // A user has no flags, so there a possible title is refused.
+        if isClear, style == .capitalised, section == .top || !isDataset { return .invalid }
+        let isRemark: Bool = name.folded.utf8.count <= Self.longestAbbreviation || repeats[name, default: 0] > 1
+        return isClear && isRemark && name.folded.utf8.allSatisfy(\.isLetter) ? .invalid : .doubtful
+    }
+}

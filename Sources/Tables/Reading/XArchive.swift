@@ -1,0 +1,62 @@
+/// Reads the ZIP file in which X gives users their own data. Its two lists of accounts are chosen like sheets.
+struct XArchive {
+    /// Far more than the rows of a dataset fill. Finding each part goes through all names in the archive.
+    private static let mostParts: Int = 1000
+
+    private let archive: Archive
+    /// A long list continues in `following-part1.js` and so on.
+    private let lists: [(name: String, parts: [String])]
+
+    /// `nil` for another kind of ZIP file.
+    init?(_ archive: Archive) {
+        self.archive = archive
+        lists = ["following", "follower"].compactMap { stem in
+            var parts: [String] = []
+            while parts.count < Self.mostParts,
+                let part = archive.path(ofFile: stem + (parts.isEmpty ? ".js" : "-part\(parts.count).js"))
+            {
+                parts.append(part)
+            }
+            return parts.isEmpty ? nil : (stem + ".js", parts)
+        }
+        if lists.isEmpty { return nil }
+    }
+
+    func read(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws
+        -> TableLayout
+    {
+        // This also finds damage before the first row is handed out.
+        var filled: [String] = []
+        for list in lists {
+            var hasRows: Bool = false
+            for part in list.parts { try await archive.read(part) { hasRows = hasRows || $0.contains(.openBrace) } }
+            if hasRows { filled.append(list.name) }
+        }
+        guard let wanted = options.choices.sheet?.lowercased() ?? filled.first else { throw TableError.empty }
+        guard let list = lists.first(where: { wanted.contains($0.name.dropLast(".js".count)) }) else {
+            throw TableError(
+                "the X archive has no list \(TableError.quoted(wanted)), only \(TableError.listing(lists.map(\.name)))",
+                field: "sheet", remedy: Remedy(if: "you mean the first", use: "--sheet \(lists[0].name)"))
+        }
+        var textOptions: ReadingOptions = options
+        textOptions.choices.sheet = nil
+        var table = try TextTable(textOptions)
+        for part in list.parts {
+            // Each part assigns its array to a variable. Only the first assignment is needed, to show the format.
+            var isBeforeArray: Bool = part != list.parts.first
+            try await archive.read(part, pieceBytes: TableLimits.pieceBytes) { piece in
+                try table.push(piece.drop { isBeforeArray && $0 != .openBracket })
+                isBeforeArray = false
+                while let rows = try table.nextRows() { try await each(table.layout, rows) }
+            }
+        }
+        try table.end()
+        while let rows = try table.nextRows() { try await each(table.layout, rows) }
+        var layout: TableLayout = table.layout
+        layout.notes.sheet = list.name
+        layout.notes.otherSheets = filled.filter { $0 != list.name }
+        layout.notes.hints.append("it is an X archive, and the accounts are those of \(list.name)")
+        layout.shape.obstacle = "it is an X archive"
+        return layout
+    }
+}

@@ -1,0 +1,120 @@
+import Packing
+import Tables
+import Testing
+import Values
+
+/// In the expected accounts, `-` stands for an invalid row, and `?` follows a doubtful one.
+@Suite("A cell that is unlike its column gets no plain verdict")
+struct DoubtTests {
+    private static let added: String = "accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags"
+
+    private static let forms: [(String, String)] = [
+        (
+            "Twitter\nJournalists\n@a_1\n@b_2\n@c_3\nScientists\n@d_4\nlow_wall",
+            "- a_1 b_2 c_3 scientists? d_4 low_wall?"
+        ),
+        ("Twitter\nJournalists\na_1\nb_2\nReuters\n\nScientists\nd_4", "journalists? a_1 b_2 reuters scientists? d_4"),
+        ("Name,Twitter\nAnn,a_1\nBo,b_2\n\ncity,country\nrome,italy", "a_1 b_2 country? italy?"),
+        ("Twitter,City\na_1,Rome\nScientists,\nb_2,Oslo", "a_1 scientists? b_2"),
+        ("Twitter\nJack\noldgate\n\nwetstone\n@b_2", "jack oldgate wetstone b_2"),
+        ("handle\na.example\nalice\nb.example\n@bob\nc.example", "a.example - b.example bob c.example"),
+        ("handle\na.example\nold_gate\nb.example", "a.example old_gate b.example"),
+        ("Twitter\na_1\nnincs\nb_2\nnincs\nnincs\n0", "a_1 nincs? b_2 nincs? nincs? -"),
+        ("handle\nann\nann\nann\nbob\nbob\nbob", "ann ann ann bob bob bob"),
+        ("Twitter,user_id\n@a_1,783214\n@b_2,\n@c_3,\nReuters,1652541", "a_1 b_2 c_3 reuters"),
+        ("Kennung\noldgate\nwetstone", "kennung? oldgate wetstone"), ("alice\nbob\ncarol", "alice bob carol"),
+        ("0\nold_gate\nwet_stone", "old_gate wet_stone"), (",0\n0,old_gate\n1,wet_stone", "old_gate wet_stone"),
+        ("V1\nold_gate\nwet_stone", "old_gate wet_stone"), ("v1\nv2\nv3", "v1 v2 v3"),
+        ("Column1,Column2\nAnn Oak,old_gate\nBo Elm,wet_stone", "old_gate wet_stone"),
+        ("Date,Twitter\n,Response\n2026-03-01,a_1\n2026-03-02,b_2", "response? a_1 b_2"),
+        ("Date,Q1\nStart Date,Your account?\n,Response\n2026-03-01,@a_1\n2026-03-02,@b_2", "- - a_1 b_2"),
+        ("url\nx.com/undefined\nx.com/NA\nx.com/N/A\nx.com/account/suspended\nx.com/a_1\nx.com/b_2", "- - - - a_1 b_2"),
+        ("name.bsky.social (editor)\nb.example (host)\nc.example\nd.example", "- - c.example d.example"),
+        ("Twitter,\(added)\nItaly,783214,italy,dm,,,,doubtful\n@Oxfam,6253282,oxfam,dm,,,,doubtful", "italy? oxfam"),
+        (
+            "Bluesky\nhttps://a.bsky.social/\nat://b.example\nat://did:plc:c\nbsky.app/profile/did%3Aplc%3Ad\n"
+                + "[Café](https://bsky.app/profile/e.example)\nat://did:plc:c/app.bsky.graph.list/3k",
+            "a.bsky.social b.example id:did:plc:c id:did:plc:d e.example -"
+        ),
+        ("party\thandle\n1\tgreen_party\told_gate\n2\tblue_party\twet_stone", "old_gate wet_stone"),
+        ("\"party\" \"handle\"\n\"1\" \"The Greens\" \"old_gate\"", "old_gate"),
+        ("handle,party\nold_gate,green_party,\nwet_stone,blue_party,", "old_gate wet_stone"),
+        ("handle\tbio\nAnn\t\"Never\nBob\tRuns\nCy\tVinyl 12\"\nDi\tCooks", "ann bob cy di"),
+        ("bio\thandle\n\"Never\ta_1\nVinyl 12\"\tb_2", "a_1 b_2"),
+        ("handle,bio\na_1,\"Never\nb_2,Vinyl 12\"", "a_1 b_2"),
+        ("handle\tbio\na_1\t\"Two\nlines\"\nb_2\tRuns", "a_1 b_2"),
+        (#"{"Ann":{"twitter":"a_1"},"Bo":{"age":4},"Cy":{"twitter":"c_3"}}"#, "a_1 - c_3"),
+        (#"{"title":"Both","senate":[{"handle":"a_1"}],"house":[{"handle":"b_2"}]}"#, "a_1 b_2"),
+    ]
+
+    private static func accounts(_ table: Table) -> String {
+        table.rows.map { ($0.user?.screenName.folded ?? "-") + ($0.isDoubtful ? "?" : "") }.joined(separator: " ")
+    }
+
+    @Test("each row is an account, doubtful or invalid", arguments: forms)
+    func form(text: String, accounts: String) async throws {
+        #expect(Self.accounts(try await Table(text)) == accounts)
+    }
+
+    @Test("a list of users has no flags: it refuses titles, and reports other doubts")
+    func users() async throws {
+        let table = try await Table("Twitter\n@a_1\n@b_2\nScientists\n@c_3\nnytimes", .users)
+        #expect(Self.accounts(table) == "a_1 b_2 - c_3 nytimes?")
+        #expect(table.layout.notes.firstDoubtful.map(\.line) == [6])
+        #expect(
+            try await Table("alice\nbob.example\ncarol.example", .users).accounts == "alice bob.example carol.example")
+        #expect(try await Table("screenName\nann\nb.example\nc.example\nd.example", .users).rows.first?.user != nil)
+    }
+
+    @Test("in a column of names, a corrected name wins over its old link")
+    func oldLink() async throws {
+        let rows = WorkbookTests.rows(
+            ["n", "Twitter"], ["1", "oldgate"], ["2", "drywell"], ["3", "redbarn"], ["4", "LowWall"])
+        #expect(Self.accounts(try await Table(WorkbookTests.workbook(rows))) == "oldgate drywell redbarn lowwall?")
+    }
+
+    @Test("an answer table's id that has passed through a floating-point number is not used")
+    func roundedID() async throws {
+        let table = try await Table("Twitter,\(Self.added)\nold_gate,1134030472427835648,old_gate,dm,,,,")
+        #expect(table.accounts == "old_gate")
+        #expect(table.layout.notes.remarks.count == 1)
+    }
+
+    @Test(
+        "the user's header row decides",
+        arguments: [("none", "kennung a_1 b_2"), ("1", "a_1 b_2"), ("3", "b_2"), ("2", nil), ("x", nil)])
+    func headerRow(row: String, accounts: String?) async {
+        let table = try? await Table(Array("Kennung\n\na_1\nb_2".utf8), .dataset, ReadingChoices(headerRow: row))
+        #expect(table.map(Self.accounts) == accounts)
+    }
+
+    @Test("an X archive gives all parts of one list, and names the other")
+    func archive() async throws {
+        func part(_ list: String, _ id: Int) -> String {
+            #"window.YTD.\#(list).part0 = [{"\#(list)":{"accountId":"\#(id)"}}]"#
+        }
+        let file = Packing.zip([
+            "data/following.js": part("following", 12), "data/following-part1.js": part("following", 13),
+            "data/follower.js": part("follower", 14),
+        ])
+        let table = try await Table(file)
+        #expect(Self.accounts(table) == "id:12 id:13")
+        #expect(table.layout.notes.otherSheets == ["follower.js"])
+        #expect(Self.accounts(try await Table(file, sheet: "followers")) == "id:14")
+    }
+
+    @Test(
+        "a refusal ends with the way that works",
+        arguments: [
+            ("Party,Kennung\nGreen,old_gate\nBlue,wet_stone", "--column 2"),
+            (#"[{"social":{}},{"social":{"tw":["@old_gate"]}}]"#, #"--column "social.tw.0""#),
+            ("https://x.com/old_gate/verified_followers", "dmcheck check https://x.com/old_gate/followers"),
+            ("bsky.app/profile/a.example/followers?x=1", "dmcheck check bsky.app/profile/a.example/followers"),
+            ("https://docs.google.com/spreadsheets/d/1/edit", "dmcheck check FILE"),
+            ("- name: Ann\n  twitter: old_gate", "list.json"), ("<people><a>@old_gate</a></people>", "CSV or .xlsx"),
+        ])
+    func remedy(text: String, ending: String) async {
+        let error = await #expect(throws: TableError.self) { try await Table(text) }
+        #expect(error?.description.hasSuffix(ending) == true, "\(String(describing: error))")
+    }
+}

@@ -1,0 +1,13 @@
+import CheckClient
+import Testing
+import dmcheck
+
+@Suite("The refusal of a file ends with a whole command")
+struct RemedyTests {
+    @Test("the advised option replaces the one that was given", arguments: [["--column", "x"], ["--column=x"], []])
+    func completed(given: [String]) {
+        let arguments: [String] = ["check", "my list.csv"] + given + ["-o", "a.csv"]
+        let message = CommandExit.completingRemedy(in: #"If so, use: --column "a.b""#, arguments: arguments[...])
+        #expect(message == #"If so, run: dmcheck check 'my list.csv' -o a.csv --column "a.b""#)
+    }
+}
