@@ -110,7 +110,9 @@ struct ColumnPlan {
         self.added = added
         answerPrefix = prefix
         answerColumns = sets.all
-        areAnswersOwn = added != nil && (prefix.isRequired || choices.areAnswersOwn || !choice.hasRival(of: names))
+        areAnswersOwn =
+            added != nil
+            && (prefix.isRequired || choices.areAnswersOwn || !choice.hasRival(of: names) || sets.namesMatch(names))
         hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)

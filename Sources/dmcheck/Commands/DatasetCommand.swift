@@ -427,6 +427,7 @@ extension ClusterClient {
         while true {
             let piece: [UInt8]?
             do { piece = try await pieces.next() } catch {
+                try await throwIfDamaged()
                 throw CommandFailure(
                     "the answer broke off and is not whole: the node stopped, the dataset was replaced, or the format "
                         + "cannot hold it; see the node's log, and try again")

@@ -47,6 +47,7 @@ enum DatasetSample {
             + [.recheck(id, olderThan: Timestamp(milliseconds: .max), from: 5)]
             + records.map { .change($0.name, change) }
             + [.storeKnown(id, rows, uids: [3, 4]), .adoptUnder(terms, id, .normal), .pass(id, terms)]
+            + [.storeAliases(id, rows, writtenNames: rows.compactMap { $0.user?.screenName })]
             + reachCommands(with: rows)
     }
 
