@@ -146,6 +146,8 @@ jobs:
           - Scripts/dev/sanitize address
           - Scripts/dev/fuzz --seconds 300
           - Scripts/dev/planted-faults
+          - Scripts/dev/test-damage
+          - Scripts/dev/test-damage --nodes 1
           - DMCHECK_YEARS=100 Scripts/test YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018

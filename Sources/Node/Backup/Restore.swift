@@ -173,7 +173,7 @@ package enum Restore {
         let state = LogWrite.RegistryState(applied: registryIndex, bytes: registry.encoded())
         let temporary = folder.log + ".part"
         try write(facts, groups, state, into: temporary)
-        try BackupStream.move(temporary, to: folder.log)
+        try PageChecksums.moveDatabase(temporary, to: folder.log)
     }
 
     /// Closes the log before returning, so that SQLite leaves no side files.

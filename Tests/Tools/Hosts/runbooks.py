@@ -123,10 +123,10 @@ def first_look(cluster: Cluster, book: Runbook) -> None:
 
 def node_does_not_start(cluster: Cluster, book: Runbook) -> None:
     cluster.stop("c")
-    os.remove(f"{folder('c')}/node.db")
+    Path(folder("c"), "node.json").write_text("{")
     cluster.start("c")
     expect("the node exits with 1", lambda: cluster.processes["c"].poll() == 1, 30)
-    expect("its last line says why", lambda: "node.db" in log("c").splitlines()[-1])
+    expect("its last line says why", lambda: "node.json" in log("c").splitlines()[-1])
     cluster.lose("c")
     cluster.start("c")
     cluster.settle()
@@ -134,6 +134,16 @@ def node_does_not_start(cluster: Cluster, book: Runbook) -> None:
     expect("a join begins", lambda: "\nd " in dmcheck("node", "list").stdout, 60)
     cluster.lose("d")
     book.run("node remove", NAME="d")
+
+
+def file_is_damaged(cluster: Cluster, book: Runbook) -> None:
+    cluster.stop("c")
+    file = next(Path(folder("c"), "shards").glob("*.db"))
+    file.write_bytes(bytes(file.stat().st_size))
+    for write_ahead_log in file.parent.glob(file.name + "-wal"):
+        write_ahead_log.unlink()
+    cluster.start("c")
+    expect("the file is named", lambda: file.name in book.run("node list"), 60)
 
 
 def one_node_is_lost(cluster: Cluster, book: Runbook) -> None:
@@ -296,6 +306,7 @@ def certificate_has_expired(cluster: Cluster, book: Runbook) -> None:
 TESTS: dict[str, Callable[[Cluster, Runbook], None]] = {
     "Runbooks": first_look,
     "A node does not start": node_does_not_start,
+    "A file is damaged": file_is_damaged,
     "One node is lost": one_node_is_lost,
     "A majority is lost": majority_is_lost,
     "A move makes no progress": move_makes_no_progress,
