@@ -72,7 +72,8 @@ extension Endpoints {
     /// When an idle caller can get the users that it has given back. This only explains an empty answer, so a shard that
     /// cannot be read does not fail the request.
     private func endOfCoolDown(after grant: LeaseAnswer, in service: ServiceName, _ call: Call) async -> Timestamp? {
-        guard grant.outstanding == 0, case .client(let client, _) = call.caller,
+        guard let registry = environment.registry(), registry.stateVersion >= StateVersion.reach,
+            grant.outstanding == 0, case .client(let client, _) = call.caller,
             let restrictions = try? await call.made(by: .node).run(
                 all: grant.refusingShards.map { QueryCall.restrictions(in: $0) })
         else { return nil }

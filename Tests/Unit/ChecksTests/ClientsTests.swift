@@ -253,7 +253,7 @@ struct ClientsTests {
         for _ in 1...10 {
             let leases = try shards.lease(one, count: 12)
             try #require(leases.count == 12)
-            shards.advance(seconds: 1500)
+            shards.advance(seconds: 3600)
             try expire(Array(leases[..<6]), in: shards)
             shards.advance(seconds: 20)
             try expire(Array(leases[6...]), in: shards)
@@ -262,6 +262,19 @@ struct ClientsTests {
         let books = try shards.statistics(one)
         #expect(books.bucketsDead == 120)
         #expect(books.bucketsReleased == 120)
+    }
+
+    @Test("a client that keeps finishing one lease and letting the others expire is throttled in its fourth round")
+    func choosingByExpiry() throws {
+        let shards = try shardWithSmallBuckets()
+        for _ in 1...4 {
+            let leases = try shards.lease(one, count: 12)
+            try #require(leases.count == 12)
+            try shards.report(one, leases[0])
+            shards.advance(seconds: 1500)
+            try expire(Array(leases[1...]), in: shards)
+        }
+        #expect(try shards.apply(.reserve(shards.reservation(one))) == .refused(.throttled(retryAfterSeconds: 900)))
     }
 
     @Test("leases that expire together count once, although the client returns between the shards' reports")
