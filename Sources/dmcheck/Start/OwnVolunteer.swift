@@ -45,6 +45,7 @@ struct OwnVolunteer: Sendable {
     private func run() async throws {
         let profile: Profile = try .open(profilePath, name: "organiser")
         let saved = try SavedWorkFile(beside: profilePath)
+        if let warning = saved.warning { logger.warning("\(warning)") }
         var configuration = VolunteerConfiguration(
             keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
             saved: saved.found, platform: Self.platform.definition.terms)
