@@ -234,10 +234,8 @@ package enum Alarm: Hashable, Sendable {
     /// The disk lost log entries, up to this index, that this node had acknowledged. The node must stop, and may
     /// return only through a ``RejoinCall``.
     case forgotten(GroupKey, through: LogIndex)
-    /// A file of this node is damaged, or a replica differs from the majority.
+    /// A file of this node is damaged, or its replica differs from the others.
     case damaged(GroupKey, detail: String)
-    /// The replicas have different digests, and no majority has the same one.
-    case digestsDisagree(GroupKey)
     /// The node must stop because of the damage that it has reported. Either it has the only replica of this shard, or,
     /// for the registry, it can now return through a ``RejoinCall``.
     case cannotContinue(GroupKey)

@@ -72,7 +72,9 @@ enum Disk {
 }
 
 extension StoreError: FileFailure {
-    package static func reading(_ path: String, _ code: Int32) -> StoreError { writing(path, code) }
+    package static func reading(_ path: String, _ code: Int32) -> StoreError {
+        code == EIO ? .corrupt(file: path, detail: "the disk cannot read a part of it") : writing(path, code)
+    }
 
     package static func writing(_ path: String, _ code: Int32) -> StoreError {
         switch code {

@@ -41,6 +41,8 @@ package final class NodeLog {
         }
         connection = try Connection(path: path, batchingWrites: true)
         if let path {
+            // A new file is first written with a rollback journal. After a crash, the first read undoes that write.
+            if Disk.exists(path + "-journal") { _ = try connection.number("PRAGMA schema_version") }
             var scrubber = try Scrubber(path, recovered: recovered)
             try scrubber.step(minimum: .max)
             self.scrubber = scrubber

@@ -65,6 +65,8 @@ extension StoreError: CustomStringConvertible {
             case SQLITE_FULL: .diskFull(file: file)
             // The WAL index could not grow. It is a memory-mapped file on the same disk.
             case SQLITE_IOERR where code == Self.sharedMemorySize: .diskFull(file: file)
+            // `SQLITE_IOERR_CORRUPTFS`: the disk cannot read a sector.
+            case SQLITE_IOERR where code >> 8 == 33: .corrupt(file: file, detail: message)
             case SQLITE_READONLY, SQLITE_PERM: .readOnly(file: file)
             case SQLITE_BUSY, SQLITE_LOCKED, SQLITE_PROTOCOL: .locked(file: file)
             case Self.wrongChecksum: .corrupt(file: file, detail: "a page does not match its checksum")

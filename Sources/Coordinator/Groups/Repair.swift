@@ -61,7 +61,7 @@ extension NodeState {
 
     var findings: [NodeReport.Finding] {
         groups.compactMap { group in
-            let isReplaced: Bool = group.damagedReplica == nil
+            let isReplaced: Bool = group.damagedReplica == nil && !group.digests.isDisputed
             guard let finding = group.finding, !isReplaced || now.monotonic - finding.time < Limits.findingLifetime
             else { return nil }
             return NodeReport.Finding(group: group.key, detail: finding.detail, isReplaced: isReplaced)
@@ -168,10 +168,16 @@ extension NodeState {
         }
         let isComplete: Bool = majority != nil || digests.count == holders.count
         groups[position].digests.noteComparison(isComplete: isComplete, at: agenda.now.monotonic)
-        guard isComplete, let own, own != majority else { return }
-        let detail: String = "the digest of shard \(key.number) at entry \(own.index) differs from that of the majority"
+        guard isComplete, let own else { return }
+        if groups[position].digests.isDisputed, groups[position].damagedReplica == nil {
+            groups[position].finding = nil
+        }
+        groups[position].digests.isDisputed = majority == nil
+        guard own != majority else { return }
+        let others: String = majority == nil ? "the other replicas, and no majority agrees" : "the majority"
+        let detail: String = "the digest of shard \(key.number) at entry \(own.index) differs from that of \(others)"
         // Without a majority nobody knows which copy is right, so all of them are kept.
-        guard majority != nil else { return agenda.raise(.digestsDisagree(key)) }
+        guard majority != nil else { return noteFinding(detail, at: position) }
         handleDamage(FoundDamage(key, generation: groups[position].generation, .unusable, detail: detail))
     }
 }
@@ -231,12 +237,12 @@ package struct RejoinCall: CoordinatorCall, Operation {
     func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }
 
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
+        if step == .refreshed { try reply.expect(registry: .current) }
         guard let member = node.registry.members.first(where: { $0.key == key && !$0.isLeaving })?.node else {
             throw .forbidden("this node is not a member")
         }
         switch step {
         case .refreshed:
-            try reply.expect(registry: .current)
             // A delayed request must not remove the replicas that the member has received since.
             guard member != node.identity.node, !node.connectedPeers.contains(member) else {
                 throw .conflict("this node still seems to be running")

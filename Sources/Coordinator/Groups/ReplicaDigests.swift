@@ -8,6 +8,8 @@ struct ReplicaDigests: Sendable {
     private(set) var running: LogIndex?
     /// When the leader next asks for a digest, on the monotonic clock.
     var nextDigest: Duration?
+    /// Whether the last comparison found different digests and no majority.
+    var isDisputed: Bool = false
     /// When ``latest`` is next compared with those of the other replicas, and when that is given up.
     private var comparison: (due: Duration, end: Duration)?
     private var isNew: Bool = false

@@ -11,6 +11,8 @@ struct DataFolder: Sendable {
     var log: String { path + "/node.db" }
     /// The other members' addresses and keys, for the time when `node.db` is damaged.
     var peers: String { path + "/node.peers" }
+    /// It says what is wrong with `node.db`. While it exists, no start uses that log, even if it looks intact.
+    var damageMarker: String { path + "/node.damaged" }
     var certificates: String { path + "/certs" }
     var operatorToken: String { path + "/operator.token" }
     var processNumber: String { path + "/dmcheck.pid" }

@@ -23,6 +23,8 @@ struct StoredNodeState: Sendable {
     let groups: [StoredGroup]
     let records: [[LogRecord]]
     let registry: LogWrite.RegistryState?
+    /// What was wrong with `node.db`, if this start has replaced it.
+    var replacedLog: String?
 }
 
 /// Keys of the node's identity values in `node.db`.
@@ -42,9 +44,14 @@ enum Founding {
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
     ) async throws -> StoredNodeState {
         let known = try IdentityFile.read(folder.identity)
-        if let known, let damage = LogRepair.pendingDamage {
-            try await LogRepair(configuration: configuration, folder: folder, logger: logger).rejoin(
-                as: known, after: damage)
+        let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
+        let damage: String? = try repair.pendingDamage
+        if let damage {
+            guard let known else {
+                throw StartError(
+                    "the log is damaged (\(damage)), and node.json is gone", remedy: "start with an empty folder")
+            }
+            try await StopSignal.exitingAtOnce(if: true) { try await repair.rejoin(as: known, after: damage) }
         }
         let logExists = PrivateFile.names(in: folder.path).contains("node.db")
         if known != nil, !logExists {
@@ -63,7 +70,9 @@ enum Founding {
             let hasJoined = try await JoiningFolder.join(configuration, folder, log, logger: logger)
             if !hasJoined { try found(configuration, folder, log) }
         }
-        return try read(configuration, folder, log, known: known)
+        var state: StoredNodeState = try read(configuration, folder, log, known: known)
+        state.replacedLog = damage
+        return state
     }
 
     private static func found(_ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog) throws {

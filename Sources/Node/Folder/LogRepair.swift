@@ -16,9 +16,8 @@ struct LogRepair {
     /// The whole request on the peer port. The TLS handshake has proved who sends it.
     static let request: [UInt8] = Array("dmcheck-rejoin-1".utf8)
 
-    private static let variable: String = "DMCHECK_DAMAGED_LOG"
-    /// What the previous program in this process has found wrong with `node.db`.
-    static let pendingDamage: String? = ProcessInfo.processInfo.environment[variable]
+    /// The pause between two rounds of requests, and the rounds between two lines in the log.
+    private static let retry: (pause: Duration, roundsPerReminder: Int) = (.seconds(1), 30)
     /// Peers reject the datagrams of a start that they have seen, and an old copy of a folder has forgotten some starts.
     private static let skippedStarts: UInt64 = 1000
     private static let writer = DispatchQueue(label: "peers")
@@ -26,6 +25,7 @@ struct LogRepair {
     private struct Answer: Codable {
         var registry: Data?
         var refusal: String?
+        var isFinal: Bool = false
     }
 
     let configuration: NodeConfiguration
@@ -37,6 +37,11 @@ struct LogRepair {
         writer.async { try? PrivateFile.write(peers.encodedRows(), to: folder.peers) }
     }
 
+    /// What an earlier start has found wrong with `node.db`, if that is not repaired yet.
+    var pendingDamage: String? {
+        get throws { try PrivateFile.read(folder.damageMarker).map { String(decoding: $0, as: UTF8.self) } }
+    }
+
     private var peers: [KnownPeer] { (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? [] }
 
     /// Starts this program again in the same process, if the error is a damaged `node.db` and there are other members.
@@ -45,30 +50,27 @@ struct LogRepair {
         guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), !peers.isEmpty else {
             return
         }
+        guard (try? PrivateFile.write("\(file): \(detail)".utf8, to: folder.damageMarker)) != nil else { return }
         // The listening sockets must not stay open.
         for descriptor in PrivateFile.names(in: "/dev/fd").compactMap({ Int32($0) }) where descriptor > STDERR_FILENO {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         }
         for number in StopSignal.numbers { signal(number, SIG_DFL) }
-        var environment: [String: String] = ProcessInfo.processInfo.environment
-        environment[Self.variable] = "\(file): \(detail)"
-        func list(_ texts: [String]) -> [UnsafeMutablePointer<CChar>?] { texts.map { strdup($0) } + [nil] }
-        execve(
-            Bundle.main.executablePath ?? CommandLine.arguments[0], list(CommandLine.arguments),
-            list(environment.map { "\($0.key)=\($0.value)" }))
+        let arguments: [UnsafeMutablePointer<CChar>?] = CommandLine.arguments.map { strdup($0) } + [nil]
+        execv(Bundle.main.executablePath ?? CommandLine.arguments[0], arguments)
     }
 
-    /// Replaces the folder's log and shards with those of a new member.
-    ///
-    /// - Throws: if no member has agreed within half a minute. The folder is then unchanged.
+    /// Replaces the folder's log and shards with those of a new member. It waits until the other nodes can spare them.
     func rejoin(as identity: IdentityFile, after damage: String) async throws {
         logger.error("the log is damaged: asking the other nodes for new replicas", metadata: ["damage": "\(damage)"])
-        let certificate: NodeCertificate? = try CertificateFolder(path: folder.certificates).load()?.node
+        let remedy: String = "start this node with an empty folder and a join token"
+        guard let certificate = try CertificateFolder(path: folder.certificates).load()?.node else {
+            throw StartError("the log is damaged (\(damage)), and the certificates are gone", remedy: remedy)
+        }
         let members: [KnownPeer] = peers
         let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
-        var refusal: String = "no member answers"
-        for pause in JoiningFolder.pauses {
-            guard let certificate else { break }
+        for round in 0... {
+            var refusal: String = "no member with this release answers"
             for address in addresses + configuration.join.filter({ !addresses.contains($0) }) {
                 let link = JoinConnection(
                     address: address, authority: nil, certificate: certificate, isLocalOnly: false)
@@ -78,15 +80,18 @@ struct LogRepair {
                 else { continue }
                 if let image = answer.registry { return try replaceData(of: identity, with: Array(image)) }
                 refusal = answer.refusal ?? refusal
+                if answer.isFinal { throw StartError("the log is damaged (\(damage)), and \(refusal)", remedy: remedy) }
             }
-            try await Task.sleep(for: pause)
+            if round.isMultiple(of: Self.retry.roundsPerReminder) {
+                logger.warning(
+                    "waiting for a healthy majority to replace the damaged log: start the other nodes, or restore a backup",
+                    metadata: ["reason": "\(refusal)"])
+            }
+            try await Task.sleep(for: Self.retry.pause)
         }
-        throw StartError(
-            "the log is damaged (\(damage)), and the other nodes cannot replace it (\(refusal))",
-            remedy: "start this node again when a majority of them is healthy, or restore a backup")
     }
 
-    /// `node.db` is deleted first and created last. So the next start repeats a repair that was interrupted.
+    /// The marker is deleted last, so the next start repeats a repair that was interrupted.
     private func replaceData(of identity: IdentityFile, with image: [UInt8]) throws {
         let registry = try Registry(encoded: image)
         guard let node = NodeID(identity.node), let replica = registry.replica(of: .registry, on: node) else {
@@ -111,6 +116,7 @@ struct LogRepair {
         }
         try writeLog()
         try PageChecksums.moveDatabase(temporary, to: folder.log)
+        PrivateFile.remove(folder.damageMarker)
     }
 
     /// Answers another member's ``request``.
@@ -121,7 +127,8 @@ struct LogRepair {
         if let performer, let key = try? key.map({ try PublicKey(der: $0) }) {
             switch await performer.result(of: RejoinCall(key: key.fingerprint), for: .nobody) {
             case .success(let image): answer = Answer(registry: Data(image))
-            case .failure(.conflict(let reason)), .failure(.forbidden(let reason)): answer.refusal = reason
+            case .failure(.conflict(let reason)): answer.refusal = reason
+            case .failure(.forbidden(let reason)): answer = Answer(refusal: reason, isFinal: true)
             case .failure: break
             }
         }

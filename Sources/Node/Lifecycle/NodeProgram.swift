@@ -35,6 +35,7 @@ package enum NodeProgram {
         let folder = DataFolder(path: configuration.dataFolder)
         try folder.becomeUser()
         let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
+        let isRepairing: Bool = (try? repair.pendingDamage) != nil
         let node: RunningNode
         do {
             node = try await RunningNode.start(
@@ -42,7 +43,7 @@ package enum NodeProgram {
                 crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
         } catch {
             // A new log that is damaged at once is not replaced again.
-            if LogRepair.pendingDamage == nil { repair.restart(after: error) }
+            if !isRepairing { repair.restart(after: error) }
             throw error
         }
         do { try await whenServing(node) } catch {

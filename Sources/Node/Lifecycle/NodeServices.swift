@@ -73,7 +73,7 @@ struct NodeServices: ServiceLifecycle.Service {
         var restored = try Restoring.node(
             found, configuration, key: key, secrets: secrets, summaries: summaries, in: folder)
         restored.damage = damage
-        restored.replacedLog = LogRepair.pendingDamage
+        restored.replacedLog = found.replacedLog
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
             observer: observer, rules: configuration.rules)

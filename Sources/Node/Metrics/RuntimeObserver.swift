@@ -153,10 +153,6 @@ package final class RuntimeObserver: Sendable {
             logger.error(
                 "found damage: the replica is replaced if a majority is healthy; otherwise restore a backup",
                 metadata: ["group": "\(group)", "damage": "\(detail)"])
-        case .digestsDisagree(let group):
-            logger.error(
-                "the digests of a shard differ, and no majority agrees: see dmcheck shard list --digest",
-                metadata: ["group": "\(group)"])
         case .cannotContinue(let group):
             Task {
                 // The calls that have failed are answered first.

@@ -65,7 +65,7 @@ package struct PageChecksums: Sendable {
     /// Words after the end of the file are 0.
     private func word(at position: Int) throws(StoreError) -> UInt64 {
         var word: UInt64 = 0
-        guard pread(file.number, &word, 8, off_t(position * 8)) >= 0 else { throw Disk.failure(file.path) }
+        guard pread(file.number, &word, 8, off_t(position * 8)) >= 0 else { throw .reading(file.path, errno) }
         return word
     }
 
@@ -103,6 +103,7 @@ package struct PageChecksums: Sendable {
             if hasTrailer {
                 let input: StoreFile = try .updating(database)
                 try input.truncate(to: input.size / pageBytes * pageBytes)
+                try input.sync()
             }
         }
         try output.sync()

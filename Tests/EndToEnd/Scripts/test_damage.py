@@ -47,8 +47,18 @@ class DamageTest(unittest.TestCase):
         damage.wait_until(trial.is_healthy, "the copy is complete")
         self.assertRegex(first.call("/metrics")[1], 'dmcheck_damaged_replicas{state="replaced"} 1')
 
+        # Without a majority the node waits. It never uses that log again, even if the log looks intact later.
+        second.stop(signal.SIGTERM)
+        third.stop(signal.SIGTERM)
+        log = third.data / "node.db"
+        intact = log.read_bytes()
+        log.write_bytes(intact[:-1] + bytes([intact[-1] ^ 1]))
+        third.launch()
+        damage.wait_until(lambda: "waiting for a healthy majority" in third.log.read_text(), "the node waits")
         third.stop(signal.SIGKILL)
-        (third.data / "node.db").write_bytes(b"")
+        self.assertEqual(len(list(third.data.glob("shards/*.db"))), 3)
+        log.write_bytes(intact)
+        second.start()
         third.start()
         damage.wait_until(lambda: trial.is_healthy("?digest=true"), "the node has new replicas")
         self.assertIn("damaged: the log on n3", first.command("node", "list").stdout)

@@ -53,6 +53,7 @@ extension SimulatedNode {
     /// Changes its replica of the shard in a way that no checksum shows, as a bug or bad memory would.
     package func diverge(in shard: ShardID) throws {
         mayDiverge = true
-        try (process?.appliers[shard]?.machine as? ShardMachine)?.file.connection.execute("UPDATE users SET added = 1")
+        try (process?.appliers[shard]?.machine as? ShardMachine)?.file.connection.execute(
+            "UPDATE users SET added = \(number)")
     }
 }

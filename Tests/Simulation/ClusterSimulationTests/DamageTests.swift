@@ -101,6 +101,20 @@ struct DamageTests {
         try expectHealed(three)
     }
 
+    @Test("if all digests differ, that is shown and nothing is replaced")
+    func noMajorityAgrees() throws {
+        let three: ThreeNodes = try cluster(seed: 82)
+        let nodes: [SimulatedNode] = three.cluster.nodes
+        let before: [UInt64?] = nodes.map { $0.storedReplica(of: shard) }
+        for node in nodes { try node.diverge(in: shard) }
+        _ = try three.answer(to: ClusterCall(digest: true).by(ThreeNodes.caller), at: nodes[0])
+        try three.cluster.run(for: .seconds(10))
+        let after: [UInt64?] = nodes.map { $0.storedReplica(of: shard) }
+        let view: ClusterView = try three.view(at: nodes[0])
+        #expect(after == before)
+        #expect(!view.healthy)
+    }
+
     @Test("only a member that is not running gets new replicas")
     func refusedRejoin() throws {
         let three: ThreeNodes = try cluster(seed: 80)

@@ -56,12 +56,15 @@ class Node:
         self.port = port
         self.process: subprocess.Popen[bytes] | None = None
 
-    def start(self, *options: str) -> None:
-        """Returns when the node is ready or has exited."""
+    def launch(self, *options: str) -> None:
         addresses = ["--http", f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{self.port + 1}", "--insecure-http"]
         with self.log.open("ab") as log:
             self.process = subprocess.Popen([PROGRAM, "start", "--data", self.data, "--name", self.data.name, *addresses, *options],
                                             env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def start(self, *options: str) -> None:
+        """Returns when the node is ready or has exited."""
+        self.launch(*options)
         wait_until(lambda: not self.is_running() or self.call("/readyz")[0] == 200, f"{self.data.name} is ready")
 
     def is_running(self) -> bool:

@@ -219,7 +219,7 @@ actor ChaosCluster {
     func checkFindings(of name: String) {
         guard let node = nodes[name] else { return }
         for line in Files.lines(node.log)
-        where line.contains("found damage") || line.contains("digests of a shard differ") {
+        where line.contains("found damage") {
             if !node.wasDamaged || line.contains("digest") { incident("\(name) has an unexpected finding: \(line)") }
         }
     }
