@@ -5,13 +5,15 @@ import Files
 /// Sorting moves only the cells inside these ranges, so an answer outside them would end up beside another person.
 struct ListRanges {
     private let outline: SheetOutline
-    /// The position of the heading above the accounts.
-    private let heading: (line: Int, column: Int)
+    /// A heading that the list's ranges contain, usually the one above the accounts.
+    private var heading: (line: Int, column: Int)
     private let tables: [ExcelTable]
     /// The last column of the answers, and the last appended row.
     var end: (column: Int, line: Int) = (0, 0)
 
-    init(of outline: SheetOutline, heading: (line: Int, column: Int), in archive: Archive) async throws {
+    init(of outline: SheetOutline, heading: (line: Int, column: Int), header: [String], in archive: Archive)
+        async throws
+    {
         var tables: [ExcelTable] = []
         for path in outline.tablePaths.sorted() where archive.contains(path) {
             let table = ExcelTable(path: path)
@@ -21,6 +23,10 @@ struct ListRanges {
         self.outline = outline
         self.heading = heading
         self.tables = tables
+        // The accounts may have been typed in beside an older filter or table. Only an empty column separates two lists.
+        while lastSortedColumn == nil, header.prefix(self.heading.column).last?.isEmpty == false {
+            self.heading.column -= 1
+        }
     }
 
     private var table: ExcelTable? { tables.first { isOfList($0.range) } }
@@ -31,7 +37,7 @@ struct ListRanges {
     /// The last column that is sorted with the accounts so far; `nil` without a filter or a table.
     var lastSortedColumn: Int? { (tableColumns ?? filters.first?.columns)?.upperBound }
 
-    /// Whether a range contains the top of the column of accounts. A saved sort order begins below the heading.
+    /// Whether a range contains the top of the list. A saved sort order begins below the heading.
     private func isOfList(_ range: CellRange?) -> Bool {
         range.map { $0.columns.contains(heading.column) && $0.rows.overlaps(heading.line...heading.line + 1) } ?? false
     }

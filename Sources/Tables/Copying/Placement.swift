@@ -50,8 +50,11 @@ struct Placement {
                     continue
                 }
                 // The next reading recognises an answer column by its neighbours, or else by `dmcheck_`.
+                // The details and the columns about senders are also recognised because they come together.
+                let staysPlain: Bool =
+                    isInOrder || isExcelTable && (column.condition == .senders || column.condition == .details)
                 let isMarked: Bool =
-                    !isInOrder && heading == column.rawValue || reserved.contains((set.prefix + heading).lowercased())
+                    !staysPlain && heading == column.rawValue || reserved.contains((set.prefix + heading).lowercased())
                 let index: Int = isInOrder ? first + offset : free
                 columns.append((index, set.prefix + (isMarked ? AnswerColumn.prefix : "") + heading))
                 free = max(free, index + 1)

@@ -41,7 +41,8 @@ struct SheetEditor: RowEditor {
             throw TableError("its sheet has no row of headings, which the answers need; add one")
         }
         var ranges = try await ListRanges(
-            of: outline, heading: (header.line, layout.filePositions[layout.accountColumn]), in: archive)
+            of: outline, heading: (header.line, layout.filePositions[layout.accountColumn]), header: shape.keys,
+            in: archive)
         let tableColumns: ClosedRange<Int>? = ranges.tableColumns
         var free: Int = max(outline.width, (tableColumns?.upperBound ?? 0) + 1)
         // Hidden columns stay hidden, unless the owner has simply hidden all unused columns.

@@ -202,10 +202,10 @@ struct CopyTests {
         ])
     }
 
-    @Test("a filter and its defined name include the answers", arguments: ["A1:B2", "$A$1:$B$2", "A:B"])
+    @Test("a filter and its defined name include the answers", arguments: ["A1:B2", "$A$1:$B$2", "A:B", "A1:A2"])
     func filter(range: String) async throws {
         let result = try await Self.copy(Self.workbook(filter: range))
-        let wider = range.replacing("B", with: "G")
+        let wider = range.replacing("B", with: "G").replacing(":A", with: ":G")
         #expect(Packing.text(of: "xl/a.xml", in: result)?.contains(#"<autoFilter ref="\#(wider)"/>"#) == true)
         #expect(Packing.text(of: "xl/workbook.xml", in: result)?.contains(">'P!'!$A$1:$G$2<") == true)
     }
