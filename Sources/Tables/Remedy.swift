@@ -97,7 +97,8 @@ extension ColumnChoice {
         let texts: [String] = rows.prefix(Self.searchedRows).flatMap { $0.cells.map(\.text) }
         if let remedy = texts.lazy.compactMap(Remedy.init(forLink:)).first { return remedy }
         let hasMixedCells: Bool = texts.contains { text in
-            CellShape(text) == .other && CellShape.ofWords(in: text).contains { $0.certainty == 2 }
+            CellShape(text) == .other
+                && CellShape.ofWords(in: text).contains { $0.certainty == 2 || $0 == .plain && text.contains("_") }
         }
         guard hasMixedCells, best?.shape.isProse ?? true else { return byColumn }
         return Remedy(

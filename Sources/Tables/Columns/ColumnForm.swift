@@ -48,18 +48,23 @@ struct ColumnForm {
         "protected", "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "xxx",
         "yes",
     ]
-    /// How many cells, or how many times more cells, count as clear evidence.
-    private static let many: Int = 3
+    /// One kind of cell clearly outnumbers another if it is this many times as frequent.
+    private static let clearRatio: Int = 3
+    /// A name with an underscore, such as `not_found`, must fill this many rows to be taken for a remark.
+    private static let manyRepeats: Int = 5
     private static let longestAbbreviation: Int = 3
 
     /// The platform that the heading names. `X` can mean other things, as in `handle_x`, so the cells must agree with it.
     private(set) var platform: Platform?
     private let column: Int
+    private let firstLine: Int
     private let isDataset: Bool
     /// Programs send lists of users under `screenName`, with the names of both platforms in one column.
     private let isFromProgram: Bool
     private let hasRareGaps: Bool
     private let hasWideRows: Bool
+    /// The columns that have a capitalised word above the first empty row. In any other, such a word is a new heading.
+    private let wordColumns: Set<Int>
     /// The cells that can only be accounts, and how many of them are on Bluesky.
     private var strong: Int = 0, handles: Int = 0
     /// The names in those cells. They are beyond doubt in other rows too.
@@ -79,10 +84,15 @@ struct ColumnForm {
         _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, purpose: ReadingOptions.Purpose
     ) {
         self.column = column
+        firstLine = rows.first?.line ?? 0
         isDataset = purpose == .dataset
         isFromProgram = purpose == .users && heading.folded == "screenname"
         hasRareGaps = rows.count(where: \.followsGap) * 2 < rows.count
-        hasWideRows = rows.count { $0.filled > 1 } * 2 > rows.count
+        hasWideRows = rows.count { $0.filled > 1 } * 3 >= rows.count * 2
+        let firstBlock: ArraySlice<Record> = rows.prefix(TableLimits.titleRows).prefix {
+            !$0.followsGap || $0.line == rows.first?.line
+        }
+        wordColumns = Set(firstBlock.flatMap { row in row.cells.indices.filter { CellShape(row[$0]) == .word } })
         let names: [ScreenName?] = rows.map { AccountCell.account(in: $0.account(at: column)) }
         let hasTitles: Bool = countStyles(of: rows, names)
         let isMostlyX: Bool = handles * 2 <= names.count { $0 != nil }
@@ -92,17 +102,18 @@ struct ColumnForm {
             zip(rows, names).count { $1 != nil && known.contains(ScreenName(typed: $0[column])) } * 2 < known.count
 
         // A further row of headings has no number or date in a column where every later row has one.
-        let body: ArraySlice<Record> = rows.dropFirst(rows.count > Self.many + 1 ? 2 : 1)
+        let body: ArraySlice<Record> = rows.dropFirst(min(2, max(rows.count - 2, 1)))
         let numeric: [Int] = (body.first?.cells.indices ?? 0..<0).filter { index in
             body.count > 1 && body.allSatisfy { CellShape($0[index]).isNumeric }
         }
         possibleHeadings = rows.prefix { row in
-            CellShape(row[column]).certainty == 0 && !numeric.isEmpty
-                && !numeric.contains { CellShape(row[$0]).isNumeric }
+            let shapes: [CellShape] = numeric.map { CellShape(row[$0]) }
+            let hasText: Bool = shapes.contains { $0 != .empty } || numeric.first == 0
+            return hasText && !shapes.contains(where: \.isNumeric)
         }.map(\.line)
         guard let first = rows.first, let name = names[0], mayHaveHeading || hasTitles else { return }
         let isOnlyWord: Bool =
-            words == 1 && underscored >= Self.many || name.folded.isDigits || name.folded.utf8.count == 1
+            words == 1 && underscored >= Self.clearRatio || name.folded.isDigits || name.folded.utf8.count == 1
         if Style(first[column], name) == .capitalised ? areCapitalsRare : mayHaveHeading && isOnlyWord {
             possibleHeadings.append(first.line)
         }
@@ -139,20 +150,36 @@ struct ColumnForm {
     }
 
     /// Whether the form is links, `@names` or handles. A capitalised word counts half, because it may be a title.
-    private var isStrong: Bool { 2 * strong >= 2 * (underscored + words) + capitalised + (strong > 1 ? 0 : 1) }
+    private var isStrong: Bool {
+        let lead: Int = 2 * (strong - underscored - words) - capitalised
+        return lead > 0 || lead == 0 && strong > 1
+    }
     private var areCapitalsRare: Bool { capitalised <= strong + underscored + words }
 
     /// Call it for every row, in the order of the file, before asking about that row.
     mutating func advance(to row: Record) {
-        if row.followsGap, hasRareGaps, section != .top { section = .belowGap }
+        if row.followsGap, hasRareGaps, row.line > firstLine {
+            section = .belowGap
+        } else if section == .belowGap, !hasWideRows {
+            section = .list
+        }
         guard section != .list else { return }
         let text: String = row.account(at: column)
         let style: Style? = AccountCell.account(in: text).map { Style(text, $0) }
-        if section == .belowGap, row.filled > 1, style?.isBare != false, Heading(text).isAboutOthers {
+        if section == .belowGap, row.filled > 1, style?.isBare != false, beginsTable(row) {
             section = .otherTable
         } else if let style, style != .capitalised, !text.isDigits, section != .otherTable || style != .word {
             section = .list
         }
+    }
+
+    private func beginsTable(_ row: Record) -> Bool {
+        let shapes: [CellShape] = row.cells.map { CellShape($0.text) }
+        let hasNewHeading: Bool = shapes.indices.contains {
+            $0 != column && shapes[$0] == .word && !wordColumns.contains($0)
+        }
+        return Heading(row[column]).isAboutOthers
+            || hasNewHeading && !shapes.contains { $0.isNumeric || $0.certainty > 0 }
     }
 
     /// The text that names a cell's account. In a column of names it is the visible text, because a link stays behind
@@ -187,27 +214,40 @@ struct ColumnForm {
         let style = Style(text, name)
         guard style.isBare else {
             // Among accounts on X, a rare domain name is more probably a web site.
-            return style == .handle && strong > 2 * Self.many * max(handles, 1) && !name.isUnmistakable
+            return style == .handle && strong > 2 * Self.clearRatio * max(handles, 1) && !name.isUnmistakable
                 ? .doubtful : .fits
         }
         guard !confirmed.contains(name) else { return .fits }
-        if isStrong, style != .underscored || strong >= Self.many * underscored { return fit(ofWeaker: name, style) }
-        guard style != .underscored else { return wasDoubtful ? .doubtful : .fits }
-        let standsApart: Bool = section == .belowGap || style == .capitalised && hasWideRows && row.filled == 1
-        let isOdd: Bool =
-            standsApart && areCapitalsRare || section == .otherTable || possibleHeadings.contains(row.line)
-            || repeats[name, default: 0] >= Self.many * usualRepeats
-        return isOdd || wasDoubtful ? .doubtful : .fits
+        guard !wasDoubtful else { return .doubtful }
+        if isStrong, style != .underscored || strong >= Self.clearRatio * underscored {
+            return fit(ofWeaker: name, style, line: row.line)
+        }
+        let count: Int = repeats[name, default: 0]
+        let isRepeated: Bool = count >= Self.clearRatio * usualRepeats
+        guard style != .underscored else { return isRepeated && count >= Self.manyRepeats ? .doubtful : .fits }
+        let mayBeTitle: Bool =
+            section == .belowGap
+            ? row.filled == 1 || areCapitalsRare
+            : style == .capitalised && areCapitalsRare && hasWideRows && row.filled == 1
+        let mayBeShortHandle: Bool =
+            handles > 1 && handles * Self.clearRatio >= repeats.count && name.folded.utf8.allSatisfy(\.isLetter)
+        let isOutsideList: Bool = section == .otherTable || possibleHeadings.contains(row.line)
+        return isRepeated || mayBeTitle || mayBeShortHandle || isOutsideList ? .doubtful : .fits
     }
 
     /// Judges a bare name among links, `@names` or handles.
-    private func fit(ofWeaker name: ScreenName, _ style: Style) -> Fit {
+    private func fit(ofWeaker name: ScreenName, _ style: Style, line: Int) -> Fit {
         // Lists of users have always mixed the platforms, so it takes clear evidence to refuse one of their names.
-        let isClear: Bool = isDataset || style != .underscored && strong >= Self.many * max(words + underscored, 1)
-        if isClear, handles * 2 > strong { return .lacksDomain }
-        // A user has no flags, so there a possible title is refused.
-        if isClear, style == .capitalised, section == .top || !isDataset { return .invalid }
-        let isRemark: Bool = name.folded.utf8.count <= Self.longestAbbreviation || repeats[name, default: 0] > 1
-        return isClear && isRemark && name.folded.utf8.allSatisfy(\.isLetter) ? .invalid : .doubtful
+        guard isDataset || style != .underscored && strong >= Self.clearRatio * max(words + underscored, 1) else {
+            return .doubtful
+        }
+        guard handles * 2 <= strong else { return .lacksDomain }
+        guard !possibleHeadings.contains(line) else { return .invalid }
+        // A user has no flags, so a list of users refuses a possible title wherever it stands.
+        let isTitle: Bool = style == .capitalised && (section == .top || !isDataset)
+        let isRemark: Bool =
+            name.folded.utf8.allSatisfy(\.isLetter)
+            && (name.folded.utf8.count <= Self.longestAbbreviation || repeats[name, default: 0] > 1)
+        return (isTitle || isRemark) && strong > repeats.count ? .invalid : .doubtful
     }
 }

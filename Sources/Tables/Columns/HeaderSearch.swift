@@ -67,8 +67,9 @@ struct HeaderSearch {
         }
         let below = ColumnShape(rows, column: column)
         let next = ColumnShape(rows, column: column + 1)
+        func hasSigns(_ column: Int) -> Bool { rows.contains { $0[column].contains(where: "_.@".contains) } }
         let isWeaker: Bool =
-            next.isProse && !below.isProse || below[.domain] > 0 && next[.domain, .marked, .address] == 0
+            next.isProse && !below.isProse || below.isMostlyNames && hasSigns(column) && !hasSigns(column + 1)
         let isLoss: Bool =
             next.names == 0 && next.filled > 0 && below.names > 0 || below.isCertain && !next.isCertain
             || isWeaker && !rows.allSatisfy { $0[0].isDigits }

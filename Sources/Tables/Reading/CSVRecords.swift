@@ -146,6 +146,8 @@ private struct CSVJoiner {
         var rows: Int = 0
         /// The rows that cannot be lines of an ordinary text: they have tabs, or a name that is no word.
         var clearRows: Int = 0
+        /// The rows whose name is a word, but not a capitalised one as in a postal address.
+        var wordRows: Int = 0
     }
 
     private enum Step { case isOpen, isWhole, isBroken }
@@ -229,7 +231,12 @@ private struct CSVJoiner {
             open.inside += 1
             if isRow(line, plan) {
                 open.rows += 1
-                if isClearRow(line, plan) { open.clearRows += 1 }
+                let name: String = fields.cells(of: line.bytes).cells[plan.names].text
+                if fields.separator == .tab || CellShape(name).certainty > 0 && !name.utf8.allSatisfy(\.isLetter) {
+                    open.clearRows += 1
+                } else if CellShape(name) == .plain {
+                    open.wordRows += 1
+                }
             }
         }
         var step = Step.isOpen
@@ -248,22 +255,20 @@ private struct CSVJoiner {
         // An answer table was written by a program.
         guard let plan, plan.answerColumns.isEmpty, open.rows > 0 else { return false }
         let isFirstWhole: Bool = fields.cells(of: open.lines[0].bytes).cells.count == plan.count
-        if isFirstWhole, open.clearRows * 2 >= open.inside { return true }
+        // Lists of words in a bio look like rows too, so such rows count only if every line is one.
+        let areAllRows: Bool =
+            open.rows == open.lines.count && plan.count > 2 && open.wordRows + open.clearRows > 0
+            && open.rows + plan.count > 4
+        if isFirstWhole, fields.separator == .tab || open.clearRows * 2 > open.lines.count || areAllRows { return true }
         guard open.rows * 2 > open.inside else { return false }
         // Any word is a name on X, so without ids the lines of an address look like rows.
         if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids.index == nil,
-            open.rows <= Self.addressLines, open.clearRows == 0
+            open.rows <= Self.addressLines, open.clearRows * 2 <= open.lines.count
         {
             return false
         }
         // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
         return open.rows > 2 || isFirstWhole && open.rows + plan.count > 3
-    }
-
-    private func isClearRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
-        guard fields.separator != .tab else { return true }
-        let name: String = fields.cells(of: line.bytes).cells[plan.names].text
-        return CellShape(name).certainty > 0 && (plan.count > 2 || !name.utf8.allSatisfy(\.isLetter))
     }
 
     /// Whether a line is a valid row on its own. A blank after a separator indicates prose, so it does not count.

@@ -132,9 +132,9 @@ private enum WesternText {
     static func hasMacLetters(_ bytes: [UInt8]) -> Bool {
         let pattern =
             #/
-            [A-Z] ( [a-z]? [–—] [a-z] | [a-z]+ [–—] [a-z]{1,2} \b | [a-z]{2,} ’ (?! (s|t|d|re|ve|ll) \b ) [a-z] )
+            [A-Z] ( [–—] [a-z] | [a-z]+ [–—] (a|o|n|oz|ez|os) \b | [a-z]+ ’ (a|as|o|n|[a-z]*z) \b | [a-z]* o ‘ )
             | [a-z] § | [a-z] [‘“”•™] [a-z] | [B-DF-HJ-NP-TV-Zb-df-hj-np-tv-z] [šŠŽ] [b-df-hj-np-tv-z]
-            | [A-Z] [ŠŽÕ] [A-Z]? [a-z] | \s Ñ \s
+            | [A-Z] [ŠŽÕ] [A-Z]? [a-z] | \s Ñ \s | \b ç [lnv]
             /#
         return String(cell: bytes.prefix(TableLimits.pieceBytes)).contains(pattern.wordBoundaryKind(.simple))
     }

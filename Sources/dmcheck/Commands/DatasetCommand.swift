@@ -294,7 +294,8 @@ struct DatasetCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Write what has changed: verdicts, names, follows and unfollows.",
             discussion:
-                "The columns are at, account, change, from and to. A follow goes from the follower to the followed.")
+                "The columns are at, account, change, from, to and accountID. A follow goes from the follower to the followed."
+        )
 
         @Argument(help: "The dataset.")
         var name: String
@@ -308,7 +309,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: "The format (csv).")
         var format: TableFormat?
 
-        @Option(help: PointInTime.help("Not those between the last two checks, but all since"))
+        @Option(help: PointInTime.help("In place of the changes between the last two checks, show all changes since"))
         var since: PointInTime?
 
         @OptionGroup var cluster: ClusterOptions
@@ -370,7 +371,7 @@ struct TermOptions: ParsableArguments {
 
     func validate() throws {
         guard (1...CommonLimits.longestList).contains(maxConnections ?? 1) else {
-            throw ValidationError("--max-connections is 1 to \(CommonLimits.longestList).")
+            throw ValidationError("--max-connections must be 1 to \(CommonLimits.longestList).")
         }
         guard [maxAge, every].allSatisfy({ $0?.seconds ?? 0 <= Int32.max }) else {
             throw ValidationError("--max-age and --every are at most \(Int32.max / 86_400)d.")
