@@ -20,7 +20,7 @@ struct AnswerSets {
         for heading in header where heading.hasSuffix("_" + ending) {
             var prefix = String(heading.dropLast(ending.count))
             while prefix.hasSuffix(AnswerColumn.prefix) { prefix.removeLast(AnswerColumn.prefix.count) }
-            guard headings.contains(where: { prefix == $0 + "_" || prefix.hasPrefix($0 + ".") }) else { continue }
+            guard prefix.hasSuffix("_") else { continue }
             byPrefix[prefix] = AddedColumns(
                 header.map { $0.heading(after: prefix) }, rows: rows,
                 idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) })
@@ -44,13 +44,23 @@ struct AnswerSets {
         if let unprefixed, !isOfOtherPlatform(unprefixed, than: column, named: platform, isNested: path != nil) {
             return (unprefixed, AnswerPrefix(text: text, isRequired: false))
         }
+        // The owner may have renamed the column since its check.
+        for (prefix, set) in byPrefix.sorted(by: { $0.key < $1.key }) where namesMatch(column, in: set) {
+            if !headings.contains(String(prefix.dropLast())),
+                !isOfOtherPlatform(set, than: column, named: platform, isNested: path != nil)
+            {
+                return (set, AnswerPrefix(text: prefix, isRequired: true))
+            }
+        }
         return (nil, AnswerPrefix(text: text, isRequired: !all.isEmpty))
     }
 
     /// Whether the names that the earlier check found show that it read this column and no other.
-    func namesMatch(_ column: Int) -> Bool {
+    ///
+    /// - Parameter set: by default the one without a prefix.
+    func namesMatch(_ column: Int, in set: AddedColumns? = nil) -> Bool {
         let found: [(row: Record, name: ScreenName)] = rows.compactMap { row in
-            ScreenName(unprefixed?.answer(in: row).currentName ?? "").map { (row, $0) }
+            ScreenName((set ?? unprefixed)?.answer(in: row).currentName ?? "").map { (row, $0) }
         }
         func matchesMost(_ index: Int) -> Bool {
             found.count { ScreenName(typed: $0.row.account(at: index)) == $0.name } * 2 > found.count

@@ -14,6 +14,8 @@ struct CheckInput: Sendable {
     let file: ScratchFile
     /// The number of rows with an account.
     let accounts: Int
+    /// Whether a row has an earlier answer from a platform that charges.
+    private(set) var hasPaidAnswers: Bool = false
     private let rows: Int
     /// The platform of most of its accounts.
     private let platform: Platform?
@@ -33,6 +35,7 @@ struct CheckInput: Sendable {
         var hash = SHA256()
         var byPlatform: [Platform: Int] = [:]
         var rowCount: Int = 0
+        var hasPaid: Bool = false
         do {
             let copy: ScratchFile = try first?.file ?? .nameless(in: scratchFolder)
             let chunks: Chunks =
@@ -44,6 +47,7 @@ struct CheckInput: Sendable {
             layout = try await TableReader.read(chunks, options) { _, rows in
                 rowCount += rows.count
                 for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
+                hasPaid = hasPaid || rows.contains(where: Self.hasPaidAnswer)
                 try each(rows)
             }
             guard !byPlatform.isEmpty else { throw TableError.noAccount(in: layout) }
@@ -54,8 +58,14 @@ struct CheckInput: Sendable {
         digest = first?.digest ?? merged?.digest ?? hash.finalize()
         accounts = byPlatform.values.reduce(0, +)
         rows = rowCount
+        hasPaidAnswers = hasPaid
         platform = Platform.allCases.max { byPlatform[$0] ?? 0 < byPlatform[$1] ?? 0 }
         try merged?.verify(self, name: source.name)
+    }
+
+    private static func hasPaidAnswer(_ row: TableRow) -> Bool {
+        guard let user = row.user, row.earlier?.checkedAt.isEmpty == false else { return false }
+        return user.screenName.platform.definition.terms.centsPerUser > 0
     }
 
     /// - Throws: unless the two columns can be checked together.

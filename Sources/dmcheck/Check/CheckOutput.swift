@@ -53,6 +53,7 @@ struct CheckOutput: Sendable {
         table = Self.table(for: command.source, beside: [])
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, command)
         format = command.isLikeInput ? nil : try command.tableFormat()
+        if command.writesOverInput, command.source.checkerTokenFile == nil { try requirePaidColumnsStay() }
         if command.isLikeInput {
             advice = try await validatedCopy().note
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
@@ -93,6 +94,17 @@ struct CheckOutput: Sendable {
         case .ndjson: input.layout.shape.isJSONLines
         case nil: false
         }
+    }
+
+    /// The columns of questions that are not asked are dropped. A run without a token would put nothing in their place.
+    private func requirePaidColumnsStay() throws {
+        let paid: [AnswerColumn] = inputs.filter(\.hasPaidAnswers).flatMap(\.layout.shape.answerColumns)
+        let lost: Set<AnswerColumn> = Set(paid).subtracting(table.addedHeadings.map(\.column))
+        guard !lost.isEmpty else { return }
+        let names: String = AnswerColumn.allCases.filter { lost.contains($0) }.map(\.rawValue).joined(separator: ", ")
+        throw CommandFailure(
+            "\(command.source.name) is unchanged, because this check would erase paid answers from X (\(names)); give "
+                + "the same token, --ask, --from and --details as before, or give -o another file")
     }
 
     /// Prepares a copy, so that anything which prevents one is reported before the first look-up.

@@ -169,6 +169,12 @@ extension RealNodes {
                 try await desk.check("\(both) -o in.csv", status: 1)
                 #expect(try desk.table("in.csv", "Twitter_accountID", "Twitter_verdict", "Twitter_checkedAt") == paid)
                 #expect(try desk.table("in.csv", "Twitter_flags", "Twitter_dmcheck_flags").first == "a b notChecked")
+                try await desk.check("in.csv -o in.csv --column Twitter --ask followers", status: 1)
+                #expect(try desk.table("in.csv", "Twitter_verdict") == ["dm", "non_dm", "non_dm"])
+                let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
+                try desk.write(text.replacing("Twitter,", with: "X,"), to: "renamed.csv")
+                try await desk.check("renamed.csv --column X --max-age 1d -o out.csv", status: 1)
+                #expect(try !String(contentsOfFile: desk.path("out.csv"), encoding: .utf8).contains("X_verdict"))
                 for options in ["--id-column none", "--ask followers --graph g.csv", "--column 1"] {
                     try await desk.check("\(both) \(options)", status: 2)
                 }

@@ -144,8 +144,8 @@ extension RealNodes {
                 #expect(desk.charged == 120 && first.rows.count >= 118 && first.said.contains("--limit is reached"))
                 let rows = try await desk.run(line + " --limit 120").rows
                 #expect(Self.isTrue(rows, size: 250, onX: true))
-                // One member is repeated, and each run reads the token's own account.
-                #expect(desk.charged == rows.count + 3)
+                // Each run also reads the token's own account.
+                #expect(desk.charged == rows.count + 2)
                 #expect(rows.map { $0["followersCount"].int } == Self.members(250, onX: true).map { 10 * $0 })
                 let fans = try await desk.run(
                     "check x.com/size30/following --checker-token-file ~/new --limit 32 --json")
@@ -165,7 +165,7 @@ extension RealNodes {
                 try await desk.run(line, status: 1)
                 let rows = try await desk.run("\(line) --checker-token-file ~/new").rows
                 #expect(Self.isTrue(rows, size: 250, onX: true))
-                #expect(desk.charged <= rows.count + 3)
+                #expect(desk.charged <= rows.count + 2)
             }
         }
 
