@@ -40,10 +40,15 @@ package enum Recovery {
         let chosen = try choose(replicas, registry, lost)
         try refuseIfNothingIsLeft(replicas, registry, lost)
 
+        // Verify every file before changing any, so that a damaged one leaves the folder as it was.
+        for replica in chosen {
+            if case .shard(let shard) = replica.key { try openShard(shard, of: replica, registry, folder).checkFile() }
+        }
         var writes: [LogWrite] = []
-        for replica in chosen { writes.append(try write(for: replica, registry, folder, cluster)) }
+        for replica in chosen { writes.append(try write(for: replica, registry, folder)) }
         try log.write(writes)
         try log.checkpoint()
+        PrivateFile.remove(folder.damageMarker)
         let report = RecoveryReport(
             at: moment, cluster: cluster, node: own.name,
             gone: registry.members.filter { lost.contains($0.node) }.map(\.name),
@@ -117,11 +122,18 @@ package enum Recovery {
         guard missing.isEmpty else { throw .nothingLeft(shards: missing.map(\.description)) }
     }
 
+    private static func openShard(
+        _ shard: ShardID, of replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder
+    ) throws -> ShardMachine {
+        try ShardMachine(
+            path: folder.shard(shard, generation: replica.stored.generation), shard: shard,
+            keys: ClusterKeys(registry.secrets).forShards, cluster: registry.cluster, creating: false)
+    }
+
     /// Applies the whole log and the index jump to the shard's file, durably, and returns the matching log write. If
     /// the process stops before that write, the node refuses to start until the recovery is run again.
     private static func write(
-        for replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder,
-        _ cluster: String
+        for replica: SurvivingReplica, _ registry: Registry, _ folder: DataFolder
     ) throws -> LogWrite {
         let term = replica.lastTerm + step
         var next = replica.last + step
@@ -129,10 +141,7 @@ package enum Recovery {
         switch replica.key {
         case .registry: state = LogWrite.RegistryState(applied: next, bytes: registry.encoded())
         case .shard(let shard):
-            let machine = try ShardMachine(
-                path: folder.shard(shard, generation: replica.stored.generation), shard: shard,
-                keys: ClusterKeys(registry.secrets).forShards, cluster: cluster, creating: false)
-            try machine.checkFile()
+            let machine = try openShard(shard, of: replica, registry, folder)
             next = max(next, machine.appliedIndex + 1)
             _ = try machine.apply(replica.commands(after: machine.appliedIndex) + [(next, term, nil)])
             _ = try machine.checkpoint()

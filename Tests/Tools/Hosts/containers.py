@@ -250,7 +250,7 @@ def rescue() -> None:
     await_cluster()
     back_up()
 
-    follow(*stop, "pvc -l", "rescue=volume", *mount, "dmcheck restore", *resume, VOLUME="data-dmcheck-0", FILE=file, N="3")
+    follow(*stop, "--check", "pvc -l", "rescue=volume", *mount, "exec -i", *resume, VOLUME="data-dmcheck-0", FILE=file, N="3")
     await_cluster()
     back_up()
     book.expect_followed()

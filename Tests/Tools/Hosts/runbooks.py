@@ -205,6 +205,7 @@ def scheduled_backup(host: str) -> subprocess.CompletedProcess:
 
 def all_disks_are_lost(cluster: Cluster, book: Runbook) -> None:
     dmcheck("backup", "--out", "last.backup")
+    book.run("--check", FILE="last.backup")
     cluster.lose("abc")
     book.run("dmcheck restore F", FILE="last.backup", DIR=folder("b"))
     cluster.start("bac")

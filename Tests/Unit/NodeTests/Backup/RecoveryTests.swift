@@ -56,6 +56,20 @@ struct RecoveryTests {
         }
     }
 
+    @Test("a damaged shard stops the recovery before another shard is changed")
+    func damagedShard() async throws {
+        try await withScratchFolder { scratch in
+            let folder = scratch + "/n1"
+            try await FolderNode.run(in: folder) { try await $0.add(100, prefix: "user") }
+            try Self.loseMajority(of: folder)
+            let first = URL(fileURLWithPath: "\(folder)/shards/\(ShardFolder.name(shard: 1, generation: 1))")
+            let second = URL(fileURLWithPath: "\(folder)/shards/\(ShardFolder.name(shard: 2, generation: 1))")
+            try Data(repeating: 7, count: 8192).write(to: second)
+            #expect(throws: StoreError.self) { try Recovery.run(folder, gone: nil, at: Self.moment) }
+            #expect(try Data(contentsOf: first).range(of: Data("lastentry".utf8)) == nil)
+        }
+    }
+
     /// Simulates two more voters, with which this node has acknowledged one more entry of shard 1.
     private static func loseMajority(of folder: String) throws {
         let log = try NodeLog(path: folder + "/node.db")
