@@ -209,7 +209,12 @@ struct ColumnForm {
         let other: String? =
             row.links[column]
             ?? WrittenName.markdownLink(text[...]).flatMap { $0.label.hasPrefix("@") ? String($0.label) : nil }
-        if let linked = other.flatMap(ScreenName.init(typed:)) { return linked == name ? .fits : .doubtful }
+        if let linked = other.flatMap(ScreenName.init(typed:)) {
+            // The cell says "none", but it still has its old link.
+            let shown: String = row[column].withoutBlanks.lowercased()
+            let isWithdrawn: Bool = !hasLabels && Self.fillers.contains(shown) && !Heading(shown).isExact
+            return linked == name && !isWithdrawn ? .fits : .doubtful
+        }
         guard !isFromProgram else { return .fits }
         let style = Style(text, name)
         guard style.isBare else {

@@ -192,7 +192,9 @@ struct JSONRecords {
         func isList(_ cell: Cell) -> Bool { cell.kind == .json && cell.text.hasPrefix("[") }
         guard let first = withAccounts.first else { return nil }
         if withAccounts.allSatisfy({ isList($0.cell) }) {
-            return withAccounts.flatMap { list in
+            // Every list with the same kind of elements is read, so that no row vanishes.
+            let openings: Set<Substring> = Set(withAccounts.map { $0.cell.text.prefix(2) })
+            return members.filter { isList($0.cell) && openings.contains($0.cell.text.prefix(2)) }.flatMap { list in
                 NestedColumn.members(of: list.cell.text).map { row(list.key, $0.cell) }
             }
         }

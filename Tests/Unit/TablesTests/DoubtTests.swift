@@ -50,6 +50,7 @@ struct DoubtTests {
         ("handle,bio\na_1,\"Never\nb_2,Vinyl 12\"", "a_1 b_2"),
         ("handle\tbio\na_1\t\"Two\nlines\"\nb_2\tRuns", "a_1 b_2"),
         (#"{"Ann":{"twitter":"a_1"},"Bo":{"age":4},"Cy":{"twitter":"c_3"}}"#, "a_1 - c_3"),
+        (#"{"press":["@a_1","@b_2"],"others":["oldgate"]}"#, "a_1 b_2 oldgate?"),
         (#"{"title":"Both","senate":[{"handle":"a_1"}],"house":[{"handle":"b_2"}]}"#, "a_1 b_2"),
     ]
 
