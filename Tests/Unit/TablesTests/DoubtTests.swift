@@ -17,7 +17,7 @@ struct DoubtTests {
         ("Name,Twitter\nAnn,a_1\nBo,b_2\n\ncity,country\nrome,italy", "a_1 b_2 country? italy?"),
         ("Name,Twitter\nAnn Oak,a_1\nBo Elm,b_2\n\nItem,Status\nVenue,booked", "a_1 b_2 status? booked?"),
         ("Twitter\nOxfam\nReuters\n\nScientists\nNASA\nNature", "oxfam reuters scientists? nasa nature"),
-        ("Twitter,n\nReuters,\na_1,5\nb_2,6", "reuters a_1 b_2"),
+        ("Twitter,n,City\nReuters,,London\na_1,5,Rome\nb_2,6,Oslo", "reuters a_1 b_2"),
         ("handle\na.example\nb.example\ncarol\ndave\nerin", "a.example b.example carol? dave? erin?"),
         ("name,handle\nAnn Oak,a_1,press\nBo Elm,b_2,sports", "a_1 b_2"),
         ("name,handle,bio\nAnn,a_1,\"Reporter\nmother,runner,writer\nMy own views\"", "a_1"),
