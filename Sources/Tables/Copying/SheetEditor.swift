@@ -75,7 +75,7 @@ struct SheetEditor: RowEditor {
         if tableColumns != nil { try nameTableColumns(last + 1..<placement.end, header: shape.keys) }
         if let first = placement.columns.map(\.index).min(), last + 1 < first {
             note =
-                "to reach the answers, the list's filter now also covers columns \((last + 1).columnLetters) to "
+                "to reach the answers, the list's filter now also covers the range \((last + 1).columnLetters):"
                 + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list"
         }
     }
