@@ -245,6 +245,9 @@ enum Restoring {
         // A shard without a summary is damaged, and its replica does not run.
         let applied = shard.map { summaries[$0]?.applied ?? stored.baseIndex } ?? found.registry?.applied ?? 0
         let last = records.last?.index ?? stored.baseIndex
+        guard applied != last + Recovery.step else {
+            throw StartError("a recovery of \(folder.path) was interrupted", remedy: "run dmcheck shard recover again")
+        }
         guard applied >= stored.baseIndex, applied <= last else {
             let file = shard.map { folder.shard($0, generation: stored.generation) } ?? folder.log
             throw StoreError.corrupt(
