@@ -196,7 +196,10 @@ class UploadForm {
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
     this.#column.value = isChosen ? String(column) : "";
-    const cells = rows.map(row => [...(isChosen ? [(row.account ?? "no account") + (row.doubtful ? " (doubtful)" : "")] : []), ...row.cells]);
+    const cells = rows.map(row => [
+      ...(isChosen ? [(row.account ?? "no account") + (row.doubtful ? " (doubtful)" : "")] : []),
+      ...row.cells,
+    ]);
     part("first-rows").replaceChildren(isChosen ? textTable(["read as", ...headings], cells, column) : textTable(headings, cells));
     const [onX, onBluesky] = [byPlatform.x, byPlatform.bluesky].map(count => (isChosen ? Math.round((count ?? 0) * scale) : 0));
     const about = scale > 1 ? "about " : "";
