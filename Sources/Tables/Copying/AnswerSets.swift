@@ -42,7 +42,11 @@ struct AnswerSets {
         let text: String = (path ?? headings.dropFirst(column).first ?? "column\(column + 1)") + "_"
         if let own = byPrefix[text] { return (own, AnswerPrefix(text: text, isRequired: true)) }
         if let unprefixed, !isOfOtherPlatform(unprefixed, than: column, named: platform, isNested: path != nil) {
-            return (unprefixed, AnswerPrefix(text: text, isRequired: false))
+            let matching: [Int] = columnsWithNames(of: unprefixed)
+            let other: String? = matching.contains(column) ? nil : matching.first.map { headings[$0] }
+            // A column of ids, or of labels that have lost their links, cannot match any name.
+            let hasNames: Bool = rows.contains { CellShape($0.account(at: column)).certainty > 0 }
+            return (unprefixed, AnswerPrefix(text: text, replacedColumn: hasNames ? other : nil))
         }
         // The owner may have renamed the column since its check.
         for (prefix, set) in byPrefix.sorted(by: { $0.key < $1.key }) where namesMatch(column, in: set) {
@@ -59,13 +63,18 @@ struct AnswerSets {
     ///
     /// - Parameter set: by default the one without a prefix.
     func namesMatch(_ column: Int, in set: AddedColumns? = nil) -> Bool {
+        (set ?? unprefixed).map { columnsWithNames(of: $0) } == [column]
+    }
+
+    /// The owner's columns that have the name from `currentName` in most rows.
+    private func columnsWithNames(of set: AddedColumns) -> [Int] {
         let found: [(row: Record, name: ScreenName)] = rows.compactMap { row in
-            ScreenName((set ?? unprefixed)?.answer(in: row).currentName ?? "").map { (row, $0) }
+            ScreenName(set.answer(in: row).currentName).map { (row, $0) }
         }
         func matchesMost(_ index: Int) -> Bool {
             found.count { ScreenName(typed: $0.row.account(at: index)) == $0.name } * 2 > found.count
         }
-        return found.count > 1 && headings.indices.filter { !all.contains($0) && matchesMost($0) } == [column]
+        return headings.indices.filter { !all.contains($0) && matchesMost($0) }
     }
 
     private func isOfOtherPlatform(_ set: AddedColumns, than column: Int, named: Platform?, isNested: Bool) -> Bool {
@@ -102,6 +111,8 @@ package struct AnswerPrefix: Sendable {
     package var text: String = ""
     /// Whether the file already has answers with this prefix, or answers for another column.
     package var isRequired: Bool = false
+    /// The heading of another column on the same platform, if the answers that would be replaced are about that one.
+    package var replacedColumn: String?
 }
 
 extension String {

@@ -74,6 +74,13 @@ struct SheetEditor: RowEditor {
         guard let last = ranges.lastSortedColumn, last + 1 < placement.end else { return }
         if tableColumns != nil { try nameTableColumns(last + 1..<placement.end, header: shape.keys) }
         if let first = placement.columns.map(\.index).min(), last + 1 < first {
+            // Several headings after an empty column are a separate table, which a sort must not shuffle.
+            let apart: ArraySlice<String> = shape.keys.prefix(first).dropFirst(last + 1).drop(while: { !$0.isEmpty })
+            guard apart.count(where: { !$0.isEmpty }) < 2 else {
+                throw TableError(
+                    "sorting the list would leave its answers behind, because it cannot grow over the table after column "
+                        + "\(apart.startIndex.columnLetters); move that table to another sheet")
+            }
             note =
                 "to reach the answers, the list's filter now also covers the range \((last + 1).columnLetters):"
                 + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list"

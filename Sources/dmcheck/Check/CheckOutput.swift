@@ -54,6 +54,11 @@ struct CheckOutput: Sendable {
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, command)
         format = command.isLikeInput ? nil : try command.tableFormat()
         if command.writesOverInput, command.source.checkerTokenFile == nil { try requirePaidColumnsStay() }
+        if command.writesOverInput, let other = inputs.compactMap(\.layout.shape.answerPrefix.replacedColumn).first {
+            throw CommandFailure(
+                "\(command.source.name) is unchanged, because this check would replace the answers for its column "
+                    + "\(TableError.quoted(other)); give -o another file")
+        }
         if command.isLikeInput {
             advice = try await validatedCopy().note
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {

@@ -260,6 +260,7 @@ struct CopyTests {
         let files: [(words: String, bytes: [UInt8])] = [
             ("quotation mark", Array("handle,n\na.example,\"open\nb.example,2".utf8)),
             ("table in C1:D2", Self.workbook(["Name", "handle", "Code", "Use"], filter: "A1:B2", table: "C1:D2")),
+            ("after column C", Self.workbook(["Name", "handle", "", "Cost", "EUR"], filter: "A1:B2")),
             ("column C", Self.workbook(["Note", "handle", "note"], table: "A1:B2")),
             ("JSON", Array(#"[{"handle":"a.example"}]"#.utf8)),
             ("headings", WorkbookTests.workbook(WorkbookTests.rows(["a.example"], ["b.example"]))),

@@ -181,6 +181,16 @@ extension RealNodes {
             }
         }
 
+        @Test("a second column on the same platform does not overwrite the answers of the first")
+        func samePlatform() async throws {
+            try await Desk.with(["a.example": "all", "b.example": "none"]) { desk in
+                try desk.write("handle,Office\na.example,b.example\n", to: "in.csv")
+                try await desk.check("in.csv -o in.csv --column 1")
+                try await desk.check("in.csv -o in.csv --column 2", status: 1)
+                #expect(try desk.table("in.csv", "verdict") == ["dm"])
+            }
+        }
+
         @Test("an account that stands under two names with one id is looked up once")
         func twoNames() async throws {
             try await Desk.with(["a.example": "all"]) { desk in
