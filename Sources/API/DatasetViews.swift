@@ -99,7 +99,7 @@ package struct DatasetView: Model {
     package init() {}
 }
 
-/// What a picture of a dataset's follows needs.
+/// The data for the picture of a dataset's follows.
 package struct DatasetNetwork: Model {
     package struct Account: Model {
         package var name: String = ""

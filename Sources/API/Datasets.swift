@@ -309,7 +309,7 @@ public struct Dataset: Model {
     public var reused: Int?
     /// The time of the oldest of them.
     public var oldestReusedAt: Date?
-    /// How far each question is.
+    /// The progress of each question.
     public var byQuestion: ByQuestion?
     /// How much of all its lists is stored; `nil` if it asks for none.
     public var coverage: Coverage?

@@ -14,9 +14,10 @@ package enum Limits {
     static let connectByNameSeconds: Double = 12
     /// How often a volunteer checks for a new authority. The previous one stays usable for a day.
     static let authorityCheckSeconds = 3600.0
-    /// How often it asks who the members are. A cluster that has grown is known before a node is likely to fail.
+    /// How often a volunteer refreshes its list of nodes, so that it knows new ones before an old one fails.
     static let memberCheckSeconds: Double = 15
-    /// How soon it checks after a refused certificate. The removal of a compromised node leaves no day of grace.
+    /// How soon to look for a new authority after a certificate was refused. Removing a compromised node replaces it at
+    /// once.
     static let authorityRetrySeconds = 5.0
     /// The first retry delay after all nodes have failed.
     static let firstPauseSeconds = 0.25
@@ -31,7 +32,7 @@ package enum Limits {
     /// Bytes of one piece of a streamed body.
     package static let pieceBytes = 64 << 10
 
-    /// The platform's window.
+    /// The length of the platform's rate limit window.
     package static let windowSeconds = Double(CommonLimits.lookupWindowSeconds)
     /// A run waits at most this fraction (1/15, a minute) of a window to include more users.
     static let shortWaitsPerWindow = 15.0
@@ -82,7 +83,8 @@ package enum Limits {
     package static let checkerLineBytes = 64 << 10
     /// Maximum size of a profile file.
     static let profileBytes = 64 << 10
-    /// A volunteer's saved work: a few hundred moments, a few leases, and ``paidResults`` of 150 bytes each.
+    /// The maximum size of a volunteer's saved work: some hundred timestamps and leases, and ``paidResults`` of 150
+    /// bytes each.
     static let savedWorkBytes = 4 << 20
     /// Processes on one machine that share a profile and keep saved work of their own.
     static let processesOfProfile = 16
@@ -98,8 +100,8 @@ package enum Limits {
 
     /// The latest pages of a list with which a new one is compared. A repeated page shows that the cursors form a loop.
     static let comparedPages: Int = 32
-    /// The opted-out accounts of one list that are told apart. One account in seven opts out, so this covers a list of
-    /// 140,000. They take 320 kB of the saved work.
+    /// How many opted-out accounts of one list are remembered, to count each only once. One account in seven opts out,
+    /// so this covers a list of 140,000. They take 320 kB of the saved work.
     static let comparedHiddenEntries: Int = 20_000
     /// Lists in a row that exceed the whole daily limit, after which no more accounts are looked up that day.
     static let unaffordableLists: Int = 3
@@ -112,9 +114,9 @@ package enum Limits {
     static let unstatedRateLimitSeconds = 10.0
     /// That pause doubles with each refusal in a row, up to one window of Bluesky.
     static let longestUnstatedRateLimitSeconds: Double = 300
-    /// Requests that a paced platform gets without a pause between them: a second's worth.
+    /// The burst size of the request pacing: one second of requests.
     static let requestsAtOnce: Int = 10
-    /// Look-ups of the accounts that one answer has left out, which are under way at a time.
+    /// The maximum number of concurrent look-ups for accounts that a batch's answer has left out.
     static let lookUpsAtOnce: Int = 5
     /// The longest pause at a rate limit: a little more than the longest window, in case a header is wrong.
     static let longestRateLimitSeconds = 1000.0
@@ -129,7 +131,8 @@ package enum Limits {
     static let verdictsUnderWay: Int = 750, unreportedEntries: Int = 3000
     /// A volunteer takes the next lease when it holds less work than this: enough for the cluster's answer to arrive.
     static let secondsAhead: Double = 3
-    /// It asks for a lease of about this much work. More would keep the end of a job from the others.
+    /// A volunteer asks for leases of about this much work. With more, other volunteers would be idle at the end of a
+    /// job.
     static let secondsPerLease: Double = 30
     /// The highest request rate that a volunteer assumes when it sizes its leases.
     static let plannedRate: Double = 50
@@ -137,12 +140,11 @@ package enum Limits {
     static let caughtUpRequests: Double = 2
     /// The lease that built-in volunteers ask for. With its grace, the work of one that dies is free within 90 seconds.
     package static let shortLeaseSeconds: Int = 60
-    /// For how long a volunteer does not look a user up again that it had to give back, and does not send a field that
-    /// an older node has refused.
+    /// How long a volunteer remembers which users it had to give back, and which fields an older node has refused.
     static let memorySeconds: Double = 3600
     /// The most users that it remembers for that time.
     static let rememberedUsers: Int = 10_000
-    /// The longest pause after grants that had only such users. New work waits for as long.
+    /// The longest pause after leases that held only users that the volunteer had given back. It also delays new work.
     static let longestSetAsidePauseSeconds: Double = 10
     /// Paid results that are kept until the cluster confirms them: those of several lost leases.
     package static let paidResults = 1000

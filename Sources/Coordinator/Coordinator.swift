@@ -5,7 +5,7 @@ import HashRing
 /// The decision logic of a node: a synchronous state machine that takes inputs with the time and returns effects.
 ///
 /// It owns no thread, has no clock and never waits for a disk. The same inputs, times and random numbers give the same
-/// effects (I9). After each call, execute the effects in order. Call again with ``Input/tick`` no later than
+/// effects. After each call, execute the effects in order. Call again with ``Input/tick`` no later than
 /// ``nextDeadline``.
 ///
 /// Each request runs as an *operation*, a small state machine that talks to shards. It uses the local Raft group if

@@ -77,7 +77,7 @@ package enum Input: Sendable {
     case checkpointed(ShardID, durable: LogIndex)
     /// The digest for the entry at `index` is being computed beside the shard.
     case digesting(ShardID, index: LogIndex)
-    /// That digest; `nil` if it was given up.
+    /// A digest has been computed in the background; `nil` if it was cancelled.
     case digested(ShardID, index: LogIndex, [UInt8]?)
     /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver

@@ -106,7 +106,7 @@ package enum Limits {
     static let newestRelationsPatience = Duration.seconds(2)
     /// How long counts wait for discovery. A list of a few hundred names takes five commits, and a round takes one.
     static let countsPatience = (rounds: 24, time: Duration.milliseconds(300))
-    /// The same if the counts would wrongly show that no work is left.
+    /// The longer wait that applies if the counts would wrongly show that no work is left.
     static let finalCountsPatience = (rounds: 2000, time: Duration.seconds(5))
     /// How long a request that started a job waits for the job's end before it answers.
     static let jobWait = Duration.seconds(8)
@@ -244,7 +244,7 @@ package enum Limits {
     /// Announcement intervals for which that log is held if the replica takes none of it: two minutes, enough for a
     /// restart.
     static let heldChecks: Int = 133
-    /// A replica has stalled if it comes no closer to its leader for this many intervals: about 30 seconds.
+    /// A replica has stalled if it makes no replication progress for this many intervals: about 30 seconds.
     static let catchUpChecks: Int = 34
     /// Replaces `catchUpChecks` during one copy: half an hour, in which 20 GB cross a link of 100 Mbit/s.
     static let copyChecks: Int = 2000

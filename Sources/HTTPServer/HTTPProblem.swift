@@ -70,7 +70,7 @@ extension HTTPProblem {
         HTTPProblem(slug: .invalidFields, detail: detail, field: field)
     }
 
-    /// One answer for every reason, so that nothing can be probed.
+    /// The same answer for every cause, so that a caller cannot find out which ids exist.
     package static let unauthenticated = HTTPProblem(
         slug: .unauthenticated, detail: "Send Authorization: Bearer ID.SECRET of a registered client or of an operator."
     )

@@ -27,7 +27,7 @@ package struct Cell: Hashable, Sendable {
     var isValue: Bool { kind != .json && kind != .flag }
 }
 
-/// What a user has decided about a file. What is `nil` is found from its contents.
+/// The user's options for reading a file. An option that is `nil` is detected from the file's contents.
 package struct ReadingChoices: Sendable {
     /// The value of ``idColumn`` for a file whose ids are not to be used.
     package static let noColumn: String = "none"
@@ -132,7 +132,7 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var followings: String?, followers: String?
     /// The cells of ``AnswerColumn/details``, if the table has them.
     package var details: [String]?
-    /// The same for ``AnswerColumn/reach``.
+    /// The cells of the columns in ``AnswerColumn/reach``, if the table has them.
     package var reach: [String]?
 
     package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
@@ -230,7 +230,7 @@ struct Record {
     var cells: [Cell]
     /// Set if the format could not read the row properly.
     var fault: InvalidRow?
-    /// What stands behind cells, by column: the profile that a label links to, or the name in a JSON value.
+    /// The account behind a cell's text, by column: the target of its hyperlink, or the name inside a JSON value.
     var links: [Int: String] = [:]
     /// The id beside a name in a JSON value.
     var nestedID: Cell?

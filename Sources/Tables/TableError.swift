@@ -98,7 +98,7 @@ package enum TableLimits {
     static let sampleBytes: Int = 1 << 20
     /// The rows that may stand above the header.
     static let titleRows: Int = 30
-    /// What is handed out in one call.
+    /// The maximum size of one batch of rows that the reader passes on.
     static let batchRows: Int = 2000
     static let batchBytes: Int = 1 << 20
     /// Bytes decoded at a time. Few bytes can stand for many cells, so a piece is small.

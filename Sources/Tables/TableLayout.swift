@@ -16,7 +16,7 @@ package struct TableLayout: Sendable {
     }
 }
 
-/// What the owner of a file needs to know to see whether it was read rightly.
+/// How a file was read, so that its owner can see whether the right accounts are checked.
 package struct ReadingNotes: Sendable {
     private static let shownCells: Int = 10
 

@@ -21,7 +21,8 @@ package struct Vouched: RegimeRules, Sendable {
     package func wrongKnown(_ earlier: Int, after evidence: Evidence, excessSince: Timestamp, known: Agreement) -> Int {
         // A vouched client errs too. While liars keep the excess up, such rare differences would add up to a proof.
         guard known.disagreed * Self.rareDifference >= known.compared else { return 0 }
-        // It settles old disputes in batches. Errors from before the excess began say nothing about that excess.
+        // A vouched client settles old disputes in batches. Errors from before the current excess began do not count
+        // for it.
         return evidence.granted >= excessSince ? earlier + evidence.withKnown.disagreed : earlier
     }
 

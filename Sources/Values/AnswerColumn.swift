@@ -40,7 +40,7 @@ package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy 
     /// What a list's check found, if the question `dm` was not asked.
     case protected, suspended, nonexistent
     case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
-    /// How the row stands to the group that its table follows. `added` is a row that the owner has typed in.
+    /// The row's membership in the table's group. `added` is a row that the owner has typed in.
     case new, left, added
 
     package static let membership: Set<AnswerFlag> = [.new, .left, .added]

@@ -6,7 +6,7 @@ extension ScreenName {
         self = name
     }
 
-    /// Those forms, for an error message.
+    /// The accepted ways to write an account, for an error message.
     package static let writtenFormat: String =
         Platform.allCases.map { $0.definition.nameFormat.meaning }.joined(separator: ", ")
         + ", or the address of a profile"

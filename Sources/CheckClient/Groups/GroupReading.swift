@@ -85,7 +85,7 @@ package struct GroupReading {
                 try await source.page(of: progress.group, at: progress.cursor, size: size, withVerdicts: withVerdicts)
             }
         } catch let refusal as GroupRefusal where progress.members > 0 {
-            // What was read, and perhaps paid for, is not lost.
+            // End the reading without an error, to keep the members that were read and perhaps paid for.
             progress.ending = .refused(refusal.description)
             return nil
         }

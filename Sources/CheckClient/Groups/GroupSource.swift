@@ -16,7 +16,7 @@ package protocol GroupSource: Sendable {
 
 /// A group that can be read.
 package struct FoundGroup: Codable, Hashable, Sendable {
-    /// What the platform's pages are asked by.
+    /// The kind of group, with the id by which its pages are requested.
     package enum Source: Codable, Hashable, Sendable {
         case followers(id: String)
         case followings(id: String)
@@ -24,7 +24,7 @@ package struct FoundGroup: Codable, Hashable, Sendable {
     }
 
     package let source: Source
-    /// Its name for people. A stranger may have chosen it.
+    /// The group's display title. It is untrusted text, because a stranger may have chosen it.
     package let title: String
     /// The platform's count. It includes accounts that the pages leave out.
     package let size: Int?
@@ -51,7 +51,7 @@ package struct GroupPage: Sendable {
 /// An entry of a page.
 package struct GroupMember: Hashable, Sendable {
     package let id: String
-    /// `nil` if it has no valid one.
+    /// The member's name; `nil` if it has no valid one.
     package let name: String?
     package var hasOptedOut: Bool
     /// `nil` if the page does not tell who may write to it.

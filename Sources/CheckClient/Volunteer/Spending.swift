@@ -37,7 +37,7 @@ struct LookupBudget: Sendable {
         if count > leftInRun { isRunEnding = true }
         unaffordable = count < perDay ? 0 : unaffordable + 1
         if !isRunEnding, count < perDay || unaffordable >= Limits.unaffordableLists {
-            // One more pays for the account's own look-up.
+            // Add one for the look-up of the list's owner.
             closedUntil = firstMoment(withRoomFor: min(count + 1, perDay), now: now) ?? closedUntil
         }
         return false

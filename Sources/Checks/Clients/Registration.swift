@@ -12,7 +12,7 @@ package struct Registration: Hashable, Sendable, NumberedRecord {
     package var invited: Bool
     /// The valid invite that came with the registration.
     package var invite: InviteID?
-    /// `nil` keeps the one that it has, and an empty one removes it.
+    /// `nil` keeps the client's display name, and an empty text removes it.
     package var displayName: String?
 
     package init(screenName: String, secret: SecretHash, capability: Capability?, invited: Bool) {

@@ -39,7 +39,7 @@ struct DatasetCalls: ShardPart {
                 }
             return .dataset(step)
         } catch let refusal as CheckRefusal {
-            // Every step refuses before it writes.
+            // Every step validates before it writes, so a refusal leaves nothing half done.
             return .refused(refusal)
         }
     }
@@ -124,7 +124,8 @@ struct DatasetCalls: ShardPart {
             guard context.hasJobs else { return answered }
             if part.detailsSince != nil, answer.showsProfile {
                 answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
-                // The check of an alias renews the answers, and not this profile.
+                // A check of an alias updates the verdict but not this profile, so `checkedAt` must not be later than
+                // the profile.
                 if !answered.profile.isEmpty, let savedAt = try datasets.profiles.savedAt(user.uid) {
                     answered.answer?.checkedAt = answer.checkedAt.map { min($0, savedAt) }
                 }

@@ -1,8 +1,10 @@
-/// Gives the rows of a dataset their users, and has those checked, in steps of bounded size.
+/// *Adopts* the rows of a dataset: it links each row to a user, and creates the tasks that the user needs. It works in
+/// bounded steps.
 ///
 /// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
 struct DatasetMarking: ShardPart {
-    /// What asking has done. Of several questions, the first of these counts.
+    /// Whether an account got a new task, had one running, or kept its answer. With several questions, the lowest case
+    /// wins.
     enum Effect: Comparable { case requeued, running, kept }
 
     let stores: Stores
@@ -22,12 +24,12 @@ struct DatasetMarking: ShardPart {
         (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
         part.detailsSince = terms?.hasDetails == true ? context.now : nil
         part.hasPrivateData = terms?.stateVersion ?? 0 >= StateVersion.reach
-        // A new version of a dataset finishes the last recheck of the old one.
+        // A replaced dataset continues the last recheck of its previous version.
         part.scheduledAt = terms?.lastScheduled(at: context.now)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.hasAccounts {
-            // What a name means can depend on the row before.
+            // One row at a time, because an earlier row can change which user a name belongs to.
             for row in rows { try adopt(row, lane: lane, into: &part) }
         } else {
             try adopt(rows, lane: lane, into: &part)
@@ -37,7 +39,7 @@ struct DatasetMarking: ShardPart {
         return DatasetStep(next: next)
     }
 
-    /// Adds a row to a dataset that is whole. Returns its user; `nil` if the row is left out.
+    /// Adds a row to a fully uploaded dataset. Returns the row's user; `nil` if the row is left out.
     func append(_ row: DatasetRow, to id: DatasetID) throws -> Int64? {
         var part: DatasetPart = try datasets.livePart(id)
         try tables.insert(row, into: id)
@@ -79,7 +81,7 @@ struct DatasetMarking: ShardPart {
         part.progress.rows += rows.count - valid.count
     }
 
-    /// Adopts a row whose user the node has found. That may have been deleted since.
+    /// Adopts a row whose user the uploading node has already resolved. The user may have been deleted since.
     private func adopt(_ row: DatasetRow, at uid: Int64, lane: Lane, into part: inout DatasetPart) throws {
         guard let user = try users.find(uid: uid), let key = user.name else { return try leaveOut(row, of: &part) }
         try tables.moveRow(row.number, of: part.id, to: key)
@@ -92,7 +94,7 @@ struct DatasetMarking: ShardPart {
         part.progress.blocked += 1
     }
 
-    /// - Parameter isNew: whether the row has just been brought.
+    /// - Parameter isNew: whether the row is new to the dataset, and not moved from another user.
     private func adopt(
         _ user: UserRow, inRow row: Int, otherID: String, lane: Lane, isNew: Bool, into part: inout DatasetPart
     ) throws {
@@ -113,7 +115,7 @@ struct DatasetMarking: ShardPart {
         var standing: Standing = .otherAccount
         if otherID.isEmpty {
             _ = try ask(about: &user, for: part, firstTime: isNew ? part.questions : [], lane: lane)
-            // With figures, the end of the entry counts it.
+            // From state version 8 on, the account is counted at the end of the log entry.
             standing = try context.hasJobs ? .countedElsewhere : needs.ownCount(of: user, in: part, firstRow: row).0
         }
         let account = DatasetAccount(
@@ -142,7 +144,8 @@ struct DatasetMarking: ShardPart {
         try identities.beginUse()
     }
 
-    /// Takes a check of a user with unbound rows. If it has lost their name, they go to a new user, which is looked up by name.
+    /// Resolves a user's unbound rows after a check. If the user no longer has their name, the rows move to a new user,
+    /// which is looked up by that name.
     func settleRows(of user: UserRow, hasName: Bool) throws {
         let rows: [(dataset: DatasetID, number: Int)] = try datasets.bindRows(of: user)
         guard !hasName, !rows.isEmpty, var user = try users.find(uid: user.uid), let name = user.ownName else { return }
@@ -155,7 +158,7 @@ struct DatasetMarking: ShardPart {
         try passRows(of: user, to: owner) { id, number in rows.contains { $0 == (id, number) } }
     }
 
-    /// Makes rows of one user stand for another one, which is then asked their questions.
+    /// Moves rows from one user to another, and creates the tasks that their datasets need for the new user.
     func passRows(
         of user: UserRow, to other: UserRow, where isPassed: (DatasetID, _ row: Int) throws -> Bool = { _, _ in true }
     ) throws {
@@ -174,7 +177,7 @@ struct DatasetMarking: ShardPart {
         try datasets.finishMovingRows(of: user.uid, in: rows.map(\.dataset))
     }
 
-    /// Gives the rows that have only the name of a user, which has lost it, to a new user with that name.
+    /// After a user has lost its name, moves its rows that have no id to a new user with that name.
     func separateRowsWithoutID(of user: UserRow) throws {
         func hasOnlyName(_ id: DatasetID, _ number: Int) throws -> Bool {
             try tables.rowUser(number, of: id).map { $0.user?.accountID == nil && $0.writtenName == nil } == true
@@ -183,7 +186,7 @@ struct DatasetMarking: ShardPart {
             return
         }
         _ = try adding.add([UserReference(screenName: name)], mark: nil, replacingAccounts: false)
-        // The rows have moved with the user's key.
+        // Adding the name has changed the old user's key, so its rows now have the name as `writtenName`.
         guard let other = try users.find(name), other.uid != user.uid else { return }
         try passRows(of: user, to: other) { id, number in
             try tables.rowUser(number, of: id).map { $0.user?.accountID == nil && $0.writtenName == name } == true
@@ -246,7 +249,7 @@ struct DatasetMarking: ShardPart {
                 !user.marks.contains(.leftBehind(question)),
                 try needs.parts(asking: question, about: user).allSatisfy({ $0.id == part.id })
             {
-                // No dataset has made this task, so it must outlive this one.
+                // No dataset has created this task, so it must stay when this dataset is deleted.
                 try users.mark(user.uid, .ordered(question))
             }
             let isOld: Bool = findings.decision.flatMap { last in moment.map { last.at <= $0 } } ?? false

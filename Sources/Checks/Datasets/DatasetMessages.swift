@@ -31,7 +31,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case storeAliases(DatasetID, [DatasetRow], writtenNames: [ScreenName])
     /// Like `adopt`, for a dataset with terms.
     case adoptUnder(DatasetTerms, DatasetID, Lane)
-    /// Takes the terms, and goes on with the pass that they begin. An event and a job would do it too, but later.
+    /// Applies new terms now, and runs a step of their pass. Otherwise an event and a job do the same later.
     case pass(DatasetID, DatasetTerms)
 
     case reach(ReachCommand)

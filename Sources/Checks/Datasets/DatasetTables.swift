@@ -5,12 +5,12 @@ import ShardStore
 struct DatasetPart: NumberedRecord {
     /// The raw values are stored: never renumber them.
     enum State: UInt8, CodedByProxy {
-        /// Rows arrive.
+        /// Rows are being uploaded.
         case filling = 0
         /// The accounts of its rows are being added.
         case adopting = 1
         case whole = 2
-        /// The catalog has dropped it, and rows are left.
+        /// The catalog has dropped the dataset, and its rows are being erased.
         case erasing = 3
         /// Only this record is left, so that late rows are refused.
         case erased = 4
@@ -25,20 +25,20 @@ struct DatasetPart: NumberedRecord {
     var terms: DatasetTerms?
     /// The sum of its accounts' figures, unless that is empty.
     var figures: AccountFigures?
-    /// A recheck has asked again for the answers up to this time.
+    /// Answers up to this time are stale, because a recheck was started.
     private(set) var staleUpTo: Timestamp?
     /// When the last period of its schedule began, and when the next one begins.
     var scheduledAt: Timestamp?
     var nextPeriod: Timestamp?
     /// The last pass.
     var pass: DatasetPass?
-    /// Set while it asks for details. Later leases have asked for the profiles of all its accounts.
+    /// Since when the dataset asks for details; `nil` if it does not. Leases granted since then request profiles.
     var detailsSince: Timestamp?
-    /// Whether it has ever had senders or a group, so that ``ReachTables`` may have rows of it.
+    /// Whether the dataset has ever had senders or a group, so that ``ReachTables`` may have rows for it.
     var hasPrivateData: Bool = false
-    /// When this shard learnt of the end of the group's last reading.
+    /// When this shard learnt that the group's last reading had finished.
     var groupReadAt: Timestamp?
-    /// The last private lease or report.
+    /// The time of the last private lease or report.
     var privateWorkAt: Timestamp?
     /// Only in the catalog's shard: the leases on senders and group, and the row numbers that new members have taken.
     var catalogLeases: [CatalogLease] = []
@@ -65,19 +65,20 @@ struct DatasetPart: NumberedRecord {
 struct DatasetAccount {
     var uid: Int64
     var dataset: DatasetID
-    /// Empty. Before state version 7 also the id of rows that have the user's name but another id.
+    /// Always empty from state version 7 on. Before, it held the id of rows that had the user's name but a different
+    /// id.
     var otherID: String = ""
     /// The first row that names it.
     var firstRow: Int
     var standing: Standing
 }
 
-/// Whether a row is known to mean its user.
+/// Whether a dataset's row is confirmed to refer to the user that it is stored with.
 enum RowBinding: Hashable, Sendable {
     case bound
-    /// It has only a name, and the next check must show that the user still has that name.
+    /// The row has only a name, and the next check must show that the user still has that name.
     case unbound
-    /// It is not adopted yet, and the node has found its user.
+    /// The row is not adopted yet, but the uploading node has resolved its user.
     case known(uid: Int64)
 }
 
@@ -191,7 +192,7 @@ struct DatasetTables {
         return (rows, next)
     }
 
-    /// - Parameter uid: the row's user, if it may be noted as a member.
+    /// - Parameter uid: the row's user, if `dataset_members` may have an entry for the row.
     func deleteRow(_ number: Int, of id: DatasetID, uid: Int64?) throws {
         try sql.run("DELETE FROM dataset_rows WHERE key = ?", Self.key(id, number))
         if let uid { try removeMember(uid, row: number, of: id) }

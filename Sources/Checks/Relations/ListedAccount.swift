@@ -1,7 +1,7 @@
 /// One account in the lists of one owner.
 struct ListedAccount {
     let account: AccountID?
-    /// A form without an id has only those of its lists in which its name meant this account.
+    /// The entry's names and ids. A form without an id keeps only the lists in which its name meant this account.
     fileprivate(set) var forms: [ListEntry.Form] = []
     /// All lists that contain it.
     fileprivate(set) var lists: ListSet = ListSet()
@@ -90,7 +90,7 @@ struct RelationSearch {
     private let source: ListSource
     private let name: ScreenName
     private let account: AccountID?
-    /// What each pass looks for.
+    /// The name or id that each pass over the lists searches for.
     let passes: [(label: ScreenName, key: NameKey)]
 
     init(for name: ScreenName, account: AccountID?, in source: ListSource) throws {

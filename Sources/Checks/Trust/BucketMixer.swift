@@ -51,8 +51,9 @@ struct BucketMixer: ShardPart {
             && trust.statuses.crewSize(at: context.now) > 1
     }
 
-    /// How many new users the lease gets, if not as many as fit. The shard's last ones go out about half at a time, so
-    /// that some are left to go with the checks that they cause. A vouched client gets few, and soon comes back for checks.
+    /// A limit on the new users in a lease; `nil` for a full lease. A shard's last users are leased about half at a
+    /// time, so that some remain to mix with their spot checks. A vouched client gets few, so that it soon returns for
+    /// spot checks.
     private func portion(of base: Bucket, isVouched: Bool) -> Int? {
         guard base.isFresh, variesSizes else { return nil }
         guard !isVouched else {

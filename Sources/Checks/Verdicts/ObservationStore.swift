@@ -64,7 +64,7 @@ final class ObservationStore {
         }
     }
 
-    /// The same for some positions, without the cache.
+    /// Reads the observations of some positions of a bucket, without the cache.
     func readObservations(of bucket: TaskKey, where isWanted: (Int) -> Bool) throws -> [Int: [Observation]] {
         var said: [Int: [Observation]] = [:]
         for record in try table.records(of: bucket, where: isWanted) {

@@ -162,7 +162,7 @@ struct HostedGroup: Sendable {
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }
 
-    /// Has the group flushed in this turn.
+    /// Schedules a flush of the group in this turn of the coordinator.
     mutating func touch(in agenda: inout Agenda) {
         if !isTouched { agenda.requestFlush(of: key.position) }
         isTouched = true

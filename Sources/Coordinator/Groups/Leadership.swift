@@ -2,7 +2,7 @@ import Checks
 import Consensus
 import HashRing
 
-// What the parts do when this node gains or loses the leadership of a group.
+// Handles gaining and losing the leadership of a group.
 
 extension NodeState {
     /// Updates the group's leader state from its Raft role.

@@ -14,7 +14,7 @@ struct ReplicaDigests: Sendable {
     private var comparison: (due: Duration, end: Duration)?
     private var isNew: Bool = false
 
-    /// Takes the outcome of a command. It is empty if the digest was not computed at once.
+    /// Stores the result of a digest command. `bytes` is empty if the digest is still being computed.
     mutating func take(_ bytes: [UInt8], at index: LogIndex) {
         latest = bytes.isEmpty ? nil : NodeReport.Digest(index: index.rawValue, bytes: bytes)
         isNew = latest != nil

@@ -3,7 +3,7 @@ import Coding
 import Consensus
 import HashRing
 
-// What the parts do with a group's output: writes, messages, committed entries, reads and snapshots.
+// Handles a Raft group's output: writes, messages, committed entries, reads and snapshots.
 
 extension NodeState {
     /// Passes queued proposals and reads to Raft and turns Raft's output into effects.

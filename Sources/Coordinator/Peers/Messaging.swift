@@ -2,7 +2,7 @@ import Checks
 import Consensus
 import HashRing
 
-// What the parts do with the messages and links of other nodes, and what this node announces.
+// Handles the messages and links of other nodes, and sends this node's announcements.
 
 extension NodeState {
     mutating func handleMessage(_ message: PeerMessage, from node: NodeID) {

@@ -194,10 +194,10 @@ package struct NodeReport: Sendable, PackedRecord {
     /// The version of its program; empty if it is not known. It is no part of the packed form: ``CallAnswer`` writes it
     /// behind the report.
     package var programVersion: String
-    /// They are written behind the report too.
+    /// The stalled replicas. On the wire, they follow the report.
     package var stalls: [Stall]
-    /// It is written before the report, and only if it is not empty. Programs before ``StateVersion/longHistories``
-    /// refuse that.
+    /// On the wire, this precedes the report, and is left out if empty. Programs before ``StateVersion/longHistories``
+    /// cannot read it.
     package var condition: Condition = Condition()
     package init(replicas: [Replica], clockOffsetMilliseconds: Int, programVersion: String = "", stalls: [Stall] = []) {
         self.programVersion = programVersion

@@ -2,7 +2,7 @@ import Checks
 import Consensus
 import HashRing
 
-// How the parts follow a change of the registry, and how a leader moves its group to the nodes that the ring names.
+// Applies changes of the registry, and moves a leader's group to the nodes that the ring names.
 
 extension NodeState {
     /// Adopts the state of the local replica of group 0. A new member keeps its join image until the replica has caught

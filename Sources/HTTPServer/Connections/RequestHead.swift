@@ -141,8 +141,8 @@ private struct FieldName {
             && known.withUTF8Buffer { known in name.text.withBytes { $0.elementsEqual(known) { $0 | 0x20 == $1 } } }
     }
 
-    /// For a value that is compared as a string. Comparing 8 KiB of combining marks takes a thousand times as long as
-    /// reading them.
+    /// Refuses non-ASCII header values before they are compared as strings. Comparing 8 KiB of combining marks takes a
+    /// thousand times as long as reading them.
     @discardableResult
     func requireASCII(_ value: String) throws(HTTPProblem) -> String {
         guard value.utf8.allSatisfy({ $0 < 0x80 }) else {

@@ -7,7 +7,7 @@ import struct API.AccountProfile
 
 /// One row of an answer table.
 package struct AnswerRow: Sendable {
-    /// As many as the dataset has headings.
+    /// The cells from the user's file, one for each of the dataset's headings.
     package let ownCells: [Cell]
     private(set) var look: RowLook?
     /// `nil` if the row names no account.
@@ -51,7 +51,8 @@ package struct AnswerRow: Sendable {
         reach = Reach(of: answer, ties: ties, from: senders)
     }
 
-    /// The changes of its answer `canWrite` and of its membership in the group, oldest first. A first answer is none.
+    /// The changes of its answer `canWrite` and of its membership in the group, oldest first. The first answer does not
+    /// count as a change.
     var privateChanges: [(at: Timestamp, change: String, from: String, to: String)] {
         var last: Bool?
         return events.compactMap { event in

@@ -57,7 +57,7 @@ package struct DatasetAccess: Sendable {
         try await run(RegistryReadCall(), patiently: patiently).stateVersion >= StateVersion.jobs
     }
 
-    /// Has every shard repeat a command until it has ended there, and returns the sum of the steps.
+    /// Repeats a command in every shard until that shard is done, and returns the sum of the steps' counts.
     @discardableResult
     func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
         var waiting: ArraySlice<ShardID> = try await shards()[...]
@@ -152,7 +152,7 @@ package struct DatasetAccess: Sendable {
         return try await apply(change, to: record.name)
     }
 
-    /// Changes a dataset's terms, and returns when every shard has queued what they want.
+    /// Changes a dataset's terms, and returns when every shard has queued the tasks that they require.
     @discardableResult
     package func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
         try await step(.change(name, change), patiently: false)
@@ -174,7 +174,7 @@ extension DatasetStep {
 }
 
 extension Refusal {
-    /// The refusal as a call gives it whose earlier request may have changed something.
+    /// This refusal with the outcome `unknown`, for a call whose earlier steps may already have been applied.
     var afterAChange: Refusal {
         if case .unavailable(_, let seconds) = self { return .unavailable(.unknown, retryAfterSeconds: seconds) }
         if case .timeout = self { return .timeout(.unknown) }

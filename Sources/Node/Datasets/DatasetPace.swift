@@ -2,7 +2,7 @@ import API
 import Checks
 import Coordinator
 
-/// How the work on one dataset goes: its answers over time, and what holds the rest up.
+/// The progress of one dataset over time, and the reasons why its remaining accounts wait.
 struct DatasetPace {
     /// The curve of a large dataset is estimated from this many evenly spaced ranges of rows.
     private static let (stretches, rowsPerStretch): (Int, Int) = (32, 256)

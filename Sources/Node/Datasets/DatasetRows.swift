@@ -14,7 +14,8 @@ package struct DatasetRows: Sendable {
     private let asOf: Timestamp?
     /// The number of the next row; `nil` at the end.
     private(set) var position: Int?
-    /// Follows what the last answers held, so that large rows are not read many times.
+    /// How many row numbers are requested at once. It adapts to the last answer, so that large rows are not read
+    /// repeatedly.
     private var width: Int = 256
 
     package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, with access: DatasetAccess) {

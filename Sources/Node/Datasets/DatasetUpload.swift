@@ -5,7 +5,7 @@ import Tables
 
 /// Makes a dataset of a file, in bounded memory. ``DatasetCommand`` explains the steps.
 package struct DatasetUpload: Sendable {
-    /// How often the catalog hears that the upload goes on. It waits far longer.
+    /// The interval of an upload's keep-alive. The catalog's timeout is far longer.
     private static let heartbeat: Duration = .seconds(60)
 
     package let name: DatasetName
@@ -33,7 +33,7 @@ package struct DatasetUpload: Sendable {
         hasReplaced: Bool, notes: ReadingNotes
     )
     where Chunks.Element == [UInt8] {
-        // During an upgrade, a dataset with the usual terms is added without any. The cluster refuses one with others.
+        // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
         let hasJobs: Bool = stateVersion >= StateVersion.jobs

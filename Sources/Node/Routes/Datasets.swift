@@ -148,7 +148,7 @@ extension Endpoints {
             }
             preview.reading = FileReading(whole.notes)
         } catch let error as TableError {
-            // The beginning of a file may end anywhere.
+            // A preview gets a truncated file, so an error after the first rows is expected.
             if preview.rows.isEmpty { throw HTTPProblem(error).closing() }
         }
         return preview
@@ -162,7 +162,8 @@ extension Endpoints {
         return dataset
     }
 
-    /// A dataset whose shards all answer. An error in the middle of a stream could not say what is wrong.
+    /// Checks that all shards of a dataset answer before a stream starts. Later, an error could not be reported
+    /// clearly.
     private func readable(_ name: DatasetName, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
         let record: DatasetRecord = try await access(call).record(named: name)
         guard case let progress?? = try await access(call).progress(of: [record]).first else {
@@ -215,7 +216,7 @@ extension Endpoints {
     }
 }
 
-/// Where a listing of rows goes on. It names the upload, so that it never continues in a replacement.
+/// The cursor of a listing of rows. It includes the dataset's id, so that it is invalid after `--replace`.
 private struct RowCursor: PackedRecord {
     let dataset: DatasetID
     let row: Int

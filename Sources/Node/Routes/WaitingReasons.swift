@@ -68,7 +68,7 @@ struct WaitingReasons {
         return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
     }
 
-    /// How to get a volunteer, and what can keep one from the accounts. A command that costs money has a limit.
+    /// Advice on how to get a volunteer for these accounts. A suggested command that costs money includes `--limit`.
     func remedy(for service: Service, accounts: Int) -> String {
         let platform: Platform = service.platform
         let cents: Int = accounts * platform.definition.terms.centsPerUser

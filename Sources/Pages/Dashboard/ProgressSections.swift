@@ -2,7 +2,7 @@ import API
 import Foundation
 import Values
 
-/// How far a dataset is, and what the organiser can do where it waits or has gaps.
+/// The page sections that show a dataset's progress, with remedies for waits and gaps.
 struct ProgressSections {
     let dataset: Dataset
     let waits: DatasetWaits

@@ -175,7 +175,7 @@ struct AddedColumns {
         if details.count == AnswerColumn.details.count {
             for (column, found) in zip(AnswerColumn.details, details) { positions[column] = found }
         }
-        // The same holds for the columns about senders.
+        // The columns about senders also count as dmcheck's only if all of them are present.
         let reach: [Int] = AnswerColumn.reach.compactMap(position)
         if reach.count == AnswerColumn.reach.count {
             for (column, found) in zip(AnswerColumn.reach, reach) { positions[column] = found }

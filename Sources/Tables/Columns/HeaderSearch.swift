@@ -115,7 +115,7 @@ struct HeaderSearch {
             let heading = Heading(text)
             let isValidName = shapes[column].isName
             if heading.meaning == .screenName, !(isAlone && isValidName && text.utf8.contains(where: \.isDigit)) {
-                // It may be written `@handle`.
+                // A heading may be written as `@handle`.
             } else if shapes[column].isCertain || ScreenName(text.prefix { $0 != " " })?.isUnmistakable == true {
                 hasAccount = true
                 continue

@@ -52,7 +52,7 @@ struct IDShape {
 
     var isSmall: Bool { values.count { $0 < Self.smallest } * 2 > values.count + cut + certain }
 
-    /// Whether the numbers follow each other as those of rows do.
+    /// Whether the numbers are consecutive, like row numbers.
     var isCounting: Bool {
         let values: [UInt64] = values
         let steps: Int = zip(values, values.dropFirst()).count {
@@ -63,7 +63,8 @@ struct IDShape {
 
     /// Whether nearly all long numbers are what a floating-point number leaves. Many real ids are, too, but not all.
     var isRounded: Bool { longCount > 0 && (long.count(where: AccountCell.mayBeRounded) + cut) * 10 >= longCount * 9 }
-    /// The same for ids that no name can replace. It takes many, or the zeros that a spreadsheet leaves.
+    /// A stricter test for rounding, for ids without a name to fall back on. It needs many rounded ids, or a
+    /// spreadsheet's trailing zeros.
     var hasSurelyLostDigits: Bool {
         long.count(where: AccountCell.looksRounded) * 2 > long.count || isRounded && longCount >= Self.convincing
     }
@@ -75,7 +76,7 @@ struct IDShape {
     }
     var isMostlyLong: Bool { longCount * 2 > filled }
 
-    /// Whether it has ids of both of X's ages. Neither posts nor a database's rows have that.
+    /// Whether the column has both X's old short ids and its new long ones. Ids of posts or database rows never do.
     var hasBothAges: Bool {
         [Self.digits.old, Self.digits.new].allSatisfy { age in numbers.contains { age.contains($0.text.utf8.count) } }
     }

@@ -255,7 +255,7 @@ struct RowJudge {
             }
     }
 
-    /// Whether the cell under the heading of accounts looks more like the account than those that may have moved on.
+    /// For a row with extra cells: whether the account is in its usual column, and was not shifted to the right.
     private func isInPlace(_ record: Record, extra: Int) -> Bool {
         let text = record[plan.names]
         let certainty = CellShape(text).certainty

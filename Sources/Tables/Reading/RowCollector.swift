@@ -45,7 +45,7 @@ final class RowCollector {
 
     func takeBatch() -> [TableRow]? { full.isEmpty ? nil : full.removeFirst() }
 
-    /// For a format that finds the columns itself.
+    /// Starts with known columns, for a format that identifies them itself.
     func begin(_ plan: ColumnPlan) throws(TableError) {
         judge = try RowJudge(plan, options)
         notes.idColumn = plan.idHeading
@@ -90,7 +90,7 @@ final class RowCollector {
         if sample.count >= TableLimits.sampleRows || sampleBytes >= TableLimits.sampleBytes { try decide() }
     }
 
-    /// For a format that needs the columns after its last row, and before its end.
+    /// Chooses the columns now from the rows so far, for a format that needs them before the end of the file.
     func findColumns() throws(TableError) {
         if judge == nil, !sample.isEmpty { try decide() }
     }

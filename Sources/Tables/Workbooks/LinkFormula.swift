@@ -26,7 +26,8 @@ struct LinkFormula {
     /// What the cell shows, for a workbook that was saved without the values of its formulas.
     func shown(in record: Record) -> String? { label.map { Self.text(of: $0, in: record) } }
 
-    /// The profile that it leads to; empty if that is none, or not known. Its label names nobody then.
+    /// The profile that the link leads to. Empty if it leads elsewhere or cannot be computed; the cell then names no
+    /// account.
     func link(in record: Record, showing label: String) -> String {
         address.map { Self.text(of: $0, in: record, label: label) }.flatMap { CellShape($0).isCertain ? $0 : nil } ?? ""
     }

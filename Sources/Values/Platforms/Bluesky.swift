@@ -95,7 +95,7 @@ package enum BlueskyPlatform: PlatformDefinition {
 
     package static let pagesByID: [String] = []
 
-    /// Answers where a short link leads. The variable `DMCHECK_BLUESKY_LINK_URL` replaces it.
+    /// The host that resolves short links. The variable `DMCHECK_BLUESKY_LINK_URL` replaces it.
     package static let linkAddress: String = "https://go.bsky.app"
     package static let groupForms: [String] = [
         "bsky.app/profile/NAME/followers", "bsky.app/profile/NAME/follows", "bsky.app/profile/NAME/lists/KEY",
@@ -151,7 +151,7 @@ package enum BlueskyPlatform: PlatformDefinition {
 
     // MARK: For volunteers
 
-    /// Twenty requests keep the pace with answers that take two seconds.
+    /// Twenty concurrent requests reach the rate limit even if each answer takes two seconds.
     package static let terms: PlatformTerms = PlatformTerms(
         platform: .bluesky, address: "https://public.api.bsky.app", needsToken: false, usersPerRequest: 25,
         usersPerPage: 100, requestsPerWindow: 3000, windowSeconds: 300, centsPerUser: 0, requestsInFlight: 20,

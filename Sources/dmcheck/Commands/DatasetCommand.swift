@@ -71,7 +71,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name: String = try chosenName()?.text ?? ""
-            // Reading a group can take long and cost money, so the cluster must be able to take it.
+            // Reading a group can take long and cost money, so first check that the dataset can be added.
             var oldRows: Int = 0
             if case .group = try source.rows { oldRows = try await requireRoom(for: name) }
             let file = try await SourceFile(source, withAnswers: false, isQuiet: cluster.json)
@@ -104,7 +104,8 @@ struct DatasetCommand: AsyncParsableCommand {
             }
         }
 
-        /// A cluster of an earlier release takes the group's rows, but cannot read it again.
+        /// Whether the cluster can store a dataset's source. Warns if it cannot, because it has nodes of an earlier
+        /// release.
         private func keepsSources() async throws -> Bool {
             let version: Int = try await cluster.connected { try await $0.send(.cluster()).stateVersion }
             guard version < StateVersion.reach else { return true }
@@ -114,7 +115,8 @@ struct DatasetCommand: AsyncParsableCommand {
             return false
         }
 
-        /// Returns the rows of the dataset that is to be replaced.
+        /// Refuses a name that is taken, unless `--replace` is given. Returns the number of rows of the existing
+        /// dataset.
         private func requireRoom(for name: String) async throws -> Int {
             let rows: Int? = try await cluster.connected { client in
                 for try await dataset in client.items(of: .datasets) where dataset.name == name { return dataset.rows }

@@ -72,7 +72,7 @@ package struct CommandFailure: Error, Hashable, CustomStringConvertible {
 
     package init(_ description: String) { self.description = description }
 
-    /// For work that is kept.
+    /// The failure of an interrupted command whose progress is saved.
     static let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")
 }
 
