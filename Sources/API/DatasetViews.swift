@@ -51,7 +51,7 @@ extension Call {
     }
 }
 
-/// A part of an answer table, and what is counted about the rest.
+/// One page of a dataset's answer table, with counts over the whole table.
 package struct DatasetView: Model {
     package struct Row: Model {
         package var cells: [String] = []

@@ -180,7 +180,7 @@ extension Call {
         return call
     }
 
-    /// Changes a dataset's terms, and queues what they want. What is not given stays as it is.
+    /// Changes a dataset's options, and queues the checks that the new options need. Omitted options stay as they are.
     ///
     /// - Parameters:
     ///   - ask: Questions to add.
@@ -307,7 +307,7 @@ public struct Dataset: Model {
     public var recheckedAt: Date?
     /// Answers that the cluster had before the dataset asked for them.
     public var reused: Int?
-    /// The time of the oldest of them.
+    /// The time of the oldest reused answer.
     public var oldestReusedAt: Date?
     /// The progress of each question.
     public var byQuestion: ByQuestion?

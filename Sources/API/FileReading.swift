@@ -24,11 +24,11 @@ public struct FileReading: Model {
     public var emptyCells: Int = 0
     /// The other rows that name no account.
     public var invalidCells: Int = 0
-    /// The first of those.
+    /// The first few rows that ``invalidCells`` counts.
     public var firstInvalid: [InvalidCell] = []
     /// Rows whose cell is unlike the rest of its column, and is read as an account all the same; `nil` if there are none.
     public var doubtfulCells: Int?
-    /// The first of those.
+    /// The first few rows that ``doubtfulCells`` counts.
     public var firstDoubtful: [InvalidCell]?
     /// Other sentences about how the file was read; `nil` if there are none.
     public var hints: [String]?

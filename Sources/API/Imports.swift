@@ -20,7 +20,8 @@ package struct AddUsers: APIOperation {
     package var mark: ImportMark?
 }
 
-/// What added users are marked for: a service, or questions on each user's own platform. With neither, it is `dm`.
+/// The tasks to create for added users: for one service, or for questions on each user's own platform. The default is
+/// the question `dm`.
 package struct ImportMark: Model {
     @BodyText(note: "dm on each platform if not given") package var service: ServiceName? = nil
     @Field(.length(1...100), note: "instead of service: dm, followings or followers, separated by commas")
@@ -30,7 +31,7 @@ package struct ImportMark: Model {
     package static let schemaName: String = "Mark"
     package init() {}
 
-    /// `nil` if nothing is given, since a stream is then not marked.
+    /// Returns `nil` if no option is given. The users of a streamed import then get no tasks.
     package init?(service: String?, ask: String? = nil, priority: String?) {
         guard service != nil || ask != nil || priority != nil else { return nil }
         ($service, self.ask, $priority) = (service, ask, priority)

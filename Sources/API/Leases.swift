@@ -136,7 +136,7 @@ public struct Lease: Model {
     public var deadline = Date.distantPast
     /// `open`, or `dead`: past its deadline, results still taken until the grace period ends.
     @Field(.oneOf(["open", "dead"])) public var state = ""
-    /// Half of its time has passed without a report.
+    /// Whether half of the lease's time has passed without a report.
     @Always public var slow: Bool? = nil
     /// The attempt number for these users, from 1.
     @Always public var attempt: Int? = nil

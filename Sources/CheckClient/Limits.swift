@@ -34,7 +34,7 @@ package enum Limits {
 
     /// The length of the platform's rate limit window.
     package static let windowSeconds = Double(CommonLimits.lookupWindowSeconds)
-    /// A run waits at most this fraction (1/15, a minute) of a window to include more users.
+    /// To include more users in a checker run, the volunteer waits at most 1/15 of the rate limit window (a minute).
     static let shortWaitsPerWindow = 15.0
     /// Users in a checker's first run, and in the run after a failure. Three failed runs then use only a twelfth of the
     /// platform's limit.
@@ -138,19 +138,20 @@ package enum Limits {
     static let plannedRate: Double = 50
     /// Requests that may start at once after a late wake-up.
     static let caughtUpRequests: Double = 2
-    /// The lease that built-in volunteers ask for. With its grace, the work of one that dies is free within 90 seconds.
+    /// The lease duration that built-in volunteers ask for. If a volunteer dies, its lease and the grace period end
+    /// within 90 seconds.
     package static let shortLeaseSeconds: Int = 60
     /// How long a volunteer remembers which users it had to give back, and which fields an older node has refused.
     static let memorySeconds: Double = 3600
-    /// The most users that it remembers for that time.
+    /// The maximum number of given-back users that a volunteer remembers for ``memorySeconds``.
     static let rememberedUsers: Int = 10_000
     /// The longest pause after leases that held only users that the volunteer had given back. It also delays new work.
     static let longestSetAsidePauseSeconds: Double = 10
     /// Paid results that are kept until the cluster confirms them: those of several lost leases.
     package static let paidResults = 1000
-    /// How long such a result may replace a look-up: the longest life of a lease by default.
+    /// How long a saved paid result may be reported in place of a new look-up: the default maximum duration of a lease.
     static let paidResultSeconds = 7200.0
-    /// The end of ``stopSeconds`` that is kept for reporting. Until then a paid request may still finish.
+    /// The last seconds of ``stopSeconds`` are reserved for reporting. Before them, a paid request may still finish.
     static let lastReportSeconds = 5.0
     /// How often a volunteer looks for new services.
     static let serviceListingSeconds = 60.0

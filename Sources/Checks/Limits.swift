@@ -5,8 +5,8 @@ package enum Limits {
     /// Positions in one bucket, regardless of `bucketSize`. A grant reads one row per position.
     static let bucketPositions = 1000
 
-    /// Buckets that are formed after one entry, beyond those it filled itself: a row each, so resuming a paused service
-    /// takes only milliseconds.
+    /// The maximum number of buckets formed after one log entry, besides those that the entry itself filled. Each costs
+    /// one row, so resuming a paused service takes only milliseconds.
     static let bucketsPerEntry = 128
 
     /// Buckets that one grant may form to find one that its client is not excluded from. The others stay ready.
@@ -28,10 +28,11 @@ package enum Limits {
     /// Jobs whose progress a shard remembers.
     static let jobReports: Int = 256
 
-    /// Exclusions of one client in a shard beyond which a revert adds none. Every grant to the client reads them all.
+    /// A revert adds no exclusion for a client that already has this many in the shard, because every grant to the
+    /// client reads them all.
     static let exclusionsByRevert = 1000
 
-    /// The newest observations that the origin of a verdict shows, besides those that made it.
+    /// How many of the newest observations are shown with a verdict's origin, besides those that decided the verdict.
     static let observationsPerOrigin = 200
 
     /// Clients whose records stay in memory between commits, by shard.
@@ -48,11 +49,11 @@ package enum Limits {
     /// wrong.
     package static let agreeingMismatches = 2
 
-    /// The newest leases of a shard among which independent clients are counted.
+    /// How many of a shard's newest leases are examined to count independent clients.
     static let recentLeases = 64
     /// A client counts as active for this long after it has registered or asked for a lease.
     static let presenceSeconds: Int = 3600
-    /// How long a client that was vouched for is waited for in a service.
+    /// A newly vouched client counts as active in every service for this long, even before it asks for a lease.
     static let arrivalSeconds: Int = 300
     /// How many users of one dispute or spot check a vouched client gets: enough to detect a liar. While other clients
     /// are active, it is also the size of its leases of new users.
@@ -61,11 +62,11 @@ package enum Limits {
     static let confirmersPerLease = 6
     /// How long a spot check may wait for others to share a lease with, in seconds.
     static let spotCheckSeconds = 10
-    /// A lease of up to this many users is cheap to mix, so spot checks do not wait for each other.
+    /// Mixing spot checks into a lease of up to this many users is cheap, so they are not held back to be batched.
     static let smallLease = 32
     /// The largest share of known answers in a lease, in millionths.
     static let knownShare = 250_000
-    /// Known answers that a grant may pass over because they were shown before.
+    /// How many known answers a grant may skip because the client has seen them before.
     static let knownSkipped = 64
 
     /// How long ended leases and keys are remembered, in seconds: the interface promises 24 hours.
@@ -131,21 +132,23 @@ package enum Limits {
     static let partsPerEntry = 8
     /// Parts of one list: a million names in pages of 100. Each leaves a checksum in the list's row.
     package static let partsPerList = 10_000
-    /// Parts that a list may have beyond `maxConnections`, and names beyond four times that. Then it is skipped at once.
+    /// A list is skipped at once if it has more parts than `maxConnections` plus `surplusParts`, or more names than
+    /// four times `maxConnections` plus `surplusNames`.
     static let surplusParts = 100
     static let surplusNames = 20_000
     /// Two lists agree if they share this much of their union.
     static let listAgreementPercent = 95
-    /// The follows and unfollows by which two readings of a short list may differ.
+    /// How many entries may differ between two readings of a short list that still count as agreeing.
     static let ordinaryChanges: Int = 3
-    /// The earlier lists of a user with which a new one is compared, besides as many as `redundancy`.
+    /// How many earlier lists of a user a new list is compared with, in addition to `redundancy` lists.
     static let comparedLists = 32
     /// Entries in one chunk: below 1,000 bytes with ids, so pages fill well and erasing one name rewrites little.
     static let namesPerChunk = 32
     /// Keys in one segment of the index of lists: 2.5 MB, which a shard's cache holds. Finding who lists an account takes
     /// one search in each segment.
     static let keysPerSegment: Int = 1 << 17
-    /// Ids that are tried for one name without an id in an owner's lists. Further ones get entries of their own.
+    /// How many ids are tried when a name without an id is matched in one owner's lists. Further ids get list entries
+    /// of their own.
     static let formsPerEntry: Int = 8
     /// The newest chunks of an owner that are searched for a name.
     static let chunksPerKey: Int = 4
@@ -157,6 +160,6 @@ package enum Limits {
     /// How long after midnight discovery resumes the work that exceeded the daily budget. It allows for clock skew
     /// between shards.
     static let resumingSeconds: Int = 60
-    /// With this many waiting tasks in a shard, clients do not run out of work while discovery waits for a second.
+    /// If a shard has this many waiting tasks, discovery can wait for a second without leaving clients idle.
     static let amplePendingTasks = 64
 }

@@ -81,7 +81,7 @@ package struct Coordinator: Sendable {
         operations.filter { !($0.value is WaitWatch) }.reduce(into: [:]) { $0[$1.key.rawValue] = type(of: $1.value) }
     }
 
-    /// The entries that its groups have applied; `nil` while one is being written.
+    /// The total number of entries that this node's groups have applied; `nil` while an entry is being written.
     package var appliedEntries: UInt64? {
         context.node.groups.contains(where: \.isWriting)
             ? nil : context.node.groups.reduce(0) { $0 + $1.handedOut.rawValue }
@@ -112,8 +112,8 @@ package struct Coordinator: Sendable {
     }
 }
 
-/// What an operation can know and do. The node's parts are out of its reach. A verb that takes a ``Continuation``
-/// causes a ``Reply``.
+/// The interface through which an operation reads the node's state and acts. It has no direct access to the node's
+/// parts. Each method that takes a ``Continuation`` later delivers a ``Reply``.
 ///
 /// The context stores the node's state, so handing it to an operation copies nothing. It is in this file because only
 /// the coordinator may look inside.
@@ -153,7 +153,7 @@ struct NodeContext: Sendable {
         end()
     }
 
-    /// Ends a duty.
+    /// Ends a ``Duty``, which has no request to answer.
     mutating func end() { hasEnded = true }
 
     mutating func start(_ operation: any Operation) { node.agenda.start(operation) }
@@ -341,7 +341,7 @@ struct LeasingContext: Sendable {
             .filter { node.serves($0) && !exhausted.contains(ExhaustedShard(shard: $0, lane: lane)) }
     }
 
-    /// The same in a random order that nothing a client sends can influence.
+    /// The shards that may have work, in a random order that nothing a client sends can influence.
     mutating func shuffledShards(of service: ServiceName, lane: Lane, without exhausted: Set<ExhaustedShard>)
         -> [ShardID]
     {

@@ -75,7 +75,7 @@ package enum Input: Sendable {
     case answered(QueryID, QueryResult?)
     /// The shard's file is durable up to this index, so the log may be compacted.
     case checkpointed(ShardID, durable: LogIndex)
-    /// The digest for the entry at `index` is being computed beside the shard.
+    /// The digest for the entry at `index` is being computed in the background.
     case digesting(ShardID, index: LogIndex)
     /// A digest has been computed in the background; `nil` if it was cancelled.
     case digested(ShardID, index: LogIndex, [UInt8]?)
@@ -137,7 +137,8 @@ package enum Effect: Sendable {
     /// ``Input/drain`` has finished: no request is pending.
     case drained
 
-    /// Decide with this table from now on. It comes before the replies that depend on it.
+    /// The new table of leaders, by which the runtime routes requests from now on. It comes before the replies that
+    /// depend on it.
     case leadersChanged(LeaderTable)
     /// The node has been silent for too long. Requests forwarded to it have an unknown outcome.
     case silent(NodeID)

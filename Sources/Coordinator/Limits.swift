@@ -135,12 +135,13 @@ package enum Limits {
     static let members = 400
     /// Removed nodes that are remembered and refused. Far more than ever leave a cluster.
     static let removedNodes = 4096
-    /// Their names, and cluster secrets that have ended, which are remembered too.
+    /// How many names of removed nodes, and how many retired cluster secrets, are remembered.
     static let removedNames: Int = 1024
-    /// Removals that an invite link outlasts. Each leaves a kilobyte of certificates in the registry.
+    /// An invite link stays valid through this many removals of nodes. Each removal leaves a kilobyte of certificates
+    /// in the registry.
     static let successions: Int = 16
-    /// A linked member without a datagram for this long, and two seconds more for each member, is cut off from UDP. A member
-    /// probes each other one at least once in two rounds.
+    /// A member with a TCP link counts as cut off from UDP if no datagram has come from it for this time, plus two
+    /// seconds for each member. A member probes every other member at least once in two rounds.
     static let gossipSilence: Duration = .seconds(10)
     /// Join tokens that are neither expired nor used up.
     static let joinTokens = 1000
@@ -177,7 +178,8 @@ package enum Limits {
     static let drainTimeout = Duration.milliseconds(500)
     /// A shard's first digest after a start is due after this time, and one `spacing` later for each further shard.
     static let firstDigest: (delay: Duration, spacing: Duration) = (.seconds(600), .seconds(60))
-    /// The time between two digests of a shard, and until a failed one is repeated. Both together are a day.
+    /// The time between two digests of a shard, and the delay before a failed digest is retried. The two add up to a
+    /// day.
     static let digestInterval: (regular: Duration, retry: Duration) = (.seconds(23 * 3600), .seconds(3600))
     /// The pause before a replica compares its digest. An operator who asked for digests sees a difference first.
     static let digestComparisonPause: Duration = .seconds(3)
@@ -198,7 +200,7 @@ package enum Limits {
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any
     /// request that waited for it has timed out by then.
     static let stalledChecks = 12
-    /// After this many intervals, a replica declines leadership.
+    /// A replica declines leadership if one disk job stays first in its queue for this many announcement intervals.
     static let busyChecks = 9
     /// Replaces `stalledChecks` while a snapshot is taken: ten minutes. A change of leader discards the snapshot, so
     /// with a short limit a large shard would never be copied.
@@ -230,7 +232,7 @@ package enum Limits {
     /// The maximum lag, in entries, of the target of a leadership transfer. Proposals pause until it has caught up, and
     /// this many fit in one message.
     static let transferLag: UInt64 = 64
-    /// A learner that is at most this many entries behind has its copy.
+    /// A learner that is at most this many entries behind counts as having a full copy of the shard.
     static let copiedLag: UInt64 = 1000
     /// The minimum interval between attempts to transfer leadership.
     static let transferRetry = Duration.seconds(2)
@@ -241,8 +243,8 @@ package enum Limits {
     /// The most log that a leader holds for a replica that gets a snapshot. The log is in memory. A shard that writes
     /// 1 MB a second has 18 minutes for its copy.
     static let bytesHeldForCopy: Int = 1 << 30
-    /// Announcement intervals for which that log is held if the replica takes none of it: two minutes, enough for a
-    /// restart.
+    /// For how many announcement intervals the leader keeps that log while the replica acknowledges none of it: two
+    /// minutes, enough for a restart.
     static let heldChecks: Int = 133
     /// A replica has stalled if it makes no replication progress for this many intervals: about 30 seconds.
     static let catchUpChecks: Int = 34

@@ -159,7 +159,8 @@ struct NodeState: ClusterFacts, Sendable {
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)
-            // The caller may now make the opposite call, so the operation must start nothing new.
+            // The caller may now make the opposite call, such as a deletion after an addition. So the operation must
+            // start nothing new.
             agenda.send(.abandoned, to: id)
         case .operation(let ticket): agenda.complete(ticket, with: .done)
         case .settlements(let home): sendSettlements(of: home)

@@ -6,7 +6,8 @@ import SystemPackage
     import Darwin
 #endif
 
-/// An error for a failed system call. Each user of a file words it for its own readers. `code` is the value of `errno`.
+/// An error for a failed system call. Each module that opens files has its own type, with messages for its users.
+/// `code` is the value of `errno`.
 package protocol FileFailure: Error {
     static func reading(_ path: String, _ code: Int32) -> Self
     static func writing(_ path: String, _ code: Int32) -> Self

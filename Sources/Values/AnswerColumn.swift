@@ -6,7 +6,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
     case checkedAt, changedAt, previousVerdict, flags
     case displayName, bio, followersCount, followingsCount, postsCount, createdAt
 
-    /// When a table has a column.
+    /// The condition under which a table has a column.
     package enum Condition: Hashable, Sendable {
         case always
         case asked(Question)
@@ -14,7 +14,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case details
     }
 
-    /// Stands before a heading that the owner's columns have too.
+    /// The prefix for an added column whose heading the owner's file already uses.
     package static let prefix: String = "dmcheck_"
     package static let details: [AnswerColumn] = allCases.filter { $0.condition == .details }
     package static let reach: [AnswerColumn] = allCases.filter { $0.condition == .senders }
@@ -34,7 +34,8 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
 /// A word in the column `flags`. The cases are in the order in which they are written.
 package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy {
     case invalid
-    /// The cell is unlike the rest of its column, so it may not be meant as an account. It is looked up all the same.
+    /// The cell looks different from the rest of its column, so it may not be meant as an account. It is still looked
+    /// up.
     case doubtful
     case notChecked, failed, renamed
     /// What a list's check found, if the question `dm` was not asked.

@@ -10,7 +10,7 @@ package enum CommonLimits {
 
     /// The largest page of a listing. A page of users is some 100 KiB.
     package static let pageItems: Int = 1000
-    /// The size of a page for which a call names none.
+    /// The default page size of a listing.
     package static let usualPageItems: Int = 100
 
     /// How long a lease request may wait for work: half of what proxies commonly wait.

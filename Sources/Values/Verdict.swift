@@ -57,7 +57,8 @@ extension Verdict {
         }
     }
 
-    /// A `dm` from someone the user follows says nothing about others.
+    /// Whether the result is a `dm` found by an account that the user follows. Such a result says nothing about other
+    /// senders.
     @inlinable
     package func isConditional(followsChecker: Bool) -> Bool { self == .dm && followsChecker }
 

@@ -11,7 +11,7 @@ extension ScreenName {
         Platform.allCases.map { $0.definition.nameFormat.meaning }.joined(separator: ", ")
         + ", or the address of a profile"
 
-    /// Whether the name can be nothing else, also without an `@`.
+    /// Whether the text is certainly an account name, even without an `@`.
     package var isUnmistakable: Bool { platform.definition.certainEndings.contains { folded.hasSuffix($0) } }
 }
 

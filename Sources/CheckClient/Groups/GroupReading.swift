@@ -39,10 +39,10 @@ package struct GroupReading {
     /// The new members of a page, and the checksums of all its new entries.
     package typealias Step = (members: [GroupMember], checksums: [UInt64])
 
-    /// A platform that fails for this long is given up.
+    /// The reading is given up when the platform has failed for this long.
     private static let patience: Duration = .seconds(90)
-    /// A failure that may cost money, or a rate limit, is repeated this often in a row. A rate limit is also waited for
-    /// until a whole window of the platform has passed.
+    /// How often in a row a request is retried after a failure that may cost money, and after a rate limit. Retries
+    /// after a rate limit also go on until a whole window of the platform has passed.
     private static let costlyRepeats: Int = 3, waits: Int = 8
 
     private let source: any GroupSource
@@ -109,7 +109,8 @@ package struct GroupReading {
         return step
     }
 
-    /// Repeats a request for at most `size` accounts until it succeeds. One that may have been charged counts as read.
+    /// Retries a request for at most `size` accounts until it succeeds. A failed request that the platform may have
+    /// charged for counts toward the limit.
     private mutating func persist<Answer>(size: Int, _ request: (Int) async throws -> Answer) async throws -> Answer {
         var failingSince: Duration = clock.now()
         var failures: Int = 0

@@ -72,7 +72,8 @@ package struct GroupRefusal: Error, Hashable, CustomStringConvertible {
     package init(_ description: String) { self.description = description }
 }
 
-/// A field of a platform's answer that a stranger has filled. If it cannot be read, it is missing.
+/// A field of a platform's answer whose value an account's owner chose. An invalid value is treated as missing, and
+/// does not fail the whole answer.
 struct Lenient<Value: Decodable & Sendable>: Decodable, Sendable {
     let value: Value?
 

@@ -108,8 +108,8 @@ package struct XGroups: GroupSource {
             next: next)
     }
 
-    /// A page without verdicts is only useful if its members can be looked up. This tries that before the next page is
-    /// paid for. It is free, because X charges for an account once a day.
+    /// Checks that members of a page without verdicts can be looked up, before the next page is paid for. The check is
+    /// free, because X charges for an account only once a day.
     private func requireVerdicts(about members: [UserReference]) async throws {
         do { try await checker.check(members) { _ in } } catch let failure as PlatformFailure {
             switch failure {

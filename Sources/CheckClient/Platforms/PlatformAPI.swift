@@ -2,7 +2,7 @@ import Foundation
 import Values
 
 extension PlatformTerms {
-    /// What a volunteer on this platform registers with.
+    /// The capability that a volunteer for this platform declares when it registers.
     package var capability: Capability {
         Capability(usersPerWindow: usersPerRequest * requestsPerWindow, windowSeconds: windowSeconds)
     }

@@ -162,7 +162,8 @@ package actor XChecker: Checker {
             let response = try await api.send(PlatformRequest(target: target, token: token.accessToken))
             guard response.status == 401, token.canRefresh else { return response }
         }
-        // In a task that is never cancelled: X accepts a refresh token once, so its answer must reach the file.
+        // The refresh runs in a task that is never cancelled. X accepts a refresh token only once, so the new token
+        // must be saved.
         let fresh = try await Task { try await tokens.refresh(token, at: api, now: now()) }.value
         return try await api.send(PlatformRequest(target: target, token: fresh.accessToken))
     }

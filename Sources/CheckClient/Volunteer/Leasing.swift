@@ -144,7 +144,7 @@ extension Volunteer {
         applyListRefusal()
     }
 
-    /// Leases worth asking for: one for each worker that will soon have nothing to do.
+    /// The number of leases to request: one for each worker that will soon have nothing to do.
     func wantedLeases(now: Double) -> Int {
         guard noMoreLeases == nil else { return 0 }
         if let platform = concurrentPlatform { return demand(platform, now: now).leases }
@@ -168,7 +168,8 @@ extension Volunteer {
         if leaseRequest == nil {
             leaseRequests += 1
             let service = configuration.platform == nil ? configuration.service : services.names.first
-            // Waiting at one service would keep the volunteer from the others, or from learning that only lists wait.
+            // A long poll at one service would keep the volunteer from other services, or from learning that only list
+            // tasks are waiting.
             let isBusy: Bool = concurrentPlatform != nil && !leases.isEmpty
             let wait: Int = services.names.count > 1 || listRefusal != nil || isBusy ? 0 : Limits.leaseWaitSeconds
             var request = LeaseRequest(service: service, count: wantedLeases(now: now), waitSeconds: wait)

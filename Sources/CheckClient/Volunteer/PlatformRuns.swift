@@ -9,7 +9,7 @@ struct PlatformRun: Sendable {
     /// For a page: the look-ups that were counted for it in advance.
     var pageCharge: Int?
     let startedAt: Double
-    /// The checker's failures when it began. Runs that fail together count as one failure.
+    /// The checker's failure count when this run began. Concurrent runs that fail together count as one failure.
     let earlierFailures: Int
 
     init(_ users: [(lease: String, user: UserReference)], pageCharge: Int?, at now: Double, after failures: Int) {
@@ -23,7 +23,8 @@ struct PlatformRun: Sendable {
 
 /// How a volunteer runs the checker of a platform. Every wait happens between runs, while leases are renewed as usual.
 extension Volunteer {
-    /// Starts the next run on a platform that takes one at a time, if it and the volunteer's limits allow it.
+    /// Starts the next run on a platform that allows one request at a time, if the platform's and the volunteer's
+    /// limits allow it.
     mutating func startSingleRun(_ platform: PlatformTerms, now: Double) {
         guard runs.isEmpty, now >= checker.restUntil, backlog < Limits.unreportedResults else { return }
         for (place, lease) in leases.enumerated() where runs.isEmpty && !lease.waiting.isEmpty && now < lease.deadline {
@@ -188,7 +189,7 @@ extension Volunteer {
         noteRequest()
     }
 
-    /// Decides whether the pages are worth reading.
+    /// Decides from the account's look-up whether to read the pages of its list.
     private mutating func beginList(
         of user: UserReference, _ position: ListProgress.Position, at place: Int, now: Double
     ) {

@@ -19,7 +19,7 @@ package final class PrivateWorker: Sendable {
     /// The interval at which a lease on a group is renewed: a third of its duration.
     private static let renewal: Duration = .seconds(20)
     private static let reportAttempts: Int = 5
-    /// A group whose reading fails so often is left to the next recheck.
+    /// After this many failed readings in a row, a group is not read again until the next recheck.
     private static let groupAttempts: Int = 3
 
     private let client: ClusterClient

@@ -79,7 +79,7 @@ package final class SavedWorkFile: Sendable {
         var warning: String?
         for number in 1...Limits.processesOfProfile {
             let path = profile + (number == 1 ? ".state" : ".state-\(number)")
-            // Only one new file is made.
+            // A file is created only while this process has not locked any yet.
             let descriptor = open(path, O_RDWR | O_CLOEXEC | (descriptors.isEmpty ? O_CREAT : 0), 0o600)
             if descriptor < 0, descriptors.isEmpty { break }
             guard descriptor >= 0 else { continue }

@@ -2,11 +2,11 @@ import Values
 
 /// The services that a volunteer works for. It asks them for leases in turn.
 struct ServiceRotation: Sendable {
-    /// The first is asked next. Empty until the cluster has listed its services.
+    /// The services' names. The first one is asked next. Empty until the cluster has listed its services.
     private(set) var names: [String]
-    /// The pauses that the latest empty answers in a row asked for.
+    /// The retry delays of the latest consecutive answers that granted no lease.
     private var pauses: [Double] = []
-    /// Services that the volunteer was told it cannot work for.
+    /// The services that the volunteer cannot work for, and has already told its user about.
     var leftOut: Set<String> = []
     /// The directions that the cluster has listed, by service. A lease from an older node has none.
     var directions: [String: String] = [:]
@@ -15,7 +15,7 @@ struct ServiceRotation: Sendable {
 
     init(names: [String]) { self.names = names }
 
-    /// Keeps the order of the services that stay.
+    /// Replaces the services. Those that were already known keep their order.
     mutating func replace(with current: [String]) {
         let (old, new) = (Set(names), Set(current))
         names = names.filter(new.contains) + current.filter { !old.contains($0) }

@@ -26,9 +26,10 @@ struct LookupBudget: Sendable {
 
     var isRunOver: Bool { leftInRun <= 0 || isRunEnding }
 
-    /// Whether a list of `count` users can be read to its end; half a list is worthless. If the limit of the run
-    /// prevents that, the run ends after the leases that are held. If the daily limit does, look-ups stop until it has
-    /// room: each would be paid for, and its list given back.
+    /// Decides whether the limits allow reading a list of `count` users to its end, because half a list is worthless.
+    /// If the run's limit is too low, the run ends after the leases that it holds. If the daily limit is too low,
+    /// look-ups pause until it has room. Otherwise the volunteer would pay to look up accounts whose lists it must give
+    /// back.
     mutating func admit(_ count: Int, now: Double) -> Bool {
         guard count > available(now: now) else {
             unaffordable = 0
@@ -115,7 +116,7 @@ extension Volunteer {
     /// Whether look-ups cost money.
     var isPaying: Bool { (configuration.platform?.centsPerUser ?? 0) > 0 }
 
-    /// Whether the limits allow more look-ups than the leases held need.
+    /// Whether the limits allow more look-ups than the held leases need.
     func canAffordLease(now: Double) -> Bool { !budget.isRunOver && affordableUsers(now: now) > 0 }
 
     /// The look-ups that the limits allow beyond those that the held leases still need.

@@ -118,7 +118,7 @@ package struct Volunteer: Sendable {
     /// The unanswered lease request. It is retried unchanged, with the same idempotency key.
     var leaseRequest: (request: LeaseRequest, key: String)?
     var leaseRequests = 0
-    /// Leases that the cluster lets it hold.
+    /// The maximum number of leases that the cluster lets this client hold.
     var cap = Int.max
     /// The permanent error that stopped lease requests, if any.
     var noMoreLeases: String?
@@ -174,7 +174,8 @@ package struct Volunteer: Sendable {
         case .platformFailed(let run, let failure): endPlatformRun(run, failure: failure, now: now)
         case .stop: stop(.stopped, now: now)
         }
-        // The cluster's answers about the other overdue leases are awaited, so that one absence gives one line.
+        // Wait for the cluster's answers about the other overdue leases, so that all leases lost together are reported
+        // in one log line.
         if lost.leases > 0, !leases.contains(where: { $0.deadline <= now || $0.renewal.inFlight }) {
             announceLostLeases()
         }
@@ -206,7 +207,8 @@ package struct Volunteer: Sendable {
         var work = configuration.saved
         work.leases = ownLeases.sorted()
         if configuration.platform == nil { work.lookups = window.recent(now: now) }
-        // Free look-ups without a limit do not count against a later run's.
+        // Free look-ups without a daily limit are not saved, so they do not count against the daily limit of a later
+        // run.
         if isPaying || configuration.limitPerDay != nil { work.dailyLookups = budget.recent }
         if isPaying { work.paidResults = paid.all }
         var lists = (work.lists ?? [:]).filter { ownLeases.contains($0.key) }

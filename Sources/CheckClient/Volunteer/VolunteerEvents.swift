@@ -7,7 +7,7 @@ package struct CallID: Hashable, Sendable {
 
 /// An input to a volunteer's state machine.
 ///
-/// A run of the checker is named after its first lease, with a number if that has another run.
+/// A run of the checker is named after its first lease, with a number added if that lease already has a run.
 package enum VolunteerInput: Sendable {
     case start
     /// A call ended; `nodeTime` is the node's clock when it answered.

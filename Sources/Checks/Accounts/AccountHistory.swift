@@ -125,14 +125,14 @@ package struct AccountHistory: Sendable {
         guard !verdicts.isEmpty else { return }
         let previous: Int? = verdicts.lastIndex { $0.verdict != answer.verdict }
         answer.previousVerdict = previous.map { verdicts[$0].verdict }
-        // A conditional or unconfirmed verdict is in no history, and keeps its own time.
+        // A conditional or unconfirmed verdict is not in the history, so it keeps its own time.
         answer.since = verdicts.dropFirst(previous.map { $0 + 1 } ?? 0).first?.at ?? answer.since
     }
 
     // MARK: Changes
 
-    /// The range of check times whose changes belong to a period. With several questions, the latest answer sets each
-    /// bound.
+    /// The range of check times in which a change counts for `period`. If the dataset asks several questions, each
+    /// bound is the time of the latest of their answers.
     package func times(in period: ChangePeriod, for questions: [Question], on platform: Platform) -> Range<Timestamp> {
         let endless = Timestamp(milliseconds: .max)
         guard case .between(let previous, let last) = period else { return period.start..<endless }

@@ -1,7 +1,7 @@
 import Coding
 import HashRing
 
-/// An account as somebody has seen it: by its name, its id or both.
+/// One observation of an account, in a check or a list: its name, its id or both.
 package struct Mention: Hashable, Sendable, PackedRecord {
     package var name: ScreenName?
     package var account: AccountID?

@@ -1,7 +1,7 @@
 import HashRing
 
-/// Ensures that an account is identified by its id: it stores the ids that checks find, takes them back after a revert,
-/// and lets the users with one id know of each other.
+/// Identifies accounts by their ids. It stores the ids that checks find, removes them after a revert, and links the
+/// users that have the same id as aliases.
 ///
 /// Users are never merged, because one false id would then join two people for good.
 final class AccountWork: ShardPart {
@@ -24,7 +24,8 @@ final class AccountWork: ShardPart {
     private var discovery: Discovery { Discovery(stores: stores) }
     private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
-    /// Whether the ids of further users can be announced now. After an upgrade that takes many entries.
+    /// Whether more users' ids can be sent to the shards of those ids now. After an upgrade, sending all of them takes
+    /// many log entries.
     var hasWork: Bool {
         announced < users.nextUID && context.hasAccounts
             && channels.heads.allSatisfy { $0.target == context.shard || $0.last - $0.first < Limits.pointerWindow }
@@ -119,7 +120,7 @@ final class AccountWork: ShardPart {
     func apply(_ deletion: AccountDeletion) throws -> Outcome {
         guard context.hasAccounts else { return .refused(.notConfigured) }
         try take(.deleted(deletion, users: []), from: context.shard)
-        // Most entries of lists are then erased before the deletion is answered.
+        // Run one erasure step now, so that most list entries are already erased when the deletion is answered.
         try graphWork.step()
         return .done
     }
@@ -141,7 +142,7 @@ final class AccountWork: ShardPart {
             try erasure.adopt(deletion)
             for uid in uids { identities.noteForReview(uid) }
             guard try graph.deleted.entry(deletion.account.key).state.isDeleted else { return }
-            // Only the shard of the id has pointers.
+            // Pointers for an id are stored only in the shard that the id hashes to.
             for user in try identities.pointers(from: deletion.account.key, limit: Limits.rowsPerEntry) {
                 try identities.removePointer(from: deletion.account.key, to: user)
                 identities.send(deletion, concerning: user)
@@ -175,7 +176,7 @@ final class AccountWork: ShardPart {
             known.contains(alias) || known.count < Limits.aliasesPerUser
         else {
             try stores.removeAlias(alias, of: message.to, isStored: known.contains(alias))
-            // The sender may have a state from before this user lost the id.
+            // The sender may still store this user's state from before it lost the id. Tell it to forget that state.
             if message.state != nil { identities.send(nil, from: message.to, to: alias) }
             return
         }

@@ -1,4 +1,4 @@
-/// Brings a user's row in line with what its checks have found: its id, and whether it is renamed.
+/// Updates a user's id and its `renamed` mark from what its checks have found.
 struct FoundIdentities: ShardPart {
     let stores: Stores
 
@@ -46,7 +46,7 @@ struct FoundIdentities: ShardPart {
         try identities.setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
     }
 
-    /// Takes back an id that only reverted lists have given, unless a check has found it too.
+    /// Removes a user's id if it came only from lists that were reverted. An id that a check has also found stays.
     func withdrawListedID(of listed: UserRow) throws {
         guard listed.marks.contains(.listedID), let id = listed.account, listed.name?.isID == false else { return }
         try mismatches.dismiss(of: listed)
@@ -89,7 +89,7 @@ struct FoundIdentities: ShardPart {
         try users.saveNameAndPast(of: &user)
         let former: ScreenName? = user.name?.isID == true ? user.past.formerName : nil
         if let holder = try former.flatMap({ try users.find($0) }) {
-            // Another user has the name by now, and gets the rows. This user keeps the id.
+            // The name now belongs to another user, so the dataset rows move to that user. This user keeps the id.
             try marking.passRows(of: user, to: holder)
             user.past.formerName = nil
             try users.saveNameAndPast(of: &user)

@@ -9,7 +9,7 @@ final class Identities {
     /// The changes that the current log entry has made.
     struct Notes {
         var nameObservations: [(uid: Int64, observed: NameObservation)] = []
-        /// Users whose observations were reverted or restored.
+        /// Users whose observations were reverted or restored, so that their id and name must be derived again.
         var redecided: Set<Int64> = []
         /// Users whose id has to be announced.
         var identified: Set<Int64> = []
@@ -194,7 +194,8 @@ final class Identities {
         try aliases(of: user).compactMap { $0.state.answers.dropFirst(question.number).first }.newest(after: time)
     }
 
-    /// Whether an alias that comes before the user is in the dataset too, so that the account is counted there.
+    /// Whether the dataset counts this account under one of the user's aliases. That is so if an alias that sorts
+    /// before the user is in the dataset too.
     func isCountedElsewhere(_ user: UserRow, in dataset: DatasetID) throws -> Bool {
         let own: UserAddress = UserAddress(shard: context.shard, uid: user.uid)
         return try aliases(of: user).contains { $0.address < own && $0.state.datasets.contains(dataset) }

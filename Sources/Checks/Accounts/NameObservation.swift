@@ -85,7 +85,7 @@ struct NameObservationReader: ShardPart {
         return last.row.verdict == .nonexistent || last.isByID && isShown && last.row.foundName == nil
     }
 
-    /// Whether a verdict before that lease found the account, and no other name than the user's own.
+    /// Whether a verdict before `lease` found the account under the user's own name, or without any name.
     func hadOwnName(_ user: UserRow, before lease: Int64) throws -> Bool {
         try newest(of: user, counting: user.trusts) {
             $0.lease != lease && !$0.isMissing && $0.name?.other == nil ? true : nil

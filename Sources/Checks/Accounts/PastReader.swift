@@ -71,7 +71,7 @@ struct PastReader: ShardPart {
         )
     }
 
-    /// Oldest first for each question.
+    /// The user's checks since a time, oldest first for each question.
     private func checks(of user: UserRow, _ since: Timestamp, _ asOf: Timestamp?) throws -> [PastCheck] {
         var all: [PastCheck] = try Question.allCases.flatMap { question -> [PastCheck] in
             guard let service = needs.service(for: question, about: user) else { return [] }
@@ -106,7 +106,8 @@ struct PastReader: ShardPart {
     private func periods(of uid: Int64, _ question: Question, from first: Int, where isWanted: ([Timestamp]) -> Bool)
         throws -> ([ListedPeriods], next: Int?)
     {
-        // Asking as of time 0 gives the user's own lists, because no alias had a newer list then.
+        // Read the history as of time 0. That gives the user's own lists, because no alias had a newer list at that
+        // time.
         guard let user = try users.find(uid: uid), let key = user.name,
             let service = needs.service(for: question, about: user), graph.listServices.contains(service.name),
             let owner = try graph.lists.owner(graph.ownerID(uid, service.name)),

@@ -64,7 +64,7 @@ struct UserKeys: ShardPart {
         UserReference(screenName: try key(for: id) { _ in true }, accountID: id)
     }
 
-    /// The first variant of `id:ID` that belongs to this shard and is wanted. O(shards) on average.
+    /// The first variant of the key `id:ID` that hashes to this shard and passes `isWanted`. O(shards) on average.
     private func key(for id: AccountID, where isWanted: (ScreenName) throws -> Bool) throws -> ScreenName {
         var variant: Int = 0
         while case let key = ScreenName(id: id, variant: variant),

@@ -26,8 +26,8 @@ struct BucketChoice: ShardPart {
     private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int, _ skipped: Set<TaskKey>) throws
         -> Bucket?
     {
-        // Older programs prefer buckets that fit the allowance. That lets a client choose: with a small usage window it
-        // gets the bucket that an accomplice has made small.
+        // Before state version 3, buckets that fit the client's allowance were preferred. That let a client choose its
+        // bucket: with a small usage window, it got the bucket that an accomplice had made small.
         let preferredSize = context.hasVersion3 ? Int.max : allowance
         let hasNoExclusions =
             try context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil

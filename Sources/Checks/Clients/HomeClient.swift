@@ -51,7 +51,7 @@ struct HomeClient: Hashable {
         var judged = 0
 
         static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-            // `conclusive` comes at the end of the client's record.
+            // `conclusive` is not coded here. It is stored at the end of the client's record.
             try Self(
                 assigned: coder.next(\.assigned), done: coder.next(\.done), dead: coder.next(\.dead),
                 released: coder.next(\.released),

@@ -82,7 +82,7 @@ extension ClientStore {
         var capability = registration.capability ?? Capability()
         if !context.hasAccounts { capability.byID = false }
         context.note(.registered(id, registration.secret))
-        // After a reset the id is somebody else's.
+        // After a reset, another person may register with this id, so the old display name is removed.
         if context.hasRoots, let name = try registration.displayName ?? (clients.find(id)?.status == .reset ? "" : nil)
         {
             try clients.setDisplayName(name, of: id)

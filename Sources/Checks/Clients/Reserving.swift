@@ -67,7 +67,8 @@ extension ClientStore {
         let used = client.window.users(within: client.capability.windowSeconds, at: context.now)
         let room = client.capability.usersPerWindow - used - pending
         guard room > 0 else {
-            // An unsettled slot counts as a full bucket. Its real size may leave room.
+            // A slot whose grant is not confirmed yet counts as a full bucket. The real bucket may be smaller and leave
+            // room.
             if used < client.capability.usersPerWindow, !reservation.slotsConfirmed { return .refused(.confirmSlots) }
             answer.retryAfterSeconds = client.window.secondsUntilRoom(
                 for: client.capability,
@@ -148,7 +149,7 @@ extension ClientStore {
                 body: key.body, at: earlier?.at ?? context.now, slots: (earlier?.slots ?? []) + answer.slots.map(\.slot)
             )
             try keys.save(row, key.key, of: client.id)
-            // Trimming reads all keys of the client, so it is not done each time.
+            // Trimming the idempotency keys reads all keys of the client, so it is done for only one request in 16.
             if context.happens(oneIn: 16) {
                 for id in try keys.shorten(client.id) { try slots.forgetClosed(id) }
             }

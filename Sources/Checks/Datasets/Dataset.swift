@@ -162,7 +162,7 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
             $0.rows.allSatisfy(\.users.isEmpty) ? nil : $0.rows.map(\.users)
         }
         for (index, users) in zip(page.rows.indices, users ?? []) { page.rows[index].users = users }
-        // A row with a profile or with private facts has users.
+        // A row that has a profile or private facts always has `users` too, so that earlier trailing field is present.
         func hasFacts(_ page: Self) -> Bool { page.rows.contains { $0.facts != PrivateFacts() } }
         let profiles: [String]? = try coder.trailing {
             $0.rows.allSatisfy(\.profile.isEmpty) && !hasFacts($0) || users == nil ? nil : $0.rows.map(\.profile)

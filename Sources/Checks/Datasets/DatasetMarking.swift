@@ -3,8 +3,8 @@
 ///
 /// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
 struct DatasetMarking: ShardPart {
-    /// Whether an account got a new task, had one running, or kept its answer. With several questions, the lowest case
-    /// wins.
+    /// What a step did for an account: it got a new task, had one running, or kept its answer. With several questions,
+    /// the first case that applies wins.
     enum Effect: Comparable { case requeued, running, kept }
 
     let stores: Stores
@@ -15,7 +15,8 @@ struct DatasetMarking: ShardPart {
     private var keys: UserKeys { UserKeys(stores: stores) }
     private var tables: DatasetTables { datasets.tables }
 
-    /// Adds the accounts of the next rows as users, and marks those without an answer that meets the terms.
+    /// Adds the accounts of the next rows as users. Creates tasks for those that have no answer which meets the
+    /// dataset's terms.
     func adoptNextRows(of id: DatasetID, asking questions: [Question], under terms: DatasetTerms? = nil, lane: Lane)
         throws -> DatasetStep
     {
@@ -134,8 +135,8 @@ struct DatasetMarking: ShardPart {
 
     // MARK: Whose row it is
 
-    /// A row with only a name means the name's present owner. If the user was not seen under it lately, the row has no answer
-    /// until the next check has shown that the user still has the name.
+    /// A row without an id means the present owner of its name. If no recent check has seen the user under that name,
+    /// the row becomes unbound: it has no answer until a check shows that the user still has the name.
     private func unbindIfInDoubt(_ row: Int, of part: DatasetPart, from user: inout UserRow) throws {
         guard let terms = part.terms, try needs.isNameInDoubt(of: user, for: terms) else { return }
         try tables.bindRow(row, of: part.id, .unbound)
@@ -218,8 +219,8 @@ struct DatasetMarking: ShardPart {
         return step
     }
 
-    /// Asks again where an answer has stopped meeting a dataset's terms: after a revert, or because a list was skipped under a
-    /// lease with a lower limit.
+    /// Creates new tasks for users whose answers no longer meet a dataset's terms. That happens after a revert, or when
+    /// a list was skipped under a lease with a lower `maxConnections`.
     func askAboutDoubted() throws {
         for uid in datasets.takeDoubted() {
             for question in Question.allCases {
@@ -235,7 +236,8 @@ struct DatasetMarking: ShardPart {
         }
     }
 
-    /// Gives the user a new task for each question that the dataset wants asked, unless one is under way.
+    /// Creates a task for each question to which the dataset needs a new answer about the user, unless one is under
+    /// way.
     ///
     /// - Parameter firstTime: the questions that the dataset has not asked about this user before.
     func ask(

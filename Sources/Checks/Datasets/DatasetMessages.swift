@@ -8,7 +8,7 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     // For the catalog
     /// Gives an upload its id.
     case begin(DatasetName, replacing: Bool)
-    /// Says that the upload goes on. Otherwise it is abandoned after ``Limits/uploadSeconds``.
+    /// A keep-alive for an upload. Without one, the upload is abandoned after ``Limits/uploadSeconds``.
     case keep(DatasetID)
     /// Makes the upload visible under its name.
     case publish(DatasetRecord, replacing: Bool)
@@ -19,11 +19,12 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
 
     // For every shard
     case store(DatasetID, [DatasetRow])
-    /// Adds the accounts of the next rows, and marks those that have no answer.
+    /// Adds the accounts of the next rows as users, and creates tasks for those that have no answer.
     case adopt(DatasetID, [Question], Lane)
-    /// Checks the accounts again that were last checked before a moment, beginning at a row.
+    /// Rechecks the accounts whose last check is older than a time, beginning at the row `from`.
     case recheck(DatasetID, olderThan: Timestamp, from: Int)
-    /// Erases some rows of a dataset that the catalog has dropped. A job would do it too, but later.
+    /// Erases one batch of the rows of a dataset that the catalog has dropped. Without this command, a job erases them
+    /// later.
     case erase(DatasetID)
     /// Stores rows whose users the node has found, with the uid of each.
     case storeKnown(DatasetID, [DatasetRow], uids: [Int64])
@@ -31,7 +32,8 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
     case storeAliases(DatasetID, [DatasetRow], writtenNames: [ScreenName])
     /// Like `adopt`, for a dataset with terms.
     case adoptUnder(DatasetTerms, DatasetID, Lane)
-    /// Applies new terms now, and runs a step of their pass. Otherwise an event and a job do the same later.
+    /// Applies a dataset's new terms now, and runs one step of the ``DatasetPass`` that they start. Without this
+    /// command, an event and a job do the same later.
     case pass(DatasetID, DatasetTerms)
 
     case reach(ReachCommand)
@@ -101,7 +103,7 @@ package struct DatasetStep: Hashable, Sendable, PackedRecord {
     package var dropped: DatasetID?
     /// The row at which the command has to go on; `nil` if it has ended.
     package var next: Int?
-    /// Accounts with a new task, and those whose tasks were all under way.
+    /// The number of accounts that got a new task, and of those whose tasks were all already under way.
     package var requeued: Int = 0
     package var running: Int = 0
     package var reach: ReachAnswer?
@@ -131,7 +133,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
 
     // For every shard
     case progress([DatasetID])
-    /// The shard's rows within a range of numbers, as far as one answer holds them.
+    /// The shard's rows within a range of row numbers. The answer may end early at its size limit.
     case rows(DatasetID, from: Int, count: Int, asOf: Timestamp?)
     case follows(FollowFilter, Page)
     /// The users that are marked for a service, or for any.

@@ -176,7 +176,8 @@ struct DatasetNeeds: ShardPart {
 }
 
 extension ObservationRow {
-    /// Whether its list was skipped under a lower limit than this one, and may be short enough for it.
+    /// Whether the account's list was skipped under a lower `maxConnections` than `limit`, and may be short enough for
+    /// `limit`.
     func isSkipped(butFits limit: Int) -> Bool {
         verdict == .skipped && details.maxConnections ?? 0 < limit && details.listSize ?? 0 <= limit
     }

@@ -6,7 +6,7 @@ struct DatasetPass: NumberedRecord {
     var nextRow: Int? = 0
     /// The questions that the dataset asks for the first time.
     var newQuestions: [Question] = []
-    /// Accounts with a new task, and those whose tasks were all under way.
+    /// The number of accounts that got a new task, and of those whose tasks were all already under way.
     var requeued: Int = 0
     var running: Int = 0
 

@@ -15,7 +15,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
         static let canWrite: Int = 0x1_0000
         static let cannotWrite: Int = 0x2_0000
 
-        /// The first platform has no bit.
+        /// The bit for a platform. The first platform is stored as no bit.
         static func of(_ platform: Platform) -> Int {
             switch platform {
             case .x: 0
@@ -32,7 +32,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
 
     package init(proxy: Int) { self.proxy = proxy }
 
-    /// A row has another id than the one that is stored for its name. It can get no answer.
+    /// The row's id differs from the id that is stored for its name, so the row can get no answer.
     static let otherAccount: Standing = Standing(proxy: Bit.failed | Bit.otherAccount)
 
     /// An alias of the user is in the dataset too, and stands for the account.
@@ -56,7 +56,7 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     mutating func noteMissingTies(hasFailed: Bool) { proxy |= hasFailed ? Bit.failed : Bit.waitsForTies }
 
     package var platform: Platform { Platform.allCases.first { proxy & Bit.of($0) != 0 } ?? .first }
-    /// The verdict that counts.
+    /// The account's current verdict for `dm`.
     package internal(set) var verdict: Verdict? {
         get { Verdict(rawValue: UInt8(proxy & Bit.verdict)) }
         set { proxy = proxy & ~Bit.verdict | Int(newValue?.rawValue ?? 0) }

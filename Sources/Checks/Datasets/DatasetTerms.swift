@@ -62,7 +62,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// The terms of a new dataset.
     package init(_ change: DatasetChange, at now: Timestamp) { apply(change, at: now) }
 
-    /// The terms of a dataset that had none. Its answers are fresh enough, whatever their age.
+    /// Creates terms for a dataset from before state version 8. Its existing answers count as fresh, whatever their
+    /// age.
     init(takingOver questions: [Question]) {
         apply(DatasetChange(questions: questions), at: Timestamp(milliseconds: 0))
     }
@@ -126,7 +127,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         return terms
     }
 
-    /// The last recheck that was ordered has made the answers up to this time stale.
+    /// The time up to which the last manual recheck has made answers stale.
     var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }
 
     /// When the last recheck began, manual or scheduled.

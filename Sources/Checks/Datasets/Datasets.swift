@@ -25,7 +25,7 @@ final class Datasets {
     /// Tasks that ``UnwantedTasks`` may withdraw: those of users that left a dataset, and those that came back from a
     /// lease unfinished.
     private var leftBehind: (left: [(uid: Int64, question: Question)], returned: [TaskKey]) = ([], [])
-    /// The users whose answers may no longer meet the terms, although no task of theirs has changed.
+    /// The users whose answers may no longer meet a dataset's terms, although none of their tasks has changed.
     private var doubted: Set<Int64> = []
     /// Whether a task has ever become unwanted while it was leased. Only then must ending leases be examined.
     private var watchesLeases: Bool
@@ -267,7 +267,7 @@ final class Datasets {
         try uncount(uid)
     }
 
-    /// Takes a user out of all datasets and their counts. Its rows stay.
+    /// Removes a user from the accounts and counts of all datasets. Its rows are not deleted.
     func uncount(_ uid: Int64) throws {
         if try profiles.isInUse() { noteChange(ofUser: uid) }
         for (id, number) in try tables.rows(ofUser: uid) {

@@ -49,7 +49,7 @@ extension Datasets {
     /// Whether any dataset asks for details.
     var asksForDetails: Bool { isInUse && liveParts.contains { $0.detailsSince != nil } }
 
-    /// From when on every lease has asked for the user's profile; `nil` if no dataset wants it.
+    /// The time since which every lease has requested the user's profile; `nil` if no dataset wants it.
     func detailsSince(of uid: Int64) throws -> Timestamp? {
         try tables.accounts(of: uid).compactMap { unlessDropped($0.dataset)?.detailsSince }.min()
     }
@@ -91,7 +91,7 @@ struct ProfileKeeping: ShardPart {
 }
 
 extension ObservationRow {
-    /// Whether it has found an account that may be shown.
+    /// Whether this result found an account that exists and has not opted out, so that its profile may be shown.
     var showsProfile: Bool { verdict != .nonexistent && verdict != .suspended && !details.isOptedOut }
 }
 

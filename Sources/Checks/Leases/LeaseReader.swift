@@ -96,8 +96,8 @@ struct LeaseReader: ShardPart {
         return record
     }
 
-    /// For each user, whether the lease requests its profile. Known answers follow the other users, so that they do not
-    /// stand out.
+    /// For each user, whether the lease requests its profile. If any profile is requested, so are those of the known
+    /// answers, so that the client cannot recognise them.
     private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
         guard datasets.asksForDetails else { return [] }
         let wanted: [Bool] = try uids.map { try datasets.detailsSince(of: $0) != nil }

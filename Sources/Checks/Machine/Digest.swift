@@ -10,7 +10,7 @@ package struct DueDigest: Sendable {
 
     /// Reads the whole file. Call it from any thread that may block, and ``ShardMachine/thaw()`` afterwards.
     ///
-    /// - Returns: `nil` if `goesOn` said no.
+    /// - Returns: `nil` if `goesOn` returned `false`.
     package func compute(while goesOn: () -> Bool) throws -> [UInt8]? {
         try digestOfTables(in: file.open(), while: goesOn)
     }
@@ -68,7 +68,8 @@ private func digestOfTables(in connection: Connection, while goesOn: () -> Bool)
 }
 
 extension SHA256 {
-    /// Returns `false` if `goesOn` said no. It is asked after every ``Limits/rowsPerEntry`` rows.
+    /// Hashes the rows of a query. Calls `goesOn` after every ``Limits/rowsPerEntry`` rows, and stops with `false` if
+    /// it returns `false`.
     fileprivate mutating func update(withRowsOf query: String, in sql: StatementCache, while goesOn: () -> Bool) throws
         -> Bool
     {

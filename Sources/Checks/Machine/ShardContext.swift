@@ -93,7 +93,8 @@ final class ShardContext {
         return Int(SplitMix64.mix(state) % UInt64(limit))
     }
 
-    /// True for one log entry in `entries` on average. All replicas agree, and no client can arrange to be left out.
+    /// True for one log entry in `entries` on average. All replicas get the same result, and no client can predict or
+    /// avoid it.
     func happens(oneIn entries: UInt64) -> Bool { choice.isMultiple(of: entries) }
 
     /// Takes over a newer configuration; an older one changes nothing.

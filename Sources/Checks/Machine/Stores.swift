@@ -117,8 +117,8 @@ final class Stores {
 
 /// The code for one subject, such as granting or reporting.
 ///
-/// A part holds only the stores, so it costs nothing to make one where it is needed. The three that run durable jobs
-/// also keep the state of those, and ``ShardParts`` owns them.
+/// A part holds only a reference to the stores, so it is created wherever it is needed. The three parts that run
+/// durable jobs also keep those jobs' state, and ``ShardParts`` owns them.
 protocol ShardPart {
     var stores: Stores { get }
 }

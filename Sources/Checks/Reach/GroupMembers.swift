@@ -1,7 +1,8 @@
 /// Keeps a dataset's rows in line with its group: it adds the members that are new, and finds those that have left.
 ///
-/// A reading marks each account that it shows. An account without the mark of the last whole reading is checked again,
-/// because the platform also leaves out accounts that are gone. If it is still there, it has left.
+/// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
+/// again, because the platform also leaves out accounts that are gone. If the account still exists, it has left the
+/// group.
 struct GroupMembers: ShardPart {
     let stores: Stores
 

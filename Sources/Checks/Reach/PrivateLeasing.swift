@@ -83,7 +83,7 @@ struct PrivateLeasing: ShardPart {
         lease.freshSince = senders.checkedAt
         for uid in uids {
             guard let user = try users.find(uid: uid), let account = user.account else {
-                // A checker has sent a verdict without an id, and the platform tells ties only by id.
+                // The checker sent a verdict without an account id, and the platform can look up ties only by id.
                 try datasets.failTies(of: uid, in: part.id)
                 continue
             }

@@ -79,7 +79,8 @@ package struct Reach: Hashable, Sendable {
         if via.isEmpty {
             why = !isOpen && !acceptsFollowed ? .closed : others.contains(where: isAllowed) ? .blocked : .notFollowing
         } else {
-            // X answers for the sender, so there `dm` does not say that a stranger can write.
+            // X gives the verdict from the sender's point of view. So if the account follows the sender, `dm` does not
+            // show that a stranger can write.
             why = !isOpen || platform == .x && followsYou == true ? .followsYou : .open
         }
     }

@@ -1,7 +1,7 @@
 import Coding
 import HashRing
 
-/// Names a private lease: work on senders, ties or a group, which only a vouched client gets.
+/// The id of a private lease: a lease for work on senders, ties or a group, which only a vouched client gets.
 package struct PrivateLeaseID: Hashable, Sendable, PackedRecord, CustomStringConvertible {
     package let dataset: DatasetID
     package let shard: ShardID
@@ -113,7 +113,7 @@ package enum ReachCommand: Hashable, Sendable, Coded {
     case addMembers(DatasetID, reading: Int, [DatasetRow], uids: [Int64])
 
     // For the catalog
-    /// Renews the lease on a group, and reserves the numbers of so many new rows.
+    /// Renews the lease on a group, and reserves row numbers for `newRows` new rows.
     case continueReading(PrivateLeaseID, ClientID, newRows: Int)
     /// Changes the note about an account. A value that is `nil` stays unchanged.
     case note(DatasetName, AccountID, contacted: Bool?, text: String?)
@@ -223,7 +223,7 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     package var reading: Int = 0
     package var firstRow: Int = 0
     package var members: [Int64] = []
-    /// These two are in the order of the query.
+    /// `activities` and `notes` are in the order of the query's datasets or accounts.
     package var activities: [PrivateActivity] = []
     package var notes: [RowNote] = []
 

@@ -168,7 +168,9 @@ struct ReachTables {
         ) { try LeasedTask(uid: $0[0], deadline: $0[1], attempts: $0[2], fingerprint: $0[3]) }
     }
 
-    /// - Parameter due: `nil` if the task has failed.
+    /// Returns a task for ties to the queue.
+    ///
+    /// - Parameter due: when it may be leased again; `nil` if the task has failed.
     func putBack(_ uid: Int64, in id: DatasetID, due: Timestamp?, attempts: Int) throws {
         try sql.run(
             """

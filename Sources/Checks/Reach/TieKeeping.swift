@@ -56,7 +56,8 @@ struct TieKeeping: ShardPart {
         try AnswerReader(stores: stores).answer(about: user, to: [.dm])
     }
 
-    /// A dataset without questions has its verdicts from elsewhere, and needs the ties of all its accounts.
+    /// Whether the dataset needs this account's ties. A dataset without questions gets its verdicts from elsewhere, and
+    /// needs the ties of all its accounts.
     private func needsTies(_ answer: AccountAnswer, in part: DatasetPart) -> Bool {
         answer.user.screenName.platform == .bluesky && part.terms?.senders?.on(.bluesky).isEmpty == false
             && (answer.needsTies || part.questions.isEmpty)

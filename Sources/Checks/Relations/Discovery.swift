@@ -1,6 +1,7 @@
 import HashRing
 
-/// Adds and marks the users that decided lists name.
+/// Adds the accounts in follower and following lists as users, and creates tasks for them, once a list has become a
+/// verdict.
 ///
 /// 1. The list's shard sends the names to their shards: ``collect(_:into:_:)``.
 /// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.
@@ -32,11 +33,12 @@ struct Discovery: ShardPart {
         }
         if isRepeated {
             try liftStop(.dailyBudget, of: list.id, service.name)
-            // No name of a list beyond `maxDepth` has been counted.
+            // If `maxDepth` had stopped this list, none of its names has been counted yet, so this is not a repetition.
             isRepeated = try !liftStop(.maxDepth, of: list.id, service.name)
         }
         try graph.jobs.add(isRepeated ? .followListAgain : .followList, list)
-        // While clients have other work, lists wait a moment. Many of them then share one event to each shard.
+        // While clients have other work, delay following the list for a moment. Many lists then share one event to each
+        // shard.
         let waiting = queues.counts[service.name].map { $0.pending + $0.bucketed } ?? 0
         let due = context.now.adding(seconds: waiting < Limits.amplePendingTasks ? 0 : 1)
         ledger.flow.due = min(due, ledger.flow.due ?? due)
@@ -54,7 +56,8 @@ struct Discovery: ShardPart {
         return owner.id.next.rawValue
     }
 
-    /// Sorts the next names of a job's list by their shards. Returns the next cursor, or `nil` at the end.
+    /// Groups the next names of a job's list by the shards that they belong to. Returns the next cursor, or `nil` at
+    /// the end.
     func collect(
         _ job: GraphJob, into findings: inout [ShardID: [GraphEvent.Finding]], _ rows: inout Int
     ) throws -> Int64? {
@@ -85,9 +88,10 @@ struct Discovery: ShardPart {
         return cursor
     }
 
-    /// The users that an entry of a list stands for. An id counts only if as many lists gave it as have agreed.
+    /// The users that an entry of a list stands for. The entry's id is used only if at least as many lists gave it as
+    /// agreed on the verdict.
     ///
-    /// A renamed account goes by its first name, under which it was discovered before.
+    /// A renamed account is returned under its first name, because it was discovered under that name.
     private func users(in entry: ListEntry, of list: StoredList, _ history: ListHistory, witnesses: Int) throws
         -> [UserReference]
     {
@@ -127,7 +131,7 @@ struct Discovery: ShardPart {
         if try graph.lists.owner(list.owner) != nil { try ledger.addStop(reason, count: count, to: list) }
     }
 
-    /// Returns whether the list had that stop.
+    /// Removes the record that this limit stopped the list. Returns whether there was such a record.
     @discardableResult
     private func liftStop(_ reason: DiscoveryStop, of list: ListID, _ service: ServiceName) throws -> Bool {
         let count = try ledger.removeStop(reason, from: list)
@@ -147,7 +151,7 @@ struct Discovery: ShardPart {
 
     // MARK: From day to day
 
-    /// The services that take up each day what their budget has left out.
+    /// The services whose discovery resumes each day with the users that exceeded the previous day's budget.
     private var resumingServices: [ServiceName] {
         guard graph.isInUse, context.hasAccounts else { return [] }
         return graph.listServices.filter { context.settings($0).resumeDaily }
@@ -169,7 +173,8 @@ struct Discovery: ShardPart {
         }
     }
 
-    /// Counts the owner's list among the skipped ones, or takes it out. Without a stated length, the least one counts.
+    /// Updates whether the owner's list counts as skipped. If its length was not reported, it counts as
+    /// `maxConnections` + 1.
     func countIfSkipped(_ id: OwnerID) throws {
         guard let service = graph.service(of: id), let user = try users.find(uid: id.uid), user.name != nil else {
             return

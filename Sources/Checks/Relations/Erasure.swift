@@ -172,7 +172,7 @@ struct Erasure: ShardPart {
         return lists
     }
 
-    /// Erases a chunk of a deleted owner.
+    /// Erases one chunk of the lists of a deleted owner.
     func erase(_ chunk: EntryChunk) throws {
         var rest: EntryChunk = chunk
         rest.entries = chunk.entries.map { _ in ListEntry() }

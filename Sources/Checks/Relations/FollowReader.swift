@@ -157,12 +157,14 @@ struct FollowReader {
         for other in try history.accounts(in: entry, of: source.graph)
         where try history.isRelated(to: other, while: cursor.list) {
             var mention: Mention = Mention(name: nil, account: other.account)
-            // List 0 means a reverted or later list. Its name is used only for entries without an id.
+            // List number 0 means that the name is from a reverted or a later list. Such a name is used only for
+            // entries without an id.
             if let (name, list) = try history.name(of: other, upTo: cursor.list), list > 0 || other.account == nil {
                 mention.name = name
                 mention.at = try list == cursor.list ? cursor.at : history.start(of: list) ?? mention.at
             }
-            // An incomplete list has the time of the last complete one, so that list's entries count as its own.
+            // An incomplete list gets the time of the last complete list, so entries from that list do not count as
+            // carried over.
             let isOwn: Bool = other.lists.contains(cursor.list) || mention.at >= piece.at
             if isOwn { piece.entries.append(mention) } else { piece.carried.append(mention) }
         }

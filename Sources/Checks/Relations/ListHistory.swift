@@ -1,4 +1,5 @@
-/// What relations are derived from: the stored lists, their owners, and the verdicts that rest on them.
+/// The inputs from which relations are derived: the stored lists, their owners, and the verdicts that are based on the
+/// lists.
 struct ListSource: ShardPart {
     let stores: Stores
 
@@ -11,12 +12,12 @@ struct ListSource: ShardPart {
 /// Unless one of the owner's lists was reverted, the valid lists follow each other without a gap, in the order of their
 /// numbers. Then only the checks at which a relation begins or ends are read.
 ///
-/// A list that is flagged `listShort` begins relations, and ends none. Only a client that asks by id ends a relation that
-/// has an id, because an older one leaves out the accounts whose names are broken.
+/// A list that is flagged `listShort` can begin relations, but never ends one. A relation to an account with an id ends
+/// only with a list from a client that asks by id, because older clients leave out accounts with invalid handles.
 final class ListHistory {
     private struct Period {
         let list: Int
-        /// The relation that a name would have if it was in this list alone.
+        /// The relation that an account would have if it appeared only in this list.
         let relation: Relation
         /// The number of clients that agreed on the list.
         let witnesses: Int
@@ -124,7 +125,7 @@ final class ListHistory {
                 && chain(to: list, withIDs: true).contains { $0 >= other.firstWithID && other.lists.contains($0) }
     }
 
-    /// A list and the valid lists before it, back to the last one that is complete enough to end relations.
+    /// Returns `list` and the valid lists before it, back to the last one that is complete enough to end relations.
     private func chain(to list: Int, withIDs: Bool) throws -> [Int] {
         let key: Membership = Membership(lists: ListSet(list), firstWithID: withIDs ? 0 : .max)
         if let known = chains[key] { return known }
@@ -158,7 +159,8 @@ final class ListHistory {
         var newest: Int = 0
         for period in periods {
             let continues: Bool = wasListed && relations.last?.validTo == period.relation.validFrom
-            // A list that is valid again after a revert continues those before it, and not the reverted one.
+            // If an older list becomes valid again after a revert, it continues the relations of the lists before it,
+            // not those of the reverted list.
             let isListed: Bool =
                 try period.list <= newest
                 ? isRelated(to: other, while: period.list)
@@ -180,7 +182,7 @@ final class ListHistory {
 
     private func relations(to other: ListedAccount) throws -> [Relation] {
         var relations: [Relation] = []
-        /// The first valid list after the last run that ends the relation.
+        /// The first valid list after the previous run of lists that is complete enough to end the relation.
         var following: Period?
         for run in other.lists.runs {
             guard let start = try firstPeriod(among: run) else { continue }

@@ -103,7 +103,7 @@ final class ListKind: ResultKind {
         let checksum = checksum(of: part)
         if part.number < list.parts.count { return list.parts[part.number] == checksum ? .replayed : .conflicting }
         guard list.state == .open, part.number == list.parts.count else { return .conflicting }
-        // A part that has not arrived whole was never acknowledged, so the client may send other names under its number.
+        // An incomplete part was never acknowledged, so the client may send different names under the same part number.
         if list.pieces.first != checksum { list.pieces = [] }
         guard part.piece == list.pieces.count else { return part.piece < list.pieces.count ? .replayed : .conflicting }
         list.received += max(part.related.count, 1)

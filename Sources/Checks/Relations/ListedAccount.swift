@@ -5,7 +5,7 @@ struct ListedAccount {
     fileprivate(set) var forms: [ListEntry.Form] = []
     /// All lists that contain it.
     fileprivate(set) var lists: ListSet = ListSet()
-    /// The first of them that gave its id.
+    /// The number of the first list that gave the account's id.
     fileprivate(set) var firstWithID: Int = .max
 
     fileprivate mutating func add(_ form: ListEntry.Form) {
@@ -20,10 +20,10 @@ struct ListedAccount {
 }
 
 extension ListHistory {
-    /// Sorts the forms of an entry into accounts, and leaves the deleted ones out.
+    /// Groups the forms (pairs of name and id) of a list entry by account, and leaves out deleted accounts.
     ///
-    /// Forms with one id are one account. A name without an id means the account that a counting list last showed
-    /// under that name, or else the one that a later list shows first.
+    /// Forms with one id are one account. A name without an id means the account that a valid list last showed under
+    /// that name, or else the one that a later list shows first.
     func accounts(in entry: ListEntry, of graph: Graph) throws -> [ListedAccount] {
         var accounts: [ListedAccount] = []
         func add(_ form: ListEntry.Form, to id: AccountID?, firstWithID: Int = .max) {
@@ -53,7 +53,7 @@ extension ListHistory {
         return try accounts.filter { other in try !other.forms.contains { try graph.hides($0.name, other.account) } }
     }
 
-    /// The name that the latest counting list up to `last` gave to the account, and that list.
+    /// The account's name in the latest valid list up to `last`, and the number of that list.
     func name(of other: ListedAccount, upTo last: Int = .max - 1) throws -> (name: ScreenName, list: Int)? {
         let named: [(name: ScreenName, lists: ListSet)] = other.forms.compactMap { form in
             form.name.map { ($0, form.lists.within(0..<last + 1)) }
@@ -65,7 +65,7 @@ extension ListHistory {
         return counting.max { $0.list < $1.list } ?? named.last.map { ($0.name, 0) }
     }
 
-    /// The first name that a counting list gave to the account.
+    /// The account's name in the first valid list that contains it.
     func firstName(of other: ListedAccount) throws -> ScreenName? {
         guard other.forms.count > 1 else { return other.forms.first?.name }
         let counting: [(name: ScreenName, list: Int)] = try other.forms.compactMap { form in
@@ -101,7 +101,7 @@ struct RelationSearch {
         passes = labels.compactMap(\.self).map { ($0, source.graph.key($0)) }
     }
 
-    /// The accounts at a place that a pass looks for.
+    /// The accounts at one place in the lists that match the name or id of this pass.
     func accounts(at place: KeyPlace, pass: Int, _ history: ListHistory) throws -> [ListedAccount] {
         let label: ScreenName = passes[pass].label
         let id: AccountID? = label.id
@@ -121,7 +121,7 @@ struct RelationSearch {
         }
     }
 
-    /// Whether any list has stored the account, even one that does not count.
+    /// Whether any stored list contains the account, even a list that is unconfirmed or reverted.
     func isListed() throws -> Bool {
         try passes.contains { label, key in
             guard try !source.graph.hides(label.isID ? nil : label, account) else { return false }

@@ -24,7 +24,7 @@ struct ReportInProgress {
     /// The accepted rows, in report order.
     var rows: [ObservationRow] = []
     var receipt = ReportReceipt()
-    /// By position, the last row of the report that changes anything.
+    /// For each position in the bucket, the index of the report's last row that changes it.
     var changes: [Int?]
     /// The rows that were stored without completing a result.
     var partialRows: [Int] = []
@@ -50,7 +50,8 @@ struct ReportInProgress {
     /// Reads the earlier observations. `nil` if there can be none.
     var reader: VoteReader?
     var comparison: Comparison?
-    /// Whether the client is vouched for, and other clients' results would not count alone.
+    /// Whether this client's results are final because it is vouched for, in a service where other clients' results
+    /// need confirmation.
     var isFinal: Bool = false
     /// The positions in the order that the client was shown, which reports usually follow.
     var order: [Int] = []

@@ -97,7 +97,8 @@ struct ReportJudge: ShardPart {
             }
             return
         }
-        // A client may correct which account it has seen.
+        // A position with an account mismatch still accepts a row, so that the client can correct the id that it
+        // reported.
         let outcome = report.bucket[position]
         let uid = report.users.entries[position].uid
         guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated || outcome.isKnown else {
@@ -177,8 +178,8 @@ struct ReportJudge: ShardPart {
         }
     }
 
-    /// Keeps an opt-out that a newer client has found in this check or the last. A client that does not ask by id may
-    /// be too old to detect opt-outs.
+    /// Keeps the opt-out that a newer client found in this check or the previous one. A client that does not ask by id
+    /// may be too old to detect opt-outs.
     private func respectOptingOut(
         _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
     ) throws {
@@ -242,8 +243,8 @@ struct ReportJudge: ShardPart {
         return try buckets.formerNames(among: users)[name]
     }
 
-    /// Where to look first for a row's user. A position that was not granted can hold an older, moved task of the same
-    /// user. Programs before state version 3 look there too.
+    /// The position at which to look first for a row's user. A position outside the lease can hold an older, moved task
+    /// of the same user; programs before state version 3 look there too.
     private func hint(_ row: Int, in lease: Lease) -> Int { lease.holds(row) || !context.hasVersion3 ? row : .max }
 
     /// Whether `name` belongs to a user of this lease that has been deleted.

@@ -16,7 +16,7 @@ package struct ReportedResult: Hashable, Sendable {
 
     package var screenName: ScreenName
     package var verdict: Verdict
-    /// The user follows the checker, so that a `dm` says nothing about others.
+    /// Whether the user follows the checking account. A `dm` verdict then says nothing about other senders.
     package var followsChecker: Bool
     /// The id of the account that was checked, if the client sent it.
     package var accountID: AccountID?
@@ -87,7 +87,7 @@ package enum FoundName: Hashable, Sendable {
 
 /// The bits of a row's first byte.
 private enum Head {
-    /// 0 for a longer name, whose length then comes before it.
+    /// The name's length, or 0 if it does not fit into four bits. The length is then written before the name.
     static let nameLength: UInt8 = 0x0F
     static let hasAccount: UInt8 = 0x10
     static let hasTime: UInt8 = 0x20
@@ -185,7 +185,7 @@ package enum Boxed<Value: Hashable & Sendable>: Hashable, Sendable {
 
     package init(wrappedValue: Value?) { self = if let wrappedValue { .present(wrappedValue) } else { .absent } }
 
-    /// Unlike a test of the value, it copies nothing.
+    /// Whether there is a value. Unlike comparing the value with `nil`, this copies nothing.
     var isPresent: Bool { if case .absent = self { false } else { true } }
 
     package var wrappedValue: Value? {

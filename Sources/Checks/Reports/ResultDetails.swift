@@ -24,8 +24,8 @@ package struct ResultDetails: Hashable, Sendable {
         "followingOnly", "demo", "conditional", "optedOut", "listShort", "disputed",
     ]
 
-    /// What the checker says beside the verdict, in the order of ``flagWords``. Setting drops all other words, so a newer
-    /// checker loses no result, and no text of a volunteer reaches a table.
+    /// The flags that the checker reported with the verdict, in the order of ``flagWords``. The setter drops unknown
+    /// words. So a newer checker's result is still accepted, and no free text from a volunteer reaches a table.
     package var flags: [String] {
         get {
             guard hasFields, case .number(let bits) = self[Self.flagsField] else { return [] }

@@ -1,4 +1,4 @@
-/// Brings tasks and counters in line with the observations, after one lease's work was reverted or restored.
+/// Recomputes tasks and counters from the observations, after one lease's work was reverted or restored.
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
@@ -128,7 +128,7 @@ struct Redecision: ShardPart {
     /// Excludes the bucket's voters from it, and the reverted client during the cool-down.
     private func exclude(_ voters: Set<ClientID>, from bucket: Bucket, _ pass: Pass) throws {
         try buckets.exclusions.lift(pass.lease.client, from: bucket.first)
-        // With sampling, a grant looks at the voters of each user.
+        // With sampling, no exclusion is needed for voters, because a grant checks the voters of each user itself.
         let voters = context.settings(pass.service).trust == .sampled ? [] : voters
         var ends = voters.sorted().map { (client: $0, until: Exclusions.forEver) }
         let coolDown = context.settings(pass.service).coolDownSeconds

@@ -162,7 +162,8 @@ final class RevertJobs: ShardPart {
                     && !trust.statuses.contested.contains(source.client)
                     && find(source.client, nil)?.work.includes(source) != true
             }
-            // A single client that agrees with a liar has probably made a mistake, so two confirmations are needed.
+            // A single client that agrees with a quarantined client may have made a mistake, so two confirmations are
+            // needed.
             let needed: Int = (crew.hasRoot || isCrewSmall) && crew.quarantined.contains(lease.client) ? 2 : 1
             let isUnconfirmed: Bool = others.count < needed && !others.contains(where: \.row.isFinal)
             if isUnconfirmed { _ = try marker.recheck(user.user, marking, queues.queue(marking)) }

@@ -62,7 +62,8 @@ struct Acceptance: ShardPart {
         }
     }
 
-    /// Accepts what may be accepted, and saves the bucket. Returns the number of users that were read.
+    /// Accepts those unconfirmed results of a bucket that may be accepted, and saves the bucket. Returns the number of
+    /// users that were read.
     private func accept(in bucket: inout Bucket, isOverdue: Bool) throws -> Int {
         let service: ServiceName = tasks.service(of: bucket.first)
         let crew: Crew = trust.statuses.crew(of: service, at: context.now)

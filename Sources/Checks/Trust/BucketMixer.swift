@@ -37,14 +37,16 @@ struct BucketMixer: ShardPart {
         var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
         for answer in known { try builder.add(answer, for: order.client) }
         for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
-        // Nothing needs to be hidden from a vouched client, and its look-ups are scarce.
+        // A vouched client's spot checks are not mixed with new users: it need not be kept from recognising them, and
+        // its look-ups are scarce.
         if let base, builder.bucket.count < size, !isVouched || offers.isEmpty {
             try fill(&builder, like: base, upTo: min(size, builder.bucket.count + (portion ?? size)))
         }
         return try builder.finish()
     }
 
-    /// Whether leases come in all sizes, so that a small one does not give a check away. A short list is not worth it.
+    /// Whether lease sizes are varied, so that a client cannot recognise a spot check by its small lease. This is not
+    /// done if the service has few users.
     private var variesSizes: Bool {
         service.settings.trust == .sampled && size > Limits.smallLease
             && queues.counts[service.name]?.marked ?? 0 > 2 * Limits.smallLease
@@ -68,7 +70,7 @@ struct BucketMixer: ShardPart {
         return max(1, left / 4 + context.draw(2, below: left / 2 + 1))
     }
 
-    /// The size that the lease will have, about. Known answers are a share of it.
+    /// The approximate size that the lease will have. The number of known answers is a share of this size.
     private func plannedSize(withNew count: Int) throws -> Int {
         guard count < size, trust.known.count(in: service.name) > 0, variesSizes else { return size }
         return min(size, try held.offers(for: order, in: service, limit: size).reduce(count) { $0 + $1.count })
@@ -119,8 +121,8 @@ struct BucketMixer: ShardPart {
         entry.isFresh && !buckets.isBarred(order, from: entry)
     }
 
-    /// Fills the bucket with new users. Users that were leased before pass on their attempts, so they are not mixed with
-    /// other new ones.
+    /// Fills the bucket with new users. Users that were leased before pass their count of attempts on to the bucket, so
+    /// they are not mixed with users from other buckets.
     private func fill(_ builder: inout BucketBuilder, like base: Bucket, upTo size: Int) throws {
         builder.bucket.inheritAttempts(of: base)
         guard base.isFresh else { return try builder.take(size - builder.bucket.count, from: base.first) }
@@ -131,7 +133,8 @@ struct BucketMixer: ShardPart {
         }
     }
 
-    /// The rest of an earlier mix is used first, so that small buckets do not pile up.
+    /// Chooses a bucket to take new users from. What is left from an earlier mix comes first, so that small buckets do
+    /// not pile up.
     private func chooseFiller(skipping blocked: inout Set<TaskKey>) throws -> TaskKey? {
         while let entry = buckets.ready[queue]?.choose(
             allowance: size - 1, seed: context.choice, excluded: { blocked.contains($0.first) || !isFiller($0) })
@@ -162,7 +165,7 @@ struct BucketMixer: ShardPart {
         guard order.isByID || !row.answer.user.screenName.isID, try !trust.known.wasShown(row.uid, to: order.client)
         else { return false }
         if let last = row.last, try tasks.status(of: last).outcome.isWaiting { return false }
-        // A user that is on the list anyway is first checked like any other.
+        // A known answer that is also an ordinary user must first get its ordinary check, and from another client.
         guard let user = try users.find(row.answer.user.screenName),
             let task = try tasks.latest(of: user, service: service.name)
         else { return true }

@@ -15,7 +15,8 @@ struct MismatchRules: ShardPart {
         let lease = report.lease
         let isCurrent = Self.isCurrent(lease, since: try table.correction(of: uid)?.at)
         report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: account, flagsUser: isCurrent))
-        // The client may correct a known user like any other. Otherwise the refusal would reveal it.
+        // For a known answer, the client may correct its mismatch as for any user. A refusal would reveal that it is a
+        // known answer.
         guard !report.bucket[position].isKnown else { return report.bucket[position].reported = true }
         guard isCurrent else { return report.bucket[position].makeOutdated() }
         let others = try current(of: uid).count { mismatch in

@@ -77,7 +77,8 @@ struct UserReader: ShardPart {
             guard !filter.possiblyRenamed || !user.marks.isDisjoint(with: [.mismatch, .aliases]),
                 filter.prefix == nil || user.name?.isID == false, let reference = try listed(user)
             else { continue }
-            // As in the counts: a user that the service cannot mark is not one of its unmarked users.
+            // As in the counts, a user of another platform is not listed as unmarked, because the service could never
+            // mark it.
             if filter.state == .unmarked, reference.screenName.platform != context.platform(of: filter.service) {
                 continue
             }

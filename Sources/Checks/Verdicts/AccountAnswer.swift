@@ -2,7 +2,7 @@ import Coding
 
 /// The answers to some questions about one account.
 package struct AccountAnswer: Hashable, Sendable, PackedRecord {
-    /// With the id that was imported, or else the one that the last check found.
+    /// The user, with its imported id, or else with the id that the last check found.
     package var user: UserReference
     /// The name that the last check found.
     package var currentName: ScreenName?

@@ -33,7 +33,7 @@ struct AccountState {
         let isBack: Bool =
             question != .dm && answer.isAbsent && lastCheck?.isAbsent == false
             && Array(answers.values).newest(after: answer.checkedAt)?.isAbsent == false
-        // Nobody has read the list since the account came back.
+        // The account has come back after an absence, and its list has not been read since.
         return isBack ? QuestionAnswer(checkedAt: answer.checkedAt, flags: [.notChecked]) : answer
     }
 }
@@ -52,7 +52,8 @@ extension QuestionAnswer {
         (verdict == .nonexistent || verdict == .suspended || flags.contains(.optedOut)) && !flags.contains(.demo)
     }
 
-    /// If this check found the account absent, the answer that replaces an older one in which it was present.
+    /// If this check found the account gone or opted out, returns the answer that replaces `older`, in which it was
+    /// still present.
     func absence(replacing older: QuestionAnswer) -> QuestionAnswer? {
         guard isAbsent, !older.isAbsent, let at = checkedAt, older.checkedAt ?? at < at else { return nil }
         return QuestionAnswer(

@@ -13,7 +13,7 @@ struct Observation {
     /// Whether its client asks by id. Only such a client is known to see that an account has opted out.
     var isByID: Bool = false
 
-    /// Whether this client could not see that the account has opted out, as the other found.
+    /// Whether `other` found that the account has opted out, which this observation's client is too old to detect.
     func yields(to other: Observation) -> Bool { !isByID && other.isByID && other.row.details.isOptedOut }
 
     /// Whether the two contradict each other.
@@ -96,7 +96,8 @@ struct VoteReader {
         return (Quorum(said.filter { !$0.isReverted }).votes, next)
     }
 
-    /// A task's observations, and the task if it may have an earlier one; `nil` if it was not moved.
+    /// The observations of a task that was moved, and the task itself if it may have a predecessor; `nil` if it was not
+    /// moved.
     private mutating func moved(_ key: TaskKey) throws -> (said: [Observation], task: Task?)? {
         if let contents = read.last(where: { $0.bucket.position(of: key) != nil }) {
             guard let position = contents.bucket.position(of: key), contents.bucket[position] == .moved else {

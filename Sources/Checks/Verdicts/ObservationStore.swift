@@ -111,7 +111,7 @@ final class ObservationStore {
 
     /// The last record of ``history(of:service:only:)`` that is still valid. `last` is the service's latest task.
     ///
-    /// A verdict that no revert has touched closes all before it, so older checks are not read.
+    /// A verdict that no revert has touched ends all earlier verdicts, so older checks are not read.
     func currentRecord(upTo last: TaskKey?, service: ServiceName) throws -> VerdictRecord? {
         var checks = CheckReader(upTo: last, in: self)
         var tasks: [ObservedTask] = []

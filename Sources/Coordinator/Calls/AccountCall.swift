@@ -81,7 +81,7 @@ package struct AccountCall: OperatorCall {
             others.removeAll(where: \.keys.isEmpty)
         case .searched:
             outstanding -= 1
-            // A name that no user has stays unknown while a shard is down.
+            // If a shard is down, skip its lists, unless the caller needs the name's id.
             guard reply.loss == nil || search == .withoutID else { break }
             if let mention = try Self.matches(in: reply).mention { listed.append(mention) }
         }

@@ -16,7 +16,8 @@ package struct ClusterCall: OperatorCall {
     let wantsDigest: Bool
     var outstanding = 0
     var survey = ReportSurvey()
-    /// The shards whose digests are shown; `nil` until it is known whether an earlier call's are still under way.
+    /// The shards whose digests are shown; `nil` until it is known whether the digests of an earlier call are still
+    /// being computed.
     var taken: Set<ShardID>?
     var patience = Duration.zero
 

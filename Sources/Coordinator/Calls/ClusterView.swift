@@ -58,7 +58,7 @@ package struct ClusterView: Hashable, Sendable {
         package var programVersion: String
         /// Whether its disk does not answer. It is `suspect` then, although it answers gossip.
         package var isDiskStalled: Bool = false
-        /// The members that it has a link to, but gets no datagram from.
+        /// The members to which it has a TCP link, but from which it receives no UDP datagrams.
         package var unheard: [NodeID] = []
         package var findings: [NodeReport.Finding] = []
         package init(

@@ -165,7 +165,7 @@ package struct UndrainCall: OperatorCall {
     package init(name: String) { self.name = name }
 
     var delivery: DeliveryOutcome { .unknown }
-    /// A later step could undo the caller's next request.
+    /// If the caller has gone, a later step of this call could undo the caller's next request.
     var endsIfAbandoned: Bool { true }
 
     func begin(in node: inout NodeContext) { node.refreshRegistry(then(.refreshed)) }

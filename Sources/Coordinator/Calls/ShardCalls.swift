@@ -1,7 +1,7 @@
 import Checks
 import HashRing
 
-// Calls of one step. Most endpoints need only these.
+// Calls that send a single command or query. Most endpoints need only these.
 //
 // Outcomes and query results come encoded from other nodes, so they are enums. Each is unwrapped once, here, beside the
 // command or query that causes it.

@@ -17,14 +17,15 @@ struct CatchUps: Sendable {
     }
 
     private struct Record: Sendable {
-        /// The entries after this index stay in the log, unless the replica has them.
+        /// The log entries after this index are kept until the replica has them.
         var held: LogIndex?
         var match: LogIndex = .zero
         /// The smallest distance to the commit index so far.
         var leastLag: UInt64 = .max
-        /// The checks since the replica came closer than ever. Those while it was unreachable or queued do not count.
+        /// The number of checks since the replica's lag last reached a new minimum. Checks while it was unreachable or
+        /// queued do not count.
         var idleChecks: Int = 0
-        /// The checks since it acknowledged an entry or had a copy under way.
+        /// The number of checks since the replica last acknowledged an entry or was receiving a snapshot.
         var silentChecks: Int = 0
         /// The checks until the next copy may begin.
         var restChecks: Int = 0
@@ -46,7 +47,8 @@ struct CatchUps: Sendable {
             } else if isReachable, copy != .queued {
                 idleChecks += 1
             }
-            // A copy may take long. If it has to be repeated, all of its time was lost.
+            // A snapshot transfer may take long, so it has a higher limit. A repeated transfer does not, because the
+            // time of the first was wasted.
             let limit = copy == .running && !isRepeated ? Limits.copyChecks : Limits.catchUpChecks
             isStalled = isReachable && (isStalled || idleChecks >= limit)
             isRepeated = false
@@ -61,8 +63,8 @@ struct CatchUps: Sendable {
 
     // MARK: Copies
 
-    /// Whether a copy may begin. A stalled replica rests after a failure, so that the leader does not write the whole
-    /// shard without a pause.
+    /// Whether a snapshot transfer may begin. After a failed transfer to a stalled replica there is a back-off, so that
+    /// the leader does not copy the whole shard again and again.
     func mayCopy(to replica: ReplicaID) -> Bool { records[replica]?.restChecks ?? 0 == 0 }
 
     /// Notes the start of a copy, which will contain at least the entries through `index`.

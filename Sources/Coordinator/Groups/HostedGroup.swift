@@ -32,7 +32,7 @@ struct HostedGroup: Sendable {
     private var unproposed: [Proposal] = []
     /// Whether the queued commands are proposed at the next flush.
     private var isProposalDue = false
-    /// Ends the wait of background commands.
+    /// The timer that ends the batching delay of background commands.
     private var proposalTimer = EarliestTimer()
     /// Proposed and not committed, in order of the log.
     private var proposed = Deque<Awaited>()
@@ -54,7 +54,7 @@ struct HostedGroup: Sendable {
     private var confirming: (id: ReadID, asked: Moment)?
     /// The result of the last such request.
     private(set) var confirmed: Announcement.Confirmation?
-    /// Up to when this replica is known to be complete.
+    /// The time up to which this replica is known to have all committed entries.
     private var safeTime = SafeTime()
 
     /// The stages of this node's leadership of the group.
@@ -180,7 +180,7 @@ struct HostedGroup: Sendable {
         proposalTimer.set(.proposals(key), at: agenda.now.monotonic.rounded(upTo: Limits.proposalGrid), in: &agenda)
     }
 
-    /// Ends the wait of the queued commands.
+    /// Proposes the queued commands at the next flush, without waiting for the batching delay.
     mutating func proposeNow(in agenda: inout Agenda) {
         _ = proposalTimer.fire(at: agenda.now.monotonic)
         guard !unproposed.isEmpty else { return }

@@ -45,7 +45,8 @@ extension NodeState {
         switch damage.severity {
         case .latent: break
         case .failedRead where !hasConnectedMajority(besides: replica, at: position):
-            // The group needs this vote, and most calls still work. Another leader may be able to read the page.
+            // Keep the replica: the group needs its vote, and most calls still work. Hand over the leadership, because
+            // another replica may be able to read the page.
             if let next = successor(at: position) { groups[position].transferLeadership(to: next, in: &agenda) }
         case .unusable where registry.replicas(of: damage.group).count <= 1:
             groups[position].loseAwaited(as: .fault, in: &agenda)
@@ -70,7 +71,7 @@ extension NodeState {
 
     private func hasConnectedMajority(besides own: ReplicaID, at position: Int) -> Bool {
         guard let status = groups[position].raft?.status else { return false }
-        // Only a leader knows of a replica that has stopped although its node is connected.
+        // Only the leader can notice that a replica has stopped while its node is still connected.
         let silent: [ReplicaID] = status.followers.filter { !$0.isActive }.map(\.id) + [own]
         return status.configuration.hasQuorum { replica in
             !silent.contains(replica)
@@ -81,7 +82,7 @@ extension NodeState {
     /// To the other replicas this is like a crash. The log and the file stay on the disk.
     private mutating func stopReplica(at position: Int) {
         if let next = successor(at: position), let raft = groups[position].raft {
-            // This spares the group the election timeout.
+            // Tell the successor to campaign now, so that the group need not wait for the election timeout.
             let order = Consensus.Message(from: raft.id, to: next, term: raft.term, body: .campaignNow)
             peers.post([order], of: groups[position].key, registry: registry)
         }
@@ -143,8 +144,8 @@ extension NodeState {
         }
     }
 
-    /// Whether the other voters are a majority and have a good copy. Of two damaged replicas that both still run, that of
-    /// the lower node id is replaced first.
+    /// Whether this replica can be discarded: the other voters are a majority and have an intact copy. If two damaged
+    /// replicas still run, the one with the lower node id is replaced first.
     private func maySpareReplica(at position: Int, _ survey: ReportSurvey) -> Bool {
         let key: GroupKey = groups[position].key
         guard let configuration = survey.leadership(of: key)?.configuration else { return false }
@@ -273,6 +274,6 @@ package struct RejoinCall: CoordinatorCall, Operation {
 }
 
 extension Refusal {
-    /// Whether a shard's store has failed the call.
+    /// Whether the call failed because of an error in a shard's store.
     package var isStoreFault: Bool { self == Loss.fault.refusal }
 }

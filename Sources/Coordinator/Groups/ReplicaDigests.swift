@@ -1,6 +1,7 @@
 import Consensus
 
-/// The digests of one replica. That of a large shard comes some time after its command, while the shard keeps serving.
+/// The digests of one replica. A large shard's digest is ready some time after its command, and the shard keeps serving
+/// meanwhile.
 struct ReplicaDigests: Sendable {
     /// The result of the last `digest` command, if it has one yet.
     private(set) var latest: NodeReport.Digest?

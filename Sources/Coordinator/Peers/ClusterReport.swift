@@ -38,7 +38,8 @@ extension ClusterView {
         isMinority = node.isMinority
     }
 
-    /// The voters that the group has beyond its majority. One that is silent or cannot keep up does not count.
+    /// How many more voters the group has than it needs for a majority. Voters that are silent or cannot keep up are
+    /// not counted.
     private static func spareVoters(of key: GroupKey, _ survey: ReportSurvey, in node: NodeState) -> Int {
         guard let leader = survey.leader(of: key) else { return 0 }
         let stalled: [ReplicaID] = survey.reports[leader.node]?.stalls.filter { $0.group == key }.map(\.replica) ?? []
@@ -114,7 +115,7 @@ extension ClusterView.Move {
         let configuration = leadership.configuration
         let target = node.ring.target(of: key)
         func isReached(_ wanted: NodeID) -> Bool { wanted == node.identity.node || node.peers.isConnected(wanted) }
-        // A learner that is to stay one is in its place long before it has its copy.
+        // A permanent learner is in the configuration long before it has a full copy of the shard.
         let uncopied: [NodeID] = leadership.catchingUp
             .filter { $0.match == 0 || $0.match + Limits.copiedLag < leadership.lastIndex }
             .compactMap { node.registry.node(of: $0.replica, in: key) }.filter(isReached)

@@ -109,7 +109,7 @@ extension NodeState {
     /// The number of shards led here in which a future voter is catching up.
     private var copiesUnderWay: Int {
         groups.indices.dropFirst().count { position in
-            // Every group asks this once a second, so the usual answer must not need Raft's status.
+            // Every group calls this once a second, so the common case avoids building Raft's status.
             guard groups[position].isEstablishedLeader, groups[position].raft?.configuration.learners.isEmpty == false,
                 let status = groups[position].raft?.status
             else { return false }

@@ -221,7 +221,7 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
     case noJoinToken
     case removedNode
     case removedName
-    /// No member is known to have it yet.
+    /// No member is known to have this cluster secret yet.
     case unknownSecret
     case endedSecret
     /// Its program is older than the commands that it would have to apply.

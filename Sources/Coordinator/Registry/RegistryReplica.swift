@@ -14,7 +14,8 @@ struct RegistryReplica: Sendable {
         let due: Duration
     }
 
-    /// Older than the registry that the node acts on only while a newcomer catches up with its join image.
+    /// The replica's own state. It is older than the registry that the node acts on only while a new member catches up
+    /// with the image that it received when joining.
     private(set) var state = Registry()
     private var awaitingFounding: [Ticket] = []
     private var awaitingVersion: [AwaitedVersion] = []

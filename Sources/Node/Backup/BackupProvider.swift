@@ -36,7 +36,8 @@ struct BackupProvider: Sendable {
         return (registry.cluster, registry.shardCount, registry.imageForBackup())
     }
 
-    /// Takes a snapshot with all acknowledged writes of a shard, and without what acknowledged deletions took away.
+    /// Takes a snapshot with all acknowledged writes of a shard, and without any data that acknowledged deletions have
+    /// removed.
     ///
     /// - Returns: `nil` if this node does not lead the shard, holds too many snapshots, or is still erasing.
     func takeSnapshot(of shard: ShardID) async throws -> BackupSnapshot? {
@@ -46,7 +47,8 @@ struct BackupProvider: Sendable {
         // Unlink the file once it is open, so that a failed backup leaves nothing on disk.
         defer { PrivateFile.remove(path) }
         let snapshot = try await BackupSnapshot(path)
-        // The SHA-256 protects the bytes from here on. This shows that it was computed from intact ones.
+        // From here on the SHA-256 protects the bytes. Verify the page checksums too, to be sure that it was computed
+        // from intact bytes.
         try await NIOThreadPool.singleton.runIfActive { try SnapshotFile.verify(path) }
         return snapshot
     }

@@ -2,7 +2,8 @@ import Checks
 import Foundation
 import ShardStore
 
-/// A temporary database that says which mentions are one account, and under which name the graph and the changes show it.
+/// A temporary database that resolves mentions (names and ids) to accounts, and chooses the name under which the graph
+/// and the changes show each account.
 ///
 /// An account is its id. Its *label* is the last name that was seen for it, or `id:ID` if that name was seen
 /// with another id since. A name without an id means the account that last had it, unless it is seen after a rename.

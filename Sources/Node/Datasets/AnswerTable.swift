@@ -72,11 +72,10 @@ package struct AnswerRow: Sendable {
 
     package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }
 
-    /// When the verdict last became another one, and what it was before. An earlier answer table counts as a check at
-    /// its time.
+    /// When the verdict last changed, and what it was before. An earlier answer table counts as a check at its time.
     ///
-    /// A row without a verdict keeps that table's verdict here, without a time. So it is not lost if the table is
-    /// written over.
+    /// A row without a verdict keeps that table's verdict here, without a time. So that verdict is not lost when the
+    /// table is overwritten.
     package var lastChange: (at: Timestamp?, from: Verdict?) {
         let own: (at: Timestamp?, from: Verdict?) =
             answer?.previousVerdict == nil ? (nil, nil) : (answer?.since, answer?.previousVerdict)
@@ -86,7 +85,8 @@ package struct AnswerRow: Sendable {
         guard let seed = Verdict(name: earlier.verdict) ?? (stated.at == nil ? stated.from : nil) else { return own }
         guard let verdict = answer.verdict else { return (nil, seed) }
         if let seededAt = Timestamp(earlier.checkedAt) {
-            // The cluster has seen a change since, or knows nothing that is newer than the table.
+            // The cluster has seen a change since the earlier table was made, or it has no result that is newer than
+            // that table.
             if let at = own.at, at > seededAt { return own }
             if verdict != seed, answer.checkedAt.map({ $0 < seededAt }) ?? false { return own }
         }
@@ -97,7 +97,8 @@ package struct AnswerRow: Sendable {
 
 /// The columns of a dataset's answer table: the owner's, then the added ones, then the notes.
 package struct AnswerTable: Sendable {
-    /// They are no ``AnswerColumn``s, because a check must keep them like the owner's other columns.
+    /// The headings of the notes. They are not ``AnswerColumn``s, because a new check must keep them like the owner's
+    /// other columns.
     private static let noteColumns: [String] = ["contactedAt", "note"]
 
     package let headings: [String]

@@ -4,7 +4,7 @@ import Foundation
 import ShardStore
 import Tables
 
-/// The rows of an answer table that somebody wants to see, in the order that they want. Memory does not grow with the table.
+/// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
 struct AnswerView: Sendable {
     let copy: AnswerCopy
     var conditions = AnswerCopy.Conditions()
@@ -64,9 +64,9 @@ struct AnswerView: Sendable {
     }
 }
 
-/// Bytes that are in the order in which people expect their cells: numbers, then texts, then empty cells.
+/// Sort keys whose byte order is the order that people expect: numbers, then texts, then empty cells.
 private enum SortKey {
-    /// Texts that agree in so many bytes keep the order of their rows.
+    /// Only this many bytes of a text are compared. Texts that are equal that far keep the order of their rows.
     private static let textBytes: Int = 300
 
     /// Letter case and accents do not count.
@@ -109,7 +109,7 @@ private final class RowOrder {
 
     /// Rows must be added in ascending order of `number`.
     func add(_ key: [UInt8], number: Int) throws {
-        // No key is empty, so that each comes after `last`.
+        // The added byte makes every key non-empty, so that it sorts after the initial value of `last`.
         let key: [UInt8] = key + [0]
         if let bound, !key.lexicographicallyPrecedes(bound) { return }
         try sql.run("INSERT INTO sorted VALUES(?, ?)", key, number)
@@ -135,7 +135,8 @@ private struct Groups {
     private static let (counted, shown): (Int, Int) = (10_000, 100)
     private static let longestValue: Int = 500
 
-    /// By the raw value of the verdict, which is 0 without one.
+    /// For each value of the column, the counts indexed by the verdict's raw value. Index 0 is for rows without a
+    /// verdict.
     private var counts: [String?: [Int]] = [:]
     private var byCanWrite: [String?: Dataset.ByCanWrite] = [:]
 

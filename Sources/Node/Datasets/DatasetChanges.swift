@@ -2,11 +2,12 @@ import Checks
 import ShardStore
 import Tables
 
-/// Writes what the checks of a period have found changed about a dataset's accounts, in the order of time. Accounts have the names
-/// that they have in the present graph.
+/// Writes the changes to a dataset's accounts that the checks of a period have found, oldest first. Accounts have the
+/// names that they have in the present graph.
 ///
-/// For `follow` and `unfollow`, `account` is the one whose list has shown it, `from` is the follower and `to` the followed. An
-/// account that is gone or has opted out leaves all lists, which is no unfollow, and its return is no follow.
+/// For `follow` and `unfollow`, `account` is the one whose list has shown it, `from` is the follower and `to` the
+/// followed. An account that is gone or has opted out leaves all lists, which does not count as an unfollow, and its
+/// return does not count as a follow.
 struct DatasetChanges: Sendable {
     static let headings: [String] = ["at", "account", "change", "from", "to", "accountID"]
 
@@ -82,8 +83,8 @@ struct DatasetChanges: Sendable {
         }
     }
 
-    /// From when on the changes `canWrite`, `joined` and `left` belong to the period. They come from the dataset's last
-    /// check, or from an earlier check that another dataset started.
+    /// The time from which the changes `canWrite`, `joined` and `left` count for the period. They come from the
+    /// dataset's last check, or from an earlier check that another dataset started.
     private func startOfPrivateChanges(of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>)
         -> Timestamp
     {
@@ -126,7 +127,8 @@ struct DatasetChanges: Sendable {
         }
     }
 
-    /// Adds the changes of a list, unless the other account has only gone or come back.
+    /// Adds a list's changes as follows and unfollows. A change is left out if the other account has only disappeared
+    /// or come back.
     private func addFollows(_ found: [ListChange], of member: Member, _ question: Question, to changes: SortedChanges)
         async throws
     {

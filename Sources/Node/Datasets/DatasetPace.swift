@@ -7,7 +7,8 @@ struct DatasetPace {
     /// The curve of a large dataset is estimated from this many evenly spaced ranges of rows.
     private static let (stretches, rowsPerStretch): (Int, Int) = (32, 256)
     private static let steps: Int64 = 60
-    /// A volunteer holds nothing for a moment between two leases. After a result it counts as present for this time.
+    /// A volunteer holds no lease for a moment between two leases. So it still counts as present for this long after a
+    /// result.
     private static let presenceSeconds: Int = 15
     /// A dataset is reported as waiting behind other work if that work is this many times larger than its own.
     private static let crowding: Int = 2

@@ -38,8 +38,8 @@ package struct DatasetRows: Sendable {
         return rows
     }
 
-    /// A shard answers from the last checks of its own user. The whole history is needed if the user has aliases, and to say since when
-    /// an account is gone, which the check of any question may have found.
+    /// A shard answers from the last checks of its own user only. The whole history is needed in two cases: if the user
+    /// has aliases, and to tell since when an account is gone, because the check of any question may have found that.
     private func joinHistories(of rows: inout [AnsweredRow]) async throws {
         let places: [Int] = rows.indices.filter { place in
             guard let answer = rows[place].answer, !rows[place].users.isEmpty else { return false }

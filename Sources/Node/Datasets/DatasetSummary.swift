@@ -142,7 +142,7 @@ private struct Obstacles {
         )
     }
 
-    /// Whether any of its open questions is being worked on. A volunteer takes them in turn.
+    /// Whether a volunteer is working on any of the dataset's open questions. Volunteers work on the questions in turn.
     private func isAttended(_ record: DatasetRecord, _ progress: DatasetProgress, on platform: Platform) -> Bool {
         record.questions.contains { question in
             progress.accounts { $0.platform == platform && $0.waits(for: question) } > 0
@@ -153,7 +153,7 @@ private struct Obstacles {
     /// A dataset is reported as waiting behind other work if that work is this many times larger than its own.
     private static let crowding: Int = 2
 
-    /// Why the question's service grants nothing, and what to do.
+    /// Why the question's service grants no leases, and what to do.
     private func fault(of question: Question, on platform: Platform) -> String? {
         let name: ServiceName = question.service(on: platform)
         guard let service = registry.service(name), service.platform == platform, question.isAnswered(by: service)
@@ -224,8 +224,8 @@ extension Dataset {
         source = work.terms.group?.kind.map(BlueskyPlatform.address)
         sourceReadAt = work.terms.group.map { max($0.readAt, record.createdAt).date }
         waitingFor += work.waits(progress, of: record.name).compactMap(\.text)
-        // Programs wait for `waiting` to be 0. While a group is read, any row may change. Ties that are being reported
-        // belong to an account that its shard has not counted as waiting.
+        // Scripts poll until `waiting` is 0, so it must not be 0 too early. While a group is being read, any row may
+        // change. And while ties are being reported, their shard does not count the account as waiting.
         let unfinished: Int =
             work.isUpdatingMembers ? done : work.activity.hasOpenTies && waiting == 0 ? min(1, done) : 0
         waiting += unfinished

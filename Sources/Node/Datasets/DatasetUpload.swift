@@ -53,7 +53,7 @@ package struct DatasetUpload: Sendable {
         let heartbeat = Task {
             while true {
                 try await Task.sleep(for: Self.heartbeat)
-                // The upload's own steps report what goes wrong.
+                // An error can be ignored here, because the upload's own steps report it.
                 _ = try? await access.step(.keep(id))
             }
         }
@@ -74,7 +74,8 @@ package struct DatasetUpload: Sendable {
             }
             replaced = try await access.step(.publish(record, replacing: replaces)).dropped
         } catch {
-            // In a task of its own, because this one may be cancelled. If it fails, the upload expires.
+            // Clean up in a new task, because this task may be cancelled. If the clean-up fails, the upload expires
+            // later.
             let cleaning = Task { try await access.erase(access.step(.abandon(id)).dropped) }
             if error is TableError { _ = await cleaning.result }
             throw error

@@ -48,7 +48,8 @@ final class FollowCollection {
         for list in lists { try sql.run("INSERT OR IGNORE INTO counted VALUES(?, ?)", id, list == .followings) }
     }
 
-    /// Whether a declared row counts the list of this piece. A row can show an id that is not confirmed, and its list then has only the name.
+    /// Whether this piece belongs to a list that a declared row counts. A row can show an unconfirmed id; its list is
+    /// then stored under the name only.
     func counts(_ piece: FollowPiece) throws -> Bool {
         try sql.exists(
             """

@@ -19,7 +19,7 @@ package struct FollowGraph: Sendable {
     private let lists: FollowFilter
     /// The dataset whose rows are the nodes. Without one, the nodes are the users that were asked about.
     private let dataset: DatasetRecord?
-    /// Keeps only the dataset's own accounts.
+    /// Whether the graph keeps only the dataset's own accounts.
     package var isWithin: Bool = false
 
     /// The graph of the whole cluster, or of one service.
@@ -115,7 +115,7 @@ package struct FollowGraph: Sendable {
         }
     }
 
-    /// A dataset's graph has the lists that its rows count, and no others.
+    /// Adds the follows. A dataset's graph uses only the lists that its rows count.
     private func addFollows(to collection: FollowCollection) async throws {
         try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
             for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }

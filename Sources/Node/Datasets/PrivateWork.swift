@@ -3,7 +3,8 @@ import Coordinator
 import HashRing
 import Tables
 
-/// Finds private work for a vouched client, and passes its reports on to the shards. The shards decide who is vouched for.
+/// Finds work on senders, ties and groups for a vouched client, and passes its reports on to the shards. The shards
+/// decide who is vouched for.
 struct PrivateWork: Sendable {
     /// The node's own access, because a client may not read datasets.
     let access: DatasetAccess
@@ -32,7 +33,8 @@ struct PrivateWork: Sendable {
         try await access.perform(.report(lease, client, report), at: lease.shard, patiently: false)
     }
 
-    /// The shard would refuse the report too, but only after it has been written to the log.
+    /// Refuses a client that is not vouched for. The shard would refuse its report too, but only after writing it to
+    /// the log.
     private func requireVouching(at shard: ShardID) async throws {
         let offer: PrivateOffer = try await access.ask(.offer(client), of: shard, patiently: false).offer
         if offer == .notVouched { throw Refusal.leaseGone }

@@ -15,7 +15,8 @@ struct RowOwners: Sendable {
     private let finder: AccountFinder
     private let terms: DatasetTerms
     private let replaced: DatasetID?
-    /// The rows of the replaced dataset that are not with the user of their name. Only renamed accounts have such rows.
+    /// The rows of the replaced dataset that are stored with another user than the one under their name. Only renamed
+    /// accounts have such rows.
     private var moved: [ScreenName: UserAddress] = [:]
     /// `nil` while the cluster has nodes that cannot store a row under another row's name.
     private var newAccounts: NewAccounts?
@@ -61,7 +62,7 @@ struct RowOwners: Sendable {
         let users: [(address: UserAddress, state: UserState)] = found.users.filter {
             $0.state.mention.account == label.id
         }
-        // The shard of the name finds its own user, and may learn something about it from the row.
+        // If a user is stored under this name, the name's shard finds it itself, and may learn its id from the row.
         guard !users.contains(where: { $0.state.key == name }) else { return nil }
         return users.max { $0.state.mention.at < $1.state.mention.at }?.address
     }

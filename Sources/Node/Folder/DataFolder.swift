@@ -11,7 +11,8 @@ struct DataFolder: Sendable {
     var log: String { path + "/node.db" }
     /// The other members' addresses and keys, for the time when `node.db` is damaged.
     var peers: String { path + "/node.peers" }
-    /// It says what is wrong with `node.db`. While it exists, no start uses that log, even if it looks intact.
+    /// A marker file that says what is wrong with `node.db`. While it exists, the node does not start from that log,
+    /// even if the log looks intact.
     var damageMarker: String { path + "/node.damaged" }
     var certificates: String { path + "/certs" }
     var operatorToken: String { path + "/operator.token" }
@@ -72,7 +73,8 @@ struct DataFolder: Sendable {
         volume.share(files: files.filter { !folders.contains($0) }, folders: folders.reversed())
     }
 
-    /// An orchestrator may have opened the files to the volume's group when it mounted it.
+    /// Removes the access of other users. A container orchestrator may have given the volume's group access when it
+    /// mounted the volume.
     private static func makeFilesPrivate(in folder: String) {
         for name in PrivateFile.names(in: folder) {
             let file = "\(folder)/\(name)"

@@ -146,7 +146,8 @@ enum Founding {
             records: try groups.map { try records(of: $0, in: log) }, registry: registry)
     }
 
-    /// The operator of `--operator-token-file`, or of the token that founding has written. Only that one goes with the node.
+    /// The first operator, whose token is from `--operator-token-file` or was generated at founding. Only a generated
+    /// token is revoked when this node is removed.
     private static func foundingOperator(of node: NodeID, _ configuration: NodeConfiguration, in folder: DataFolder)
         throws -> Registry.Operator
     {

@@ -18,7 +18,8 @@ struct LogRepair {
 
     /// The pause between two rounds of requests, and the rounds between two lines in the log.
     private static let retry: (pause: Duration, roundsPerReminder: Int) = (.seconds(1), 30)
-    /// Peers reject the datagrams of a start that they have seen, and an old copy of a folder has forgotten some starts.
+    /// How much a repair adds to the start counter. Peers reject datagrams with a start number that they have seen
+    /// before, and an old copy of a folder has too low a counter.
     private static let skippedStarts: UInt64 = 1000
     private static let writer = DispatchQueue(label: "peers")
 
@@ -44,8 +45,8 @@ struct LogRepair {
 
     private var peers: [KnownPeer] { (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? [] }
 
-    /// Starts this program again in the same process, if the error is a damaged `node.db` and there are other members.
-    /// Otherwise it returns.
+    /// If the error is a damaged `node.db` and there are other members, restarts this program in the same process
+    /// (`execv`). Otherwise it returns.
     func restart(after error: any Error) {
         guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), !peers.isEmpty else {
             return
@@ -60,7 +61,8 @@ struct LogRepair {
         execv(Bundle.main.executablePath ?? CommandLine.arguments[0], arguments)
     }
 
-    /// Replaces the folder's log and shards with those of a new member. It waits until the other nodes can spare them.
+    /// Replaces the folder's log and shards with those of a new member. It first waits until every group has a majority
+    /// without this node.
     func rejoin(as identity: IdentityFile, after damage: String) async throws {
         logger.error("the log is damaged: asking the other nodes for new replicas", metadata: ["damage": "\(damage)"])
         let remedy: String = "start this node with an empty folder and a join token"
@@ -100,7 +102,7 @@ struct LogRepair {
         for name in PrivateFile.names(in: folder.path) where name.hasPrefix("node.db") {
             PrivateFile.remove("\(folder.path)/\(name)")
         }
-        // The start deletes the shard files, because the new log names none of them.
+        // The next start deletes the old shard files, because the new log refers to none of them.
         let temporary: String = folder.log + ".part"
         func writeLog() throws {
             let log = try NodeLog(path: temporary)

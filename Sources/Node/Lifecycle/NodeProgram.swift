@@ -42,7 +42,7 @@ package enum NodeProgram {
                 configuration, logger: logger, handlesSignals: true,
                 crashAt: ProcessInfo.processInfo.environment["DMCHECK_CRASH_AT"], process: limits)
         } catch {
-            // A new log that is damaged at once is not replaced again.
+            // If the log that a repair has just created is damaged too, do not repair it again.
             if !isRepairing { repair.restart(after: error) }
             throw error
         }

@@ -172,7 +172,7 @@ struct NodeFigures: Sendable {
         {
             var figures = NodeFigures(
                 node: node, authorityEnd: end(of: "ca.pem", in: folder), disk: Disk(under: folder.path))
-            // A certificate is of no use after its authority has ended.
+            // The node's certificate is valid only until its authority expires.
             let own: Date? = end(of: "node.pem", in: folder).map { min($0, figures.authorityEnd ?? $0) }
             figures.certificateEnds = ["clients": own, "peers": own, "browsers": publicCertificate?.expiry]
                 .compactMapValues(\.self)

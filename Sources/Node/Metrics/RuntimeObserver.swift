@@ -155,7 +155,7 @@ package final class RuntimeObserver: Sendable {
                 metadata: ["group": "\(group)", "damage": "\(detail)"])
         case .cannotContinue(let group):
             Task {
-                // The calls that have failed are answered first.
+                // Wait a moment, so that the failed calls are answered before the node stops.
                 try? await Task.sleep(for: .milliseconds(300))
                 if let error = damage(of: group) { fail(error) }
             }

@@ -230,7 +230,7 @@ private final class StatusResponder: PeerEvents {
     func admits(_ node: NodeID, key: [UInt8]) -> Bool { false }
     func hasRemoved(_ node: NodeID) -> Bool { false }
 
-    // It admits nobody, so it has no links.
+    // This node admits no peer, so there are no link events to handle.
     func connected(to node: NodeID) {}
     func disconnected(from node: NodeID) {}
     func received(_ frame: [UInt8], from node: NodeID) {}

@@ -231,7 +231,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
                 return refuse("message")
             }
             let name = node.description
-            // A node that is known only from contacts could pass any address off as its client's.
+            // Refuse calls from a node that is not in the registry, because it could claim any address as its client's.
             guard registry?.member(node) != nil else {
                 send(.answer, id.bytes + ForwardedAnswer.notExecuted.encoded(), to: node)
                 return
@@ -288,7 +288,8 @@ final class ClusterNetwork: PeerEvents, Sendable {
     /// have been removed while this node was offline.
     private static let removalGracePeriod = Duration.seconds(2)
 
-    /// Stops the node, unless as many members accept its links as say that it was removed. The notice comes again with each dial.
+    /// Handles a notice that this node was removed. Stops the node, unless at least as many members accept its links as
+    /// say that it was removed. The notice is repeated at each connection attempt.
     func wasRemoved(by node: NodeID) {
         let isFirst: Bool = state.withLock { state in
             state.removedBy.insert(node)

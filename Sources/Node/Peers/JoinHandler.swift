@@ -50,7 +50,7 @@ package struct JoinHandler: Sendable {
             registry: Base64URL.encode(image))
     }
 
-    /// Names the cause of a temporary refusal if it is a missing majority, because waiting may never end that.
+    /// If a temporary refusal is caused by a missing majority, adds that cause, because waiting may not help then.
     private func explained(_ refusal: JoinRefusal) async -> JoinRefusal {
         guard refusal.isTemporary, let view = try? await performer?.run(ClusterCall(), for: .node), view.isMinority
         else { return refusal }

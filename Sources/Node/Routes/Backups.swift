@@ -68,11 +68,11 @@ extension Endpoints {
             return (snapshot, backups)
         } catch StoreError.corrupt(let file, let detail) {
             let error = StoreError.corrupt(file: file, detail: detail)
-            // With other replicas, the next attempt finds another leader.
+            // If the shard has other replicas, a retry will reach another leader.
             let isAlone: Bool = environment.registry()?.replicas(of: .shard(shard)).count == 1
             throw isAlone ? HTTPProblem(damage: error) : HTTPProblem.unavailable("\(error)")
         } catch StoreError.diskFull {
-            // A caller repeats a 503, and each attempt would fill the disk again.
+            // Answer 409 and not 503: callers retry a 503, and each attempt would fill the disk again.
             throw Refusal.conflict(
                 "the leader of shard \(shard) has no room for a copy of it: free that much space on its disk, or move "
                     + "the shard's leadership with dmcheck shard move")

@@ -64,7 +64,7 @@ extension Endpoints {
             tally.describe(layout)
             return tally
         } catch {
-            // The count in the answer includes the batch that was under way.
+            // Wait for the batch that is being stored, so that the count in the error answer includes it.
             try? await settle()
             var problem: HTTPProblem
             switch error {
@@ -100,7 +100,7 @@ extension Endpoints {
             let positions = users.indices.filter { platforms.contains(users[$0].screenName.platform) }
             let stored = try await send(positions.map { users[$0] }, part.service)
             sum.marked += stored.marked
-            // A second question finds the users that the first one added.
+            // The call for a second question finds the users that the first one added, so do not count them again.
             guard counted.isDisjoint(with: platforms) else { continue }
             counted.formUnion(platforms)
             sum.added += stored.added

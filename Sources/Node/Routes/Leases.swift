@@ -90,7 +90,7 @@ extension Endpoints {
             await performer.result(of: order, for: call.caller)
         }
         if wasEvicted, case .failure(.timeout(.notApplied)) = result {
-            // The poll was evicted. Ask once more without waiting.
+            // The long poll was ended early to make room for others. Ask once more without waiting.
             var now = order
             now.waitSeconds = 0
             return try await call.run(now)

@@ -49,7 +49,8 @@ extension Endpoints {
         }
         let job: JobStatus? = if let id, !parts.isEmpty { try await status(of: id, for: call) } else { nil }
         return .with {
-            // While the job runs, the number of unmarked users at its start is the better figure.
+            // While the job runs, its count is incomplete, so the answer keeps the number of users that were unmarked
+            // at its start.
             if let job, job.state == "done" { $0.marked = job.queued } else { ($0.marked, $0.job) = (sum.marked, job) }
             $0.already = sum.already
             $0.unknown = sum.unknown.inOrder(of: users ?? []).map(\.folded)
@@ -128,7 +129,8 @@ extension Endpoints {
         }
     }
 
-    /// Divides users among the services that a call means. `nil` stands for all users, here and in the parts.
+    /// Splits users by the service that a call applies to. `nil` stands for all users, in the argument and in the
+    /// result.
     func parts(of users: [ScreenName]?, service: ServiceName?, ask: String?) throws(MalformedCall)
         -> [(service: ServiceName, users: [ScreenName]?)]
     {
@@ -152,7 +154,8 @@ extension Endpoints {
         return parts
     }
 
-    /// Refuses a question that would silently go unasked on a platform. For all users, a revoked service is passed over.
+    /// Refuses a question for which a platform has no usable service, because it would silently not be asked. If the
+    /// call is for all users, a revoked service is skipped instead.
     private func require(
         _ targets: TargetServices, for question: Question, of users: [ScreenName]?, in registry: Registry
     )

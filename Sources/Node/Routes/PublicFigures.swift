@@ -34,7 +34,7 @@ struct PublicFigures: Sendable {
     private var remainingForBrowsers = 0
     /// Larger than `remaining` where several clients check each user.
     private var resultsNeeded = 0.0
-    /// The tasks for lists. One takes as long as a hundred verdicts.
+    /// The counts of tasks for lists. One such task takes as long as a hundred verdicts.
     private var lists: (finished: Int, remaining: Int) = (0, 0)
     /// Whether a pause, a cool-down or a throttle keeps some tasks from being leased. No time left is shown then.
     private var isHeldBack: Bool = false
@@ -103,7 +103,7 @@ struct PublicFigures: Sendable {
         return (0...Self.curveSegments).map { Timestamp(milliseconds: start + length * $0 / Self.curveSegments) }
     }
 
-    /// Rounds up, so that some work never looks like none.
+    /// The count as the public page shows it. It is rounded up, so that remaining work is never shown as zero.
     private func shown(_ count: Int) -> Int {
         guard isBlurred else { return count }
         let step = count < 100 ? 10 : 100

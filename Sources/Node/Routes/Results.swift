@@ -231,7 +231,7 @@ private struct ListFields {
         Checks.ListPart(related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
     }
 
-    /// An entry goes by its id if it has no valid name. With neither it is left out.
+    /// The user for a list entry. An entry without a valid name is identified by its id; with neither, it is left out.
     private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> Checks
         .UserReference?
     {
@@ -243,14 +243,14 @@ private struct ListFields {
         return Checks.UserReference(screenName: ScreenName(id: account), accountID: account)
     }
 
-    /// The field that announces names although the outcome says that there is no list.
+    /// The field that contains names although the row's outcome says that there is no list.
     var contradiction: String? {
         guard let verdict = Values.Verdict(name: outcome), verdict != .listed else { return nil }
         return !related.isEmpty ? "related" : isComplete ? nil : "complete"
     }
 
-    /// A bad entry costs no other one. But a list that begins with bad entries alone comes from a faulty checker, and
-    /// must not pass for an empty one.
+    /// One invalid entry does not make the others invalid. But a list that begins with only invalid entries comes from
+    /// a faulty checker, and must not be accepted as an empty list.
     func firstRefusedEntry(on platform: Platform, takingIDs: Bool) -> Int? {
         guard takingIDs else { return related.firstIndex { $0.name?.platform != platform || $0.name?.isID == true } }
         return number == 0 && !related.isEmpty && related.allSatisfy { Self.user($0, on: platform) == nil } ? 0 : nil

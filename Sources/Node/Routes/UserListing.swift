@@ -41,7 +41,7 @@ struct UserListing {
         return listing
     }
 
-    /// For a user that an import or a deletion has moved off the page between two reads; `nil` if it is deleted.
+    /// Reads one user that an import or a deletion has moved off the page between two reads; `nil` if it is deleted.
     private func lookUp(_ name: ScreenName, in service: ServiceName) async throws -> UserListItem? {
         let record: UserRecord
         do {

@@ -42,7 +42,7 @@ struct WaitingReasons {
         return sentences
     }
 
-    /// Who is kept from the work, until when, and how to end that earlier.
+    /// Says which client cannot get the work, until when, and how the operator can end that earlier.
     static func sentence(for restriction: Restriction) -> String {
         let client: ClientID = restriction.client
         guard let service = restriction.service else {
@@ -54,7 +54,7 @@ struct WaitingReasons {
             + "\(restriction.until.text). To go on now, start another volunteer, or run \"dmcheck client vouch \(client)\" if you trust this one."
     }
 
-    /// Why the service grants nothing, and what to do.
+    /// Why the service grants no leases, and what to do.
     static func fault(of service: Service) -> String? {
         switch service.state {
         case .active: nil
@@ -108,7 +108,7 @@ extension ShardStatistics {
         let idle: [ServiceName] = services.filter { names.contains($0.service) && $0.counts.isIdle }.map(\.service)
         guard !idle.isEmpty else { return [] }
         let coolDown: Restriction? = idle.compactMap(largestCoolDown).min { $0.until < $1.until }
-        // While other volunteers work, a throttle is not what holds the work back.
+        // While other volunteers are working, one client's throttle is not the reason that tasks wait.
         let throttle: Restriction? = restrictions.filter { $0.service == nil && leasesLive == 0 }.min {
             $0.until < $1.until
         }

@@ -7,7 +7,8 @@ import NIOHTTP1
 import Pages
 import ShardStore
 
-/// Answers a request: admits it from its head, finds its owner, and then forwards its bytes or decodes them here.
+/// Answers a request: admits it from its head, finds the shard that it concerns, and then forwards its bytes or decodes
+/// them here.
 ///
 /// Errors have a fixed order: invalid target, missing or wrong token, rate limit, unknown path or method, malformed
 /// input, and the coordinator's refusals.
@@ -97,7 +98,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
 
     // MARK: The owner
 
-    /// Serves a call here, or forwards it to its owner's leader.
+    /// Serves a call here, or forwards it to the leader of the shard that it concerns.
     private func deliver(_ call: Call, _ body: ReadBody, of route: Route, to owner: Owner?, _ exchange: Exchange)
         async throws -> Answer
     {
@@ -139,7 +140,7 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
         }
     }
 
-    /// Looks the owner's leader up. Waits for one election if there is no leader.
+    /// Looks up the leader of the shard that a call concerns. Waits for one election if there is no leader.
     private func decide(_ owner: Owner?, _ exchange: Exchange) async throws -> LeaderTable.Decision {
         let decision = environment.leaders().decide(owner, isForwarded: exchange.isForwarded)
         guard case .wait(let shard) = decision else { return decision }

@@ -10,7 +10,8 @@ struct Checkpointer: Sendable {
     private static let interval = Duration.milliseconds(500)
     /// Each shard has one turn in this many rounds.
     private static let rounds = 20
-    /// The least pages that are verified in a turn (64 KiB), and at a start or with a digest (4 MiB, a few milliseconds).
+    /// The minimum number of pages that are verified in a regular turn (64 KiB), and at a start or with a digest (4
+    /// MiB, a few milliseconds).
     static let scrubbedPages: (regular: Int, thorough: Int) = (16, 1024)
 
     let appliers: [ShardApplier]

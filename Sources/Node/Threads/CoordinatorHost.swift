@@ -190,7 +190,8 @@ package actor CoordinatorHost: CallPerforming {
         log.put(writes)
     }
 
-    /// A follower's commands may wait. Raft's own entries may not, because elections depend on them.
+    /// Whether applying these entries may be delayed for batching. A follower's commands may. Raft's own entries may
+    /// not, because elections depend on them.
     private func mayWait(_ entries: [CommittedEntry], of shard: ShardID) -> Bool {
         leaders.withLock { $0.hasRemoteLeader(shard) } && entries.allSatisfy { $0.command != nil }
     }

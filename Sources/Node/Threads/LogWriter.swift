@@ -109,7 +109,8 @@ actor LogWriter {
         }
     }
 
-    /// The node has its logs in memory, so it can keep running until the other nodes can spare it.
+    /// Verifies some pages of the log. Damage does not stop the node at once: it has its logs in memory, and keeps
+    /// running until every group has a majority without it.
     private func scrub(_ log: NodeLog) {
         do { try log.scrub(pages: Checkpointer.scrubbedPages.regular) } catch {
             guard let detail = observer.noteDamage(error, of: .registry) else { return }

@@ -229,9 +229,10 @@ actor ShardApplier {
     }
 
     /// Writes all applied entries durably to a new file while the shard keeps running. Concurrent calls run in turn, so
-    /// each snapshot includes everything applied before its call. A digest gives way, because a move may be urgent.
+    /// each snapshot includes everything applied before its call. A running digest is cancelled, because the move of a
+    /// shard may be urgent.
     ///
-    /// - Parameter afterErasing: whether to wait until nothing is left of what was deleted.
+    /// - Parameter afterErasing: whether to wait until all deleted data is erased.
     /// - Returns: the snapshot's last index; `nil` if the replica is absent or was replaced during the copy.
     func snapshot(into path: String, afterErasing: Bool = false) async throws -> UInt64? {
         let copiedGeneration: UInt64 = generation

@@ -14,10 +14,10 @@ struct ProgressSections {
     /// The answer in one sentence. Accounts without a verdict are not counted as if they had refused.
     var sentence: HTML {
         guard dataset.questions.contains(Question.dm.rawValue) else { return "" }
-        // Without an account on Bluesky, senders decide nothing.
+        // Senders matter only for accounts on Bluesky, so skip this if the dataset has none.
         if let counts = dataset.byCanWrite, accountsOnX < dataset.accounts { return sentence(for: counts) }
         let (open, known): (Int, Int) = (dataset.byVerdict["dm"] ?? 0, dataset.byVerdict.values.reduce(0, +))
-        // The table shows such an answer with a remark.
+        // The table shows an unconfirmed answer, with a remark.
         let isUnconfirmed: Bool = waits.waits.contains { $0.reason == DatasetWaits.Reason.unconfirmed.rawValue }
         let answer: String = isUnconfirmed ? "confirmed answer" : "answer"
         guard known > 0 else { return "<p id=\"sentence\">No account has its \(answer) yet.</p>" }
@@ -44,7 +44,8 @@ struct ProgressSections {
             && !waits.waits.contains { $0.reason == DatasetWaits.Reason.noVouchedVolunteer.rawValue }
     }
 
-    /// One bar for each question. The share is of answers, as on the page for volunteers.
+    /// One progress bar for each question. It shows the share of accounts with an answer, as the page for volunteers
+    /// does.
     var bars: HTML {
         let bars: [HTML] = dataset.parts.map { question, part in
             let notes: [String?] = [
@@ -85,7 +86,7 @@ struct ProgressSections {
         }
     }
 
-    /// What this check has not looked up.
+    /// Remarks on the rows that this check has not looked up: reused answers, invalid rows and blocked accounts.
     var remarks: String {
         let notes: [String?] = [
             dataset.oldestReusedAt.map {
@@ -148,7 +149,7 @@ struct ProgressSections {
                 id, "\(who). A volunteer is throttled, and gets no work until \(end). To end that now, reinstate it.",
                 .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
         case .noVolunteer where platform == .x:
-            // Lists cost more than their owners, but no more is ever spent than the limit allows.
+            // Reading lists costs more than looking up their owners, but `--limit` still bounds the total cost.
             return """
                 <div id="\(id)" class="advice"><p>\(who). X charges \(PlainWords.price(of: 1, on: .x)) for each account that is \
                 read, also in a list. These commands read at most \(wait.accounts), for at most \
@@ -176,7 +177,7 @@ struct ProgressSections {
                 id, "Only this tab, or a volunteer that you vouch for, may read \(privateWork). None is at work now.",
                 inThisTab)
         case .sender:
-            // The rest of the node's text is advice for the command line.
+            // Keep only the cause. The rest of the node's text is advice for the command line.
             let fault: Substring = (wait.text ?? "").split(separator: " Name other senders").first ?? ""
             return Self.advice(
                 id, String(fault), #"<button type="button" data-changes-senders>Change who will write</button>"#)
@@ -198,7 +199,7 @@ struct ProgressSections {
         let missing: Int = max(0, coverage.expected - coverage.read - coverage.hidden)
         let cost: String =
             accountsOnX > 0 ? " On X that can cost \(PlainWords.price(of: missing, on: .x))." : " That is free."
-        // Lists that still wait may be long too, so the price would be no upper bound.
+        // Lists that are still waiting may be too long as well, so no upper bound for the price can be given yet.
         let isCostOpen: Bool = accountsOnX > 0 && dataset.waiting > 0
         let button: HTML = .button(
             "Read the skipped lists", call: "PATCH \(path)", body: #"{"maxConnections":\#(CommonLimits.longestList)}"#,
@@ -219,7 +220,8 @@ struct ProgressSections {
             about: dataset.title)
     }
 
-    /// Setting the questions again queues only what has no answer.
+    /// The button that retries failed accounts. It sets the dataset's questions again, which queues only accounts
+    /// without an answer.
     private var retry: HTML {
         .button(
             "Try them again", call: "PATCH \(path)", body: #"{"ask":"\#(dataset.questions.joined(separator: ","))"}"#,
@@ -247,7 +249,8 @@ struct ProgressSections {
 }
 
 extension Dataset {
-    /// A cluster that is being upgraded does not count by question. Its accounts then stand for each.
+    /// The progress of each question. During an upgrade the cluster has no counts by question, so the dataset's totals
+    /// are used for each.
     fileprivate var parts: [(question: String, part: QuestionProgress)] {
         questions.map { name in
             let whole: QuestionProgress = .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) }

@@ -65,7 +65,8 @@ package enum XPlatform: PlatformDefinition {
         return isGroup || isMissing || ownPages.contains(owner.lowercased()) ? nil : owner
     }
 
-    /// Pages that show other people. Directly below a profile, they are its own tabs.
+    /// Pages that show other people than a profile's owner. Directly below a profile, the same names are tabs of that
+    /// profile.
     private static let groupPages: Set<Substring> = ["lists", "likes", "retweets", "reposts", "quotes"]
 
     /// Pages that show some of an account's followers. The API does not offer them.

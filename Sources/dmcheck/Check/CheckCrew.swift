@@ -29,7 +29,7 @@ struct CheckCrew: Sendable {
     private static let pollInterval: Duration = .milliseconds(100)
 
     private let command: CheckCommand
-    /// Names the column of accounts, so that a wrong choice shows before it costs time or money.
+    /// Words that name the column of accounts, so that the user notices a wrong column before it costs time or money.
     private let place: String
     private let socket: String
     private let datasets: [CheckDatasets]
@@ -78,7 +78,8 @@ struct CheckCrew: Sendable {
     }
 
     private func confirmCost(on platform: Platform) throws {
-        // For a list, a platform charges for the account, for each name, and for one more that shows a list to be too long.
+        // For a list, a platform charges for its owner, for each name, and for one extra name that shows that the list
+        // is too long.
         let reads: Int = questions.reduce(0) {
             $0 + waiting(on: platform, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
         }
@@ -107,8 +108,8 @@ struct CheckCrew: Sendable {
         return ending
     }
 
-    /// Lifts the limits that protect a cluster from strangers, and takes back the leases of earlier runs. It comes before
-    /// the rows, whose buckets are formed as they arrive.
+    /// Lifts the limits that protect a cluster from strangers, and cancels the leases of earlier runs. Call it before
+    /// the rows are uploaded, because their buckets are formed as they arrive.
     static func prepare(for command: CheckCommand, socket: String) async throws {
         try await ClusterClient.with(ClusterClient(nodes: [NodeAddress(socket: socket)])) { client in
             _ = try await client.send(
@@ -154,7 +155,8 @@ struct CheckCrew: Sendable {
         return settings
     }
 
-    /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
+    /// Starts a crawl by marking the file's accounts by name. Lists that are read only for a dataset discover no new
+    /// users.
     private func startCrawl(from seeds: [ScreenName], _ client: ClusterClient) async throws {
         for platform in platforms {
             let names: [String] = seeds.filter { $0.platform == platform }.map(\.folded)
@@ -201,7 +203,8 @@ struct CheckCrew: Sendable {
                     unfinishedLists: question == .dm ? 0 : counts.unfinished,
                     underWay: counts.leased + (counts.discovery?.underWay ?? 0)))
         }
-        // A verdict and the task for its ties are stored together, so none is missed in this order.
+        // Read the ties after the task counts. A verdict and the task for its ties are stored together, so this order
+        // misses no task.
         if platform == .bluesky { load.ties = try await datasets.ties() }
         return load
     }
@@ -258,7 +261,7 @@ struct Workload: Sendable {
         let finished: Int
         let unfinished: Int
         let senders: Int
-        /// Whether any can be read now, or are being read.
+        /// Whether any ties can be read now, or are being read.
         let isOpen: Bool
 
         func requests(for accounts: Int) -> Double { Double(accounts * senders) / Double(CommonLimits.tiesPerRequest) }

@@ -78,7 +78,8 @@ struct CheckOutput: Sendable {
         -> [AnswerHeadings]
     {
         layouts.enumerated().map { number, layout in
-            // Earlier answers without any id fit every column, so only the first one replaces them.
+            // Earlier answers that have no id match every column of accounts, so only the first such column replaces
+            // them.
             let replaces: Bool = !layouts[..<number].contains { $0.answerPositions == layout.answerPositions }
             // Formulas refer to the columns of an Excel table by their headings, so those are never renamed.
             let keepsHeadings: Bool =
@@ -101,7 +102,8 @@ struct CheckOutput: Sendable {
         }
     }
 
-    /// The columns of questions that are not asked are dropped. A run without a token would put nothing in their place.
+    /// Refuses to drop columns with paid answers. Columns of questions that are not asked are dropped, and a run
+    /// without a token could not fill them again.
     private func requirePaidColumnsStay() throws {
         let paid: [AnswerColumn] = inputs.filter(\.hasPaidAnswers).flatMap(\.layout.shape.answerColumns)
         let lost: Set<AnswerColumn> = Set(paid).subtracting(table.addedHeadings.map(\.column))
@@ -163,7 +165,7 @@ struct CheckOutput: Sendable {
             for (row, answers) in rows { try await copy.add(answers.flatMap(\.cells), to: row, write) }
         }
         try await new?.forEach { row in
-            // A code page lacks most letters of names and bios.
+            // A legacy code page cannot encode most letters of display names and bios.
             let own: [Cell] = row.ownCells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
             try await copy.append(own, with: table.addedCells(of: row), write)
         }

@@ -11,7 +11,7 @@ import enum ShardStore.StoreError
 /// One run of `dmcheck check`: a private node with one shard, the file as its dataset, and a volunteer for each
 /// platform.
 struct CheckRun: Sendable {
-    /// One column of accounts, and which of its earlier answers stay.
+    /// One column of accounts, and the earlier answers that are kept for it.
     private struct Column: Sendable {
         let input: CheckInput
         let answers: KeptAnswers

@@ -42,7 +42,7 @@ struct CheckSummary: Encodable, Sendable {
     private var notRenewed: Int = 0
     /// The kept accounts, as hashes of their names to save memory.
     private var keptAccounts: Set<Int> = []
-    /// The answered rows that have a name and an id, and those of them that were not found or were renamed.
+    /// The answered rows that have a name and an id, and how many of them were not found or were renamed.
     private var byID: Int = 0, doubtfulByID: Int = 0
     /// The edges of the graph.
     var follows: Int?
@@ -95,7 +95,9 @@ struct CheckSummary: Encodable, Sendable {
     /// Whether every row has its answers.
     var isAnswered: Bool { total { $0.notChecked + $0.failed + $0.unreadLists } == 0 }
 
-    /// - Parameter isNew: the dataset does not count its account.
+    /// Counts a row that keeps its earlier answer.
+    ///
+    /// - Parameter isNew: whether the dataset does not already count its account.
     mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
         guard group == nil else {
             // The answer is from this check's own pages, and every member has one row.

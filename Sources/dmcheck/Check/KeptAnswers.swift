@@ -23,7 +23,7 @@ struct KeptAnswers: Sendable {
     /// Of the rows that cost money: how many have no answer, and the ages of the answers that are too old.
     private var unanswered: Int = 0
     private var answered: [Age] = []
-    /// The youngest answer that the limit lets the run ask for again.
+    /// The age of the newest answer that `--limit` still allows this run to check again.
     private var lastAsked: Age?
 
     private struct Age: Comparable {
@@ -135,7 +135,7 @@ struct KeptAnswers: Sendable {
         return AnswerRow(ownCells: checked.ownCells, answer: answer, profile: profile)
     }
 
-    /// What the row says about its account; `nil` unless that answers every question.
+    /// The row's earlier answer; `nil` unless it answers every question.
     func answer(of row: TableRow) -> AccountAnswer? {
         guard let answer = Self.statement(of: row) else { return nil }
         let isWhole: Bool = questions.allSatisfy { question in
@@ -148,7 +148,7 @@ struct KeptAnswers: Sendable {
         return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo]) ? answer : nil
     }
 
-    /// What the row says about its account, if it has a date.
+    /// The row's earlier answer, complete or not; `nil` if it has no date.
     static func statement(of row: TableRow) -> AccountAnswer? {
         guard let user = row.user, let earlier = row.earlier, earlier.onlyForID.isEmpty,
             let checkedAt = Timestamp(earlier.checkedAt)

@@ -50,7 +50,7 @@ final class KeptWork: Sendable {
 
     func remove() { try? FileManager.default.removeItem(atPath: path) }
 
-    /// Files this work under new contents, after the answer table has replaced the input.
+    /// Renames the saved work after the new contents of the input, once the answer table has replaced the input.
     func pass(to contents: [UInt8]) {
         let new: String = Self.path(in: parent, contents, terms)
         guard new != path else { return }

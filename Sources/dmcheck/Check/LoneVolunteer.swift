@@ -11,7 +11,7 @@ final class LoneVolunteer: Sendable {
     private struct State {
         var isRunning: Bool = true
         var isAskedToStop: Bool = false
-        /// Since when the node has had no lease for it.
+        /// The time since which the node has had no lease for this volunteer.
         var idleSince: ContinuousClock.Instant?
         var remarks: [String] = []
         var outlook = Outlook()
@@ -22,7 +22,7 @@ final class LoneVolunteer: Sendable {
     static let answerSeconds: Double = 15
     /// An idle volunteer polls every second, so after this long without a lease no work is left for it.
     private static let idleTime: Duration = .milliseconds(2500)
-    /// How long reading ties may fail before it is given up. The limit for a rate limit is longer than the platform's
+    /// How long reading ties may fail before it is given up. For a rate limit, the time is longer than the platform's
     /// window.
     private static let tiesPatience: (failure: Duration, rateLimit: Duration) = (.seconds(45), .seconds(600))
     /// Different remarks that are kept for the summary.
@@ -67,7 +67,7 @@ final class LoneVolunteer: Sendable {
     var outlook: Outlook { state.withLock { $0.outlook } }
     /// Whether it has given up reading ties.
     var haveTiesFailed: Bool { state.withLock { $0.haveTiesFailed } }
-    /// Why it has left accounts without an answer.
+    /// Why this volunteer has left accounts without an answer.
     var remarks: [String] { state.withLock { $0.remarks } }
 
     func run() async -> VolunteerOutcome {

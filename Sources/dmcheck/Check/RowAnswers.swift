@@ -63,8 +63,8 @@ struct RowAnswers {
         return answered
     }
 
-    /// Only a reading of the group changes these flags. But an account that is gone or has opted out has not left, and
-    /// one that an update could not look up may be such an account.
+    /// Keeps the row's membership flags, which only a reading of the group changes. The exception is `left`: it is
+    /// removed from an account that is gone or has opted out, and from one that an update could not look up.
     private func keepMembership(of row: TableRow, in answered: inout AnswerRow, isLookedUp: Bool) {
         guard var answer = answered.answer else { return }
         answer.flags.formUnion(row.earlierFlags.intersection(AnswerFlag.membership))

@@ -93,7 +93,7 @@ extension Backup {
 struct ShardSource {
     /// For how long a shard is tried again after its first failure. That outlasts an election or a node's restart.
     private static let patience = Duration.seconds(45)
-    /// The attempts that are made in any case, because one copy of a large shard can take longer than that.
+    /// The minimum number of attempts, because one copy of a large shard can take longer than ``patience``.
     private static let leastAttempts = 4
     private static let pause = Duration.milliseconds(500)
 

@@ -358,7 +358,7 @@ struct DatasetCommand: AsyncParsableCommand {
     }
 }
 
-/// How fresh and how whole a dataset's answers must be.
+/// The options for how fresh and how complete a dataset's answers must be.
 struct TermOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(

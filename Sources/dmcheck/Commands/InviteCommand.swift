@@ -32,7 +32,8 @@ struct InviteCommand: AsyncParsableCommand {
                 made = answer.value
                 return answer
             }
-            // The invite is made, so a failure here must not look like its own.
+            // The invite already exists, so an error while reading the settings is ignored. It must not look as if
+            // creating the invite had failed.
             for note in notes(on: made, try? await cluster.answer(to: .settings).value) {
                 Terminal.printError("dmcheck: \(note)")
             }
@@ -43,7 +44,8 @@ struct InviteCommand: AsyncParsableCommand {
             )
         }
 
-        /// Who can reach the link, whether its page is on, and whether people need it.
+        /// Notes for the operator: who can reach the link, whether the page for volunteers is on, and whether an invite
+        /// is needed at all.
         private func notes(on invite: Invite, _ settings: Settings?) -> [String] {
             var notes: [String] = []
             if invite.localOnly == true {

@@ -160,7 +160,7 @@ struct UsersCommand: AsyncParsableCommand {
             do { owner = try await cluster.answer(to: .owner(of: name)) } catch let error as ClientError
                 where error.kind == .notFound
             {
-                // An older node cannot say it.
+                // No account is known under this name.
                 owner = nil
             }
             let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: block))
@@ -240,7 +240,7 @@ struct UsersShowCommand: AsyncParsableCommand {
         do {
             return try await client.send(Call.user(name, asOf: asOf?.text, partial: true).verbatim)
         } catch .refused(let problem) where problem.field == "partial" {
-            // The node is older.
+            // A node of an earlier release does not know the parameter, so ask without it.
             return try await client.send(Call.user(name, asOf: asOf?.text).verbatim)
         }
     }

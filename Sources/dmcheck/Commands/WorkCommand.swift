@@ -118,7 +118,8 @@ struct WorkCommand: AsyncParsableCommand {
         let environment = ProcessInfo.processInfo.environment
         try confirmCost()
         let access = try await volunteer.open(node)
-        // Scripts that name a node on loopback expect the demo. Everybody else has to ask for made-up verdicts.
+        // The demo checker is the default only for a node that is given by a loopback address, because scripts expect
+        // that. In all other cases, made-up verdicts must be requested explicitly.
         let isTrial = access.origin == .address && access.nodes.allSatisfy(\.isLoopback)
         let choice = checker ?? (isTrial ? .demo : .platform(.bluesky))
         if checker == nil, isTrial {

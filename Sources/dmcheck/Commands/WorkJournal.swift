@@ -12,7 +12,8 @@ final class WorkJournal: Sendable {
     private let latest = Mutex<VolunteerTotals?>(nil)
     /// The progress of all volunteers together.
     private let job: Mutex<PublicProgress?> = Mutex(nil)
-    /// Whether the volunteer waits for work or has ended. The time left is then not shown, since it assumes the earlier pace.
+    /// Whether the volunteer waits for work or has ended. The time left is then not shown, because the estimate assumes
+    /// that work goes on at the earlier pace.
     private let isIdle = Mutex(false)
     private let began: ContinuousClock.Instant = .now
     private let stop: @Sendable () -> Void
@@ -42,7 +43,7 @@ final class WorkJournal: Sendable {
             if let text = try? line.line { output(text) }
             return
         }
-        // Leases of a few seconds would fill the screen.
+        // Stop announcing each lease after the first few, because leases of a few seconds would fill the screen.
         if case .granted = notice, totals.leases > Self.announcedLeases { return }
         if case .reported = notice {
             Terminal.progress(progress(totals))

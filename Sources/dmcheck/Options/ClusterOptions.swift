@@ -15,7 +15,7 @@ struct ClusterOptions: ParsableArguments {
     var data: String? { local.data }
     var folder: String { local.folder }
 
-    /// A command to advise, with the options that make it reach the same cluster as this one.
+    /// A command line to suggest to the user, with the options that make it reach the same cluster as this command.
     func advice(_ command: String) -> String {
         let options: [(String, String?)] =
             node.url.map { ("--url", $0) } + [("--ca", node.ca), ("--token-file", tokenFile), ("--data", data)]

@@ -53,7 +53,7 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
     var limit: Int?
 
-    /// See ``ReadingChoices/areAnswersOwn``. It is no option.
+    /// See ``ReadingChoices/areAnswersOwn``. This is not a command-line option.
     var areAnswersOwn: Bool = false
 
     var column: String? {
@@ -68,7 +68,7 @@ struct DatasetSource: ParsableArguments {
         choices.areAnswersOwn = areAnswersOwn
         return choices
     }
-    /// Who can write depends on the verdict, so senders bring the question `dm`.
+    /// The questions to ask. With senders, `dm` is always asked, because `canWrite` depends on its verdict.
     var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
     var hasSenders: Bool { from != nil && from != InvalidReachOption.none }

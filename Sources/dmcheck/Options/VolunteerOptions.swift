@@ -48,7 +48,7 @@ struct VolunteerOptions: ParsableArguments {
 
         /// A client without retries: the volunteer decides when to repeat a call.
         func client(connections: Int) throws -> ClusterClient {
-            // No proxy reaches the node of this machine.
+            // A node on this machine cannot be reached through a proxy, so loopback bypasses the proxy.
             let proxies = ProxySettings(
                 environment: ProcessInfo.processInfo.environment, exceptLoopback: origin == .dataFolder)
             return try ClusterClient(
@@ -109,7 +109,8 @@ struct VolunteerOptions: ParsableArguments {
             let file = profile == nil ? "\(path).pem" : "\(path).\(fingerprint).pem"
             try await link.saveAuthority(to: file, proxies: NodeOptions.proxies)
             nodes += AuthorityUpdate(file: file).knownNodes.filter { !link.nodes.contains($0) }
-            // Anybody can write a link with this fingerprint and a host of their own that has a public certificate.
+            // Trust only the cluster's own authority. Anybody can write a link that combines this fingerprint with
+            // their own host, which has a public certificate.
             trust = .pinned(file: file)
         }
         return Access(

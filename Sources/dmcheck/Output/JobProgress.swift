@@ -31,7 +31,7 @@ extension ClusterClient {
         do {
             return try await send(call.asking("job", String(UInt64.random(in: 1 ... .max), radix: 16)))
         } catch .refused(let problem) where problem.field == "job" {
-            // The node is older.
+            // A node of an earlier release does not know job ids, so send the call without one.
             return try await send(call)
         }
     }

@@ -94,7 +94,7 @@ package enum Terminal {
     /// Truncates a line to the terminal's width, because a wrapped line cannot be overwritten.
     package static func fitted(_ line: String, columns: Int) -> String { String(line.prefix(max(0, columns - 1))) }
 
-    /// The width of the terminal now; it can change at any time.
+    /// The terminal's current width; it can change at any time.
     private static func columns(of stream: Int32) -> Int {
         var size = winsize()
         guard ioctl(stream, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return 80 }

@@ -133,7 +133,7 @@ struct GroupDownload: Sendable {
     /// States the cost. Without `--limit` it asks, and returns the number of members that the user has agreed to pay for.
     private func confirmCost(of progress: GroupProgress, in group: FoundGroup) throws -> Int? {
         guard platform.definition.terms.centsPerUser > 0 else { return nil }
-        // A group can have more members than it counts.
+        // A group can have more members than the platform's count says.
         let left: Int? = group.size.map { $0 > progress.members ? $0 - progress.members : group.pageSize }
         let needed: Int? = left.map { $0 + group.lookups + ownAccountReads }
         let reads: Int? = [source.limit, needed].compactMap(\.self).min()

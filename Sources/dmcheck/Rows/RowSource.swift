@@ -14,7 +14,7 @@ enum RowSource: Hashable, Sendable {
     case names([String])
     case group(AccountGroup)
 
-    /// A file of the first argument's name wins.
+    /// If a file has the first argument's name, the argument means that file.
     init(_ first: String, _ others: [String]) throws(ValidationError) {
         let isFile: Bool = first == "-" || FileManager.default.fileExists(atPath: first)
         if !isFile, Self.isAccount(first) {

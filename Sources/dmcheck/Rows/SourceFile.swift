@@ -5,7 +5,8 @@ import Node
 import Tables
 import Values
 
-/// The file that stands for a source of rows. Names and groups are written into one, which is then like any other.
+/// The file that holds a source's rows. Typed names and groups are first written into a file, which is then read like
+/// any other.
 struct SourceFile: Sendable {
     static let accountHeading: String = "account"
 
@@ -63,9 +64,9 @@ struct SourceFile: Sendable {
         self.source.column = Self.accountHeading
     }
 
-    /// Removes the file, unless the same command is to go on with it.
+    /// Removes the file, unless a repeated run of the same command needs it.
     ///
-    /// - Parameter isUsed: whether all that was to be done with its rows is done.
+    /// - Parameter isUsed: whether the command has finished its work on the rows.
     func close(isUsed: Bool) {
         if group == nil || isUsed && group?.isAtLimit == false { kept?.remove() }
     }

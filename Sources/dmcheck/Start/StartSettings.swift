@@ -177,7 +177,8 @@ extension StartSettings {
     /// Whether `text` is a valid zone. An empty zone is allowed.
     static func isZone(_ text: String) -> Bool { text.isEmpty || isLabel(text) }
 
-    /// Every node asks every other, so a large cluster is founded small and then grows.
+    /// The allowed values of `--expect`. At founding every node asks every other, so a large cluster is founded small
+    /// and then grows.
     static let expectable: ClosedRange<Int> = 1...15
 
     static func addresses(in lists: [String]) -> [String] {
