@@ -4,6 +4,11 @@ import Subprocess
 
 /// A checker that runs a shell command. Each run gets users of one lease as NDJSON on standard input, which is then
 /// closed. It writes results as NDJSON to standard output, at any time. Standard error is inherited.
+///
+/// This is the only code that starts a process with swift-subprocess and not with `ChildProcess`. A checker needs
+/// asynchronous pipes, its own environment, and the termination of its process group when the run is cancelled.
+/// `ChildProcess` has none of these, and swift-subprocess cannot replace it: a node or a browser must outlive the call
+/// that starts it.
 package struct ExecChecker: Checker {
     private let command: String
 
