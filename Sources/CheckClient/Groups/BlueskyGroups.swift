@@ -116,7 +116,7 @@ package struct BlueskyGroups: GroupSource {
             throw PlatformFailure.temporary("the host of short links answers \(response.status)")
         }
         guard response.status == 200 else {
-            throw GroupRefusal("the short link was not found; mind its capital letters")
+            throw GroupRefusal("the short link was not found; check its upper and lower case letters")
         }
         guard let group = response.decoded(as: Answer.self).flatMap({ AccountGroup(address: $0.url) }),
             group.platform == .bluesky, case .pack = group.kind

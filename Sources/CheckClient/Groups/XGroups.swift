@@ -32,7 +32,7 @@ package struct XGroups: GroupSource {
                 pageSize: XPlatform.terms.usersPerPage)
         case .result(let result): throw GroupRefusal("its owner \(name) \(Self.state(result.verdict)) on X")
         case .step, .remark, .skipped, .pause, nil:
-            throw PlatformFailure.temporary("X answers without the account \(name)", mayBeCharged: true)
+            throw PlatformFailure.temporary("X's answer does not contain the account \(name)", mayBeCharged: true)
         }
     }
 
@@ -81,14 +81,14 @@ package struct XGroups: GroupSource {
             "/2/\(path)?max_results=\(size)\(token)&user.fields=\(XChecker.verdictFields),\(XChecker.profileFields)")
         _ = try await checker.pause(after: response, listScope: scope)
         guard response.status != 400 else {
-            throw GroupRefusal("X refuses its next page; the place in it may have expired")
+            throw GroupRefusal("X refuses the group's next page; the page cursor may have expired")
         }
         let answer = try Lookup(response)
         let next: String?
         switch try answer.page(of: group.title, id: id) {
         case .step(.page(_, _, let cursor, _), _): next = cursor
         case .result(let result): throw GroupRefusal("it \(Self.state(result.verdict)) on X")
-        case .step, .remark, .skipped, .pause: throw PlatformFailure.temporary("X answers without the page")
+        case .step, .remark, .skipped, .pause: throw PlatformFailure.temporary("X's answer lacks the requested page")
         }
         let accounts: [(id: String, account: XAccount)] = (answer.data ?? []).compactMap { one in
             one.id.map { ($0, one) }

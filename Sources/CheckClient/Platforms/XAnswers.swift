@@ -51,7 +51,7 @@ struct Lookup: Decodable {
             let isAboutOwner = meta == nil || subjects.contains { $0 == id || $0 == name.lowercased() }
             if next == nil, isAboutOwner, let outcome = outcome(of: name) { return outcome }
             guard data != nil || meta != nil, meta?.count ?? 0 == 0, (errors ?? []).allSatisfy({ $0.verdict != nil })
-            else { throw .temporary("X answers without the page of the list of \(name)") }
+            else { throw .temporary("X's answer lacks the requested page of the list of \(name)") }
         }
         // Some very old accounts have names that are no longer valid.
         let users: [UserReference] = accounts.compactMap { UserReference(listed: $0.username, id: $0.id, on: .x) }

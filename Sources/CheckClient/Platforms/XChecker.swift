@@ -192,7 +192,7 @@ package actor XChecker: Checker {
             let work: String = isForList ? "lists" : "look-ups"
             let scope: String = listScope ?? "users.read"
             return denial(
-                "X does not allow \(work) with this token (\(detail)), they need the scope \(scope); \(remedy)")
+                "X does not allow \(work) with this token (\(detail)); \(work) need the scope \(scope); \(remedy)")
         default: return nil
         }
     }

@@ -227,7 +227,9 @@ extension Volunteer {
         position.emptyPages = users.isEmpty ? position.emptyPages + 1 : 0
         guard next == nil || (next != position.cursor && position.emptyPages < Limits.emptyPages) else {
             leases[place].giveUpList(of: user.screenName)
-            return say(.listGivenBack(screenName: user.screenName, "the platform sends pages without end"))
+            return say(
+                .listGivenBack(screenName: user.screenName, "the platform keeps sending pages, and the list never ends")
+            )
         }
         position.cursor = next
         position.reading = reading

@@ -107,7 +107,7 @@ package final class PrivateWorker: Sendable {
             return nil
         }
         do { try await report(results, on: lease) } catch {
-            failure = failure ?? .temporary("the cluster has not taken a report: \(error)")
+            failure = failure ?? .temporary("the cluster did not accept a report: \(error)")
             results = PrivateResults()
         }
         let hasProgressed: Bool = failure == nil || results.ties?.isEmpty == false

@@ -259,7 +259,8 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .tooManyInvites: .conflict("there are already \(Limits.invites) open invites")
         case .unknownInvite: .notFound("no such invite")
         case .spentTicket: .unauthenticated
-        case .tooManyTickets: .conflict("there were too many sign-ins lately: use the token, or revoke the operator")
+        case .tooManyTickets:
+            .conflict("there were too many sign-ins lately: sign in with the operator's token, or revoke the operator")
         case .noInvite: .inviteRequired
         case .noJoinToken:
             .forbidden("the join token is unknown, expired, used up, or from before a node was removed")
@@ -276,7 +277,9 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
             .conflict(
                 "a node's name is 1 to \(Registry.Member.longestName) letters, digits and . - _, and begins with a letter or digit"
             )
-        case .otherKey: .forbidden("a member has this node's id or key: start it with its own, or with an empty folder")
+        case .otherKey:
+            .forbidden(
+                "a member already has this node's id or key: start this node with its own data folder, or an empty one")
         case .tooManyMembers: .conflict("there are already \(Limits.members) members")
         case .tooManyJoinTokens: .conflict("there are already \(Limits.joinTokens) open join tokens")
         case .unknownMember: .notFound("no such node")

@@ -71,7 +71,7 @@ extension ServiceChange {
         guard let named = name.direction, named != direction else { return nil }
         return .invalidFields(
             field: "direction",
-            detail: "The name \(name) means \(named.rawValue), and older volunteers go by the name. "
+            detail: "The name \(name) means \(named.rawValue), and older volunteers read the list that the name says. "
                 + "Create a service with another name.")
     }
 

@@ -89,7 +89,9 @@ struct AccountFinder: Sendable {
             while !rest.isEmpty {
                 let uids: [Int64] = rest.prefix(CommonLimits.rowsPerEntry).map(\.uid)
                 let part: [Value] = try await past(query(uids), of: shard)[keyPath: values]
-                guard !part.isEmpty else { throw Refusal.internalError("a shard has answered about no user") }
+                guard !part.isEmpty else {
+                    throw Refusal.internalError("a shard's answer has none of the requested users")
+                }
                 for (user, value) in zip(rest, part) { found.updateValue(value, forKey: user) }
                 rest = rest.dropFirst(part.count)
             }

@@ -27,7 +27,9 @@ extension DatasetAccess {
         while !waiting.isEmpty {
             let accounts: [AccountID] = waiting.prefix(CommonLimits.rowsPerEntry).map(\.account)
             let notes: [RowNote] = try await ask(.notes(record.name, accounts)).notes
-            guard !notes.isEmpty else { throw Refusal.internalError("the catalog has answered with no note") }
+            guard !notes.isEmpty else {
+                throw Refusal.internalError("the catalog's answer has none of the requested notes")
+            }
             for (row, note) in zip(waiting, notes) { rows[row.place].row.note = note }
             waiting = waiting.dropFirst(notes.count)
         }

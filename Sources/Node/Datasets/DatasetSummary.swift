@@ -94,7 +94,7 @@ private struct Obstacles {
         let undecided: Int = progress.accounts(where: \.needsSecondClient)
         if undecided > 0 {
             sentences.append(
-                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm a result that does not count alone. "
+                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm the first volunteer's result. "
                     + remedies.joined(separator: " "))
         }
         return sentences

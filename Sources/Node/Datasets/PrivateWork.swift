@@ -77,7 +77,7 @@ extension DatasetAccess {
         -> ReachAnswer
     {
         guard let answer = try await step(.reach(command), at: shard, patiently: patiently).reach else {
-            throw Refusal.internalError("a shard has not answered a command about senders, groups or notes")
+            throw Refusal.internalError("a shard gave no result for a command about senders, groups or notes")
         }
         return answer
     }

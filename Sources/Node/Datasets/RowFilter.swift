@@ -59,7 +59,7 @@ package struct RowFilter: Sendable {
     /// Refuses a filter by a column that the dataset lacks, because an empty table would look like an answer.
     func requireColumns(in record: DatasetRecord) throws(Refusal) {
         if needsVerdicts, !record.questions.contains(.dm) {
-            throw .conflict("this filter goes by verdicts, and the dataset does not ask dm; leave the filter out")
+            throw .conflict("this filter needs verdicts, and the dataset does not ask dm; leave the filter out")
         }
         if only?.canWrite == true, !record.hasSenders {
             throw .conflict(

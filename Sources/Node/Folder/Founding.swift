@@ -65,7 +65,7 @@ enum Founding {
         let log = try NodeLog(path: folder.log)
         if try log.value(for: IdentityKey.node.rawValue) == nil {
             if known != nil {
-                throw StoreError.corrupt(file: folder.log, detail: "it has no identity, but node.json has one")
+                throw StoreError.corrupt(file: folder.log, detail: "it holds no node identity, although node.json does")
             }
             let hasJoined = try await JoiningFolder.join(configuration, folder, log, logger: logger)
             if !hasJoined { try found(configuration, folder, log) }
@@ -114,7 +114,7 @@ enum Founding {
     private static func read(
         _ configuration: NodeConfiguration, _ folder: DataFolder, _ log: NodeLog, known: IdentityFile?
     ) throws -> StoredNodeState {
-        let damaged = StoreError.corrupt(file: folder.log, detail: "it lacks a part of its identity")
+        let damaged = StoreError.corrupt(file: folder.log, detail: "a part of the node's identity is missing from it")
         func fact(_ fact: IdentityKey) throws -> String {
             guard let value = try log.value(for: fact.rawValue) else { throw damaged }
             return value
@@ -168,7 +168,7 @@ enum Founding {
         // A node.db of an earlier version does not count starts.
         guard let last = [kept, known.map { $0.starts ?? 0 }].compactMap(\.self).max() else {
             throw StartError(
-                "\(folder.path) has lost its node.json, and with it the number of this node's starts",
+                "\(folder.path) has lost its node.json, which counts this node's starts",
                 remedy: "restore it from a backup of this folder, or remove the node and join again with an empty one")
         }
         try log.setStarts(String(last + 1))

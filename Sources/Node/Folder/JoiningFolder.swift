@@ -62,7 +62,8 @@ package enum JoiningFolder {
     {
         let registry = welcome.registry
         guard let replica = registry.replica(of: .registry, on: node) else {
-            throw StartError("the cluster's answer lacks this node", remedy: "try again with a new token")
+            throw StartError(
+                "the cluster's answer does not list this node as a member", remedy: "try again with a new token")
         }
         try CertificateFolder(path: folder.certificates).store(
             CertificateFolder.Contents(

@@ -72,7 +72,7 @@ struct LogRepair {
         let members: [KnownPeer] = peers
         let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
         for round in 0... {
-            var refusal: String = "no member with this release answers"
+            var refusal: String = "no member that runs this release answers"
             for address in addresses + configuration.join.filter({ !addresses.contains($0) }) {
                 let link = JoinConnection(
                     address: address, authority: nil, certificate: certificate, isLocalOnly: false)
@@ -97,7 +97,7 @@ struct LogRepair {
     private func replaceData(of identity: IdentityFile, with image: [UInt8]) throws {
         let registry = try Registry(encoded: image)
         guard let node = NodeID(identity.node), let replica = registry.replica(of: .registry, on: node) else {
-            throw StartError("the cluster's answer lacks this node", remedy: "start the node again")
+            throw StartError("the cluster's answer does not list this node as a member", remedy: "start the node again")
         }
         for name in PrivateFile.names(in: folder.path) where name.hasPrefix("node.db") {
             PrivateFile.remove("\(folder.path)/\(name)")
@@ -125,7 +125,7 @@ struct LogRepair {
     ///
     /// - Parameter key: the public key that it has proved, as `SubjectPublicKeyInfo`.
     static func answer(to key: [UInt8]?, by performer: (any CallPerforming)?) async -> [UInt8] {
-        var answer = Answer(refusal: "they have no leader")
+        var answer = Answer(refusal: "the other members have no leader")
         if let performer, let key = try? key.map({ try PublicKey(der: $0) }) {
             switch await performer.result(of: RejoinCall(key: key.fingerprint), for: .nobody) {
             case .success(let image): answer = Answer(registry: Data(image))

@@ -82,7 +82,7 @@ struct ClusterBootstrap {
             case .join(let places): candidates = places.map { addresses[$0] }
             case .wait, .found:
                 if Set(roll.names).count < roll.names.count {
-                    round.reasons.append("two addresses lead to one name: give each node its own --name")
+                    round.reasons.append("two nodes in --join have the same name: give each node its own --name")
                 }
             }
             if !candidates.isEmpty {

@@ -224,7 +224,8 @@ final class ClusterNetwork: PeerEvents, Sendable {
         case .message:
             do { post(.peer(node, try PeerMessage(encoded: body))) } catch {
                 refuse("message")
-                logger.warning("a message cannot be read", metadata: ["node": "\(node)", "error": "\(error)"])
+                logger.warning(
+                    "a message from another node cannot be decoded", metadata: ["node": "\(node)", "error": "\(error)"])
             }
         case .call:
             guard let (id, rest) = CallNumber.take(from: body), let call = try? ForwardedCall(encoded: rest) else {
@@ -307,7 +308,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
                 return logger.error("a member says that this node was removed", metadata: ["reportedBy": "\(name)"])
             }
             let notice = StartError(
-                "this node was removed from the cluster, says \(name)",
+                "\(name) says that this node was removed from the cluster",
                 remedy: "to bring the machine back, start it with another, empty --data folder and a join token")
             fail(hasServed ? Retirement(description: notice.description) : notice)
         }

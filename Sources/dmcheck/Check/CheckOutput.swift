@@ -137,7 +137,8 @@ struct CheckOutput: Sendable {
         } catch let error as TableError where !error.isLocal {
             let usual: String = command.writesOverInput ? "give -o another file" : "leave --like-input out"
             let remedy: String = command.update == nil ? usual : "check it with -o and a new file, and update that"
-            throw ValidationError("\(command.source.name) cannot be given back as it is: \(error). Or \(remedy).")
+            throw ValidationError(
+                "\(command.source.name) cannot be copied with the answers added: \(error). Or \(remedy).")
         }
     }
 

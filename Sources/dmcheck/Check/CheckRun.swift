@@ -118,7 +118,7 @@ struct CheckRun: Sendable {
             try FileManager.default.removeItem(atPath: kept.nodeFolder)
             return try await startNode(in: kept, mayDiscard: false)
         } catch {
-            throw CommandFailure("cannot open the kept work (\(error)); --fresh starts again")
+            throw CommandFailure("cannot open the saved work (\(error)); give --fresh to start again")
         }
     }
 

@@ -89,8 +89,8 @@ struct CheckSummary: Encodable, Sendable {
     }
 
     private static let wrongIDs: String =
-        "by their ids, most rows are renamed or nonexistent; if those are not the platform's ids, the answers are about "
-        + "strangers, and --id-column none goes by the names"
+        "looked up by id, most accounts are renamed or nonexistent, so the file's ids may belong to other people; "
+        + "if they are not the platform's ids, give --id-column none to look up the names"
 
     /// Whether every row has its answers.
     var isAnswered: Bool { total { $0.notChecked + $0.failed + $0.unreadLists } == 0 }
@@ -157,13 +157,15 @@ struct CheckSummary: Encodable, Sendable {
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
         var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
         let notRenewed: Int = total(\.notRenewed)
-        if notRenewed > 0 { reasons.insert("the earlier answer and its date stay in \(notRenewed) of them", at: 0) }
+        if notRenewed > 0 {
+            reasons.insert("\(notRenewed) of these rows keep their earlier answer and its date", at: 0)
+        }
         if let fault = group?.fault { reasons.append(fault) }
         if let file = updated?.shellWord, byFlag[AnswerFlag.new.rawValue] != nil {
-            reasons.append("another update ends the flag new, which \"\(file) -o \(file)\" in place of --update keeps")
+            reasons.append("another --update would clear the flag new; to keep it, give \"\(file) -o \(file)\" instead")
         }
         if total(\.uncheckedWithID) > 0, isOfFile {
-            reasons.append("if a name has passed to another account, empty the id in its row")
+            reasons.append("if a name now belongs to another account, clear the id in its row")
         }
         throw CommandFailure(([(missing + lists).joined(separator: ", ")] + reasons).joined(separator: "; "))
     }
@@ -267,8 +269,8 @@ extension CheckSummary {
             facts.append(("details", "missing in \(Wording.count(count, "row"))"))
         }
         if keptWithoutID > 0 {
-            let remedy: String = "if you have corrected such a name, empty its checkedAt"
-            facts.append(("note", "nobody was found for \(keptWithoutID) of the kept rows; \(remedy)"))
+            let remedy: String = "if you have corrected such a name, clear its checkedAt to have it looked up"
+            facts.append(("note", "an earlier check found no account for \(keptWithoutID) of the kept rows; \(remedy)"))
         }
         if let warning { facts.append(("warning", warning)) }
         return facts

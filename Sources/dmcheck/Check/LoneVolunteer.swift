@@ -162,7 +162,7 @@ final class LoneVolunteer: Sendable {
         if case .limitReached = notice {
             keep(
                 readsLists
-                    ? "--limit is reached; each name in a list counts too, so go on with a limit above the longest list"
+                    ? "--limit is reached; each name in a list counts too, so give a limit above the longest list"
                     : "--limit is reached; the same command checks the next accounts on X")
         }
         // This notice comes only once, so it is kept even if the list of remarks is full.

@@ -50,7 +50,7 @@ struct ReadableAnswers {
         case .protected: row.flags.contains(.optedOut) ? "not shown: it has opted out" : "not from strangers"
         case .nonexistent: "there is no such account"
         case .suspended: "it is suspended"
-        case .unknown, .listed, .skipped, nil: row.flags.contains(.invalid) ? "this is no account's name" : "not known"
+        case .unknown, .listed, .skipped, nil: row.flags.contains(.invalid) ? "not a valid account name" : "not known"
         }
     }
 

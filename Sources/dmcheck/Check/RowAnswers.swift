@@ -36,7 +36,7 @@ struct RowAnswers {
             lookedUp ?? answers.answer(of: row).map { _ in AnswerRow(ownCells: row.cells, answer: nil) }
         guard var answered = found,
             answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
-        else { throw CommandFailure("the saved work does not match row \(row.line); --fresh starts again") }
+        else { throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again") }
         let name: ScreenName? = answered.answer?.user.screenName
         let isFailed: Bool = name.map { ending.failed.contains($0.withoutVariant.folded.lowercased()) } ?? false
         if isFailed, answered.answer?.flags.remove(.notChecked) != nil { answered.answer?.flags.insert(.failed) }

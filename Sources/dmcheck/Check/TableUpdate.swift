@@ -26,8 +26,8 @@ struct TableUpdate {
         func verify(_ input: CheckInput, name: String) throws {
             guard input.accounts != accounts || input.layout.accountColumn != accountColumn else { return }
             throw CommandFailure(
-                "\(name) is unchanged, because with the new rows it would be read differently; give --column the "
-                    + "heading of a column of names, and move what stands below the list")
+                "\(name) is unchanged, because it would be read differently with the new rows; give --column the "
+                    + "heading of a column of names, and move any text below the list elsewhere")
         }
     }
 

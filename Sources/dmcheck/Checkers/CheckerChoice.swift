@@ -67,7 +67,7 @@ extension PrivateWorker {
         let links = PlatformAddresses(environment: environment).connectToLinks
         return PrivateWorker(client: client, checker: bluesky, links: links) { failure, lasting in
             if lasting > .seconds(30) {
-                warn("cannot read senders and groups at the moment, and keeps trying: \(failure)")
+                warn("cannot read senders and groups at the moment, still trying: \(failure)")
             }
         }
     }
@@ -92,7 +92,7 @@ struct PlatformAddresses: Sendable {
         let name: String = "DMCHECK_\(platform.rawValue.uppercased())_RATE"
         guard let text = environment[name], !text.isEmpty else { return nil }
         guard let rate = Int(text), (1...1_000_000).contains(rate) else {
-            throw CommandFailure("\(name) is '\(text)'; write the requests a second, from 1 to 1000000")
+            throw CommandFailure("\(name) is '\(text)'; give a number of requests per second, from 1 to 1000000")
         }
         return rate
     }

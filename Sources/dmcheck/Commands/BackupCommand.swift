@@ -63,7 +63,8 @@ struct BackupCommand: AsyncParsableCommand {
         } catch {
             // A cluster of an earlier release has no such metric.
             if case .refused(let problem) = error, [404, 405, 409].contains(problem.status) { return }
-            Terminal.printError("dmcheck: warning: the backup is whole, but its metric is not updated: \(error)")
+            Terminal.printError(
+                "dmcheck: warning: the backup is complete, but the metric of the last backup is not updated: \(error)")
         }
     }
 

@@ -37,7 +37,7 @@ struct CheckCommand: AsyncParsableCommand {
         completion: .file())
     var output: String?
 
-    @Flag(help: "Give the same CSV, NDJSON or workbook back, with the answers added. -o onto the input implies it.")
+    @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
     var likeInput: Bool = false
 
     @Option(
@@ -65,7 +65,8 @@ struct CheckCommand: AsyncParsableCommand {
     var within: Bool = false
 
     @Option(
-        help: ArgumentHelp("For the graph, also read the lists of the accounts found, n steps far.", valueName: "n"))
+        help: ArgumentHelp(
+            "For the graph, also read the lists of the accounts found, up to n steps away.", valueName: "n"))
     var depth: Int = 0
 
     @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
@@ -108,7 +109,10 @@ struct CheckCommand: AsyncParsableCommand {
                 isUpdate && output != nil || update == "-",
                 "--update writes into the file that it names, and takes no -o."
             ),
-            (isUpdate && source.idColumn != nil, "--update goes by the column accountID; leave --id-column out."),
+            (
+                isUpdate && source.idColumn != nil,
+                "--update matches rows by the column accountID; leave --id-column out."
+            ),
             (
                 source.columns.count > 1 && (isUpdate || graph != nil || source.idColumn != nil),
                 "--update, --graph and --id-column work with one --column only. Check each column in a run of its own."
@@ -126,12 +130,12 @@ struct CheckCommand: AsyncParsableCommand {
             (!rows.isFile && !isUpdate && (likeInput || maxAge != nil), "--like-input and --max-age are for files."),
             (
                 verdicts.only != nil && !source.questions.contains(.dm),
-                "--only goes by verdicts, so it needs dm in --ask."
+                "--only filters by verdict, so it needs dm in --ask."
             ),
             (verdicts.filter.only?.canWrite == true && !source.hasSenders, "--only canWrite needs --from."),
             (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
             (verdicts.only != nil && likeInput, "--only leaves rows out, and --like-input keeps them all; give one."),
-            (maxAge != nil && graph != nil, "--graph needs every list, and a table has none; leave --max-age out."),
+            (maxAge != nil && graph != nil, "--graph must read every list again; leave --max-age out."),
             (maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
             (
                 graph.map { graph in [source.file, output, update].contains { OutputFile.isSameFile(graph, $0 ?? "-") }

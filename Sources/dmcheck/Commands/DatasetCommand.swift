@@ -30,7 +30,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: "1 to 32 of a-z 0-9 -, a letter first (made from the file's name).")
         var name: String?
 
-        @Option(help: "A title for people (the name).")
+        @Option(help: "The title that is shown to people (default: the dataset's name).")
         var title: String?
 
         @Option(help: "A description for people.")
@@ -100,7 +100,7 @@ struct DatasetCommand: AsyncParsableCommand {
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
             Terminal.output(cluster.json ? try answer.json.line : dataset.text)
             if let fault = file.group?.fault {
-                throw CommandFailure("the dataset is added, but \(fault); give --replace then")
+                throw CommandFailure("the dataset is added, but \(fault); add --replace when you repeat it")
             }
         }
 
@@ -130,7 +130,7 @@ struct DatasetCommand: AsyncParsableCommand {
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Change how fresh and how whole the answers must be, a question, the senders or the group.")
+            abstract: "Change a dataset's questions, senders, group, schedule or limits.")
 
         @Argument(help: "The dataset.")
         var name: String
@@ -216,7 +216,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -258,7 +258,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -304,7 +304,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("Its ending chooses the format (standard output).", valueName: "file"),
+            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -362,13 +362,13 @@ struct DatasetCommand: AsyncParsableCommand {
 struct TermOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Longer lists are not read, and flagged listSkipped (Bluesky 50000; X the service's).", valueName: "n"))
+            "Skip longer lists and flag them listSkipped (Bluesky: 50000; X: the service's limit).", valueName: "n"))
     var maxConnections: Int?
 
-    @Option(help: ArgumentHelp("Older answers are asked again: 0s, 12h, 30d (Bluesky 7d; X none).", valueName: "age"))
+    @Option(help: ArgumentHelp("Check older answers again: 0s, 12h, 30d (Bluesky: 7d; X: never).", valueName: "age"))
     var maxAge: LengthOfTime?
 
-    @Option(help: ArgumentHelp("The cluster rechecks by itself this often; 0 is never (0).", valueName: "duration"))
+    @Option(help: ArgumentHelp("Recheck the dataset at this interval; 0 means never (0).", valueName: "duration"))
     var every: LengthOfTime?
 
     func validate() throws {
@@ -394,7 +394,7 @@ extension ClusterOptions {
         -> Dataset
     {
         let dataset: Dataset = try await StopSignals.cancelling(
-            or: CommandFailure("interrupted; the output is not whole")
+            or: CommandFailure("interrupted; the output is incomplete")
         ) {
             try await connected { client in
                 let dataset: Dataset = try await client.send(.dataset(name))
@@ -420,7 +420,8 @@ extension ClusterClient {
             return try await self.upload(pieces, to: .addDataset(upload))
         } catch ClientError.unreachable(let reason) {
             throw CommandFailure(
-                "\(reason); the dataset is either whole or not there, so it is safe to add it again with --replace")
+                "\(reason); the dataset was added fully or not at all, so you can safely add it again with --replace"
+            )
         }
     }
 
@@ -432,7 +433,7 @@ extension ClusterClient {
             do { piece = try await pieces.next() } catch {
                 try await throwIfDamaged()
                 throw CommandFailure(
-                    "the answer broke off and is not whole: the node stopped, the dataset was replaced, or the format "
+                    "the download is incomplete, because the node stopped, the dataset was replaced, or the format "
                         + "cannot hold it; see the node's log, and try again")
             }
             guard let piece else { return }

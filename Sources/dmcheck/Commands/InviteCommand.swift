@@ -39,7 +39,8 @@ struct InviteCommand: AsyncParsableCommand {
             }
             guard !vouch, let unchecked = try? await uncheckedServices(), let first = unchecked.first else { return }
             Terminal.printError(
-                "dmcheck: a volunteer's word is final in \(unchecked.joined(separator: ", ")), because spot checks are off. "
+                "dmcheck: one volunteer's result decides in \(unchecked.joined(separator: ", ")), "
+                    + "because spot checks are off. "
                     + "If strangers take part, turn them on for each service that you use: \(cluster.advice("service set \(first) trust=sampled"))"
             )
         }
@@ -59,11 +60,12 @@ struct InviteCommand: AsyncParsableCommand {
             }
             if settings?.publicPage == false {
                 notes.append(
-                    "its page is off, so it is only for \"dmcheck work LINK\"; for browsers: \(cluster.advice("settings set publicPage=true"))"
+                    "the page for volunteers is off, so the link is only for \"dmcheck work LINK\"; "
+                        + "for browsers: \(cluster.advice("settings set publicPage=true"))"
                 )
             } else if settings?.publicPage == true {
                 notes.append(
-                    "its page is on"
+                    "the page for volunteers is on"
                         + (invite.browsersWarn == true
                             ? ", but browsers warn about its certificate; see --public-url" : ""))
             }

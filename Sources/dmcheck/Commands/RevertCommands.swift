@@ -141,7 +141,7 @@ struct OriginCommand: AsyncParsableCommand {
     @Option(help: "The service (default: the one that answers dm on the user's platform).")
     var service: String?
 
-    @Option(help: PointInTime.help("Trace the verdict of this time"))
+    @Option(help: PointInTime.help("Trace the verdict that was valid at this time"))
     var asOf: PointInTime?
 
     @OptionGroup var cluster: ClusterOptions

@@ -75,6 +75,6 @@ extension ClusterClient {
         guard let cluster: Cluster = try? await send(.cluster()),
             let damage = ClusterReport(cluster).damage(includingReplaced: false).first
         else { return }
-        throw CommandFailure("the answer broke off and is not whole; \(damage)")
+        throw CommandFailure("the download is incomplete; \(damage)")
     }
 }

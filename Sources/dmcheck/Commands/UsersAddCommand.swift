@@ -106,7 +106,7 @@ struct UsersAddCommand: AsyncParsableCommand {
                 if lane.service != nil {
                     "to mark them, add the list again with a service of their platform; \"dmcheck service list\" has all"
                 } else if upload.isNodeOlder {
-                    "this node is older; to mark them, \(repeating(with: "--service dmcheck-bluesky"))"
+                    "the node runs an earlier release; to mark them, \(repeating(with: "--service dmcheck-bluesky"))"
                 } else {
                     "their platform has no service for the question; see \"dmcheck service list\""
                 }

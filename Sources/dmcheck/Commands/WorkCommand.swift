@@ -5,7 +5,7 @@ import Values
 
 struct WorkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "work", abstract: "Volunteer: take leases, check their users, report.",
+        commandName: "work", abstract: "Work as a volunteer: take leases, check their users and report the results.",
         discussion: """
             dmcheck work LINK
             dmcheck work
@@ -78,13 +78,15 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "A multiplier for the limit of 180 users in 15 minutes; no effect on x and bluesky.")
     var speed = 1.0
 
-    @Option(help: "The service to work for (x and bluesky: all of their platform; else dmcheck).")
+    @Option(help: "The service to work for (default: all of the platform with --checker x or bluesky, else dmcheck).")
     var service: String?
 
     @Option(help: "The list that --service asks for, if neither its settings nor its name say so.")
     var direction: ListDirection?
 
-    @Flag(name: .customLong("by-id"), help: "Your own checker asks by accountID, and keeps entries without a name.")
+    @Flag(
+        name: .customLong("by-id"),
+        help: "Declare that your own checker looks up by accountID, and keeps list entries without a name.")
     var byID: Bool = false
 
     @Option(

@@ -8,7 +8,7 @@ struct DatasetSource: ParsableArguments {
     @Argument(
         help: """
             CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input. Or the address of \
-            followers, follows, a list or a starter pack. Or @name. Without it, the followers of --from.
+            followers, follows, a list or a starter pack. Or @name. Default: the followers of --from.
             """, completion: .file())
     var file: String = ""
 
@@ -23,7 +23,8 @@ struct DatasetSource: ParsableArguments {
     var columns: [String] = []
 
     @Option(
-        help: ArgumentHelp("The column of the accounts' ids, which win over names.", valueName: "heading|number|none"))
+        help: ArgumentHelp(
+            "The column of the accounts' ids. An id takes priority over a name.", valueName: "heading|number|none"))
     var idColumn: String?
 
     @Option(help: ArgumentHelp("The code page of a text, such as Windows-1251 (detected).", valueName: "name"))

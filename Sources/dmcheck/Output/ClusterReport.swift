@@ -74,7 +74,8 @@ package struct ClusterReport: Sendable {
         }
         for member in members {
             if member.state == "joining", member.health == "dead" {
-                lines.append("\(member.name) is not reached at \(member.peer): check its --advertise and its firewall")
+                lines.append(
+                    "\(member.name) cannot be reached at \(member.peer): check its --advertise and its firewall")
             }
             if let senders = member.noUDPFrom {
                 lines.append(

@@ -56,7 +56,8 @@ extension Dataset {
         }
         if details == true {
             let missing: String =
-                "; missing for \(withoutDetails ?? 0) accounts, whose volunteers' programs send none; a recheck asks again"
+                "; missing for \(withoutDetails ?? 0) accounts, because their volunteers' programs "
+                + "send no details; a recheck asks again"
             facts.append(("details", "kept" + (withoutDetails ?? 0 > 0 ? missing : "")))
         }
         if let maxAgeSeconds { facts.append(("max age", span(maxAgeSeconds))) }

@@ -42,7 +42,7 @@ struct GroupReport: Encodable, Sendable {
         let gone: Int = (expected ?? 0) - members - hidden
         let notes: [String?] = [
             hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
-            gone > 0 && fault == nil ? "\(gone) more are counted but not shown, as gone or blocked accounts are" : nil,
+            gone > 0 && fault == nil ? "\(gone) more are counted but not listed, probably gone or blocked" : nil,
         ]
         return notes.compactMap(\.self)
     }
@@ -63,6 +63,7 @@ struct GroupReport: Encodable, Sendable {
         }
         guard members == 0 else { return nil }
         return hidden > 0
-            ? "the group is empty here: all its \(hidden) members have opted out" : "the group has no members"
+            ? "the group has no member that can be shown: all its \(hidden) members have opted out"
+            : "the group has no members"
     }
 }

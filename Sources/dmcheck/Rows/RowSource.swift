@@ -27,7 +27,7 @@ enum RowSource: Hashable, Sendable {
         } else if !isFile, Self.isAddress(first) {
             let forms: [String] = Platform.allCases.flatMap { $0.definition.groupForms }
             throw ValidationError(
-                "'\(first)' is no group that can be read. These are: followers, follows, lists and starter packs "
+                "'\(first)' is not a group that dmcheck can read. It reads followers, follows, lists and starter packs "
                     + "(\(forms.joined(separator: ", "))). Likes, reposts and searches are not. For one account, write @NAME."
                     + (Remedy(forLink: first).map { " " + $0.text } ?? "")
             )

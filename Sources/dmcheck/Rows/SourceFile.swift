@@ -47,7 +47,7 @@ struct SourceFile: Sendable {
             }
             guard names.contains(where: { AccountCell.account(in: $0) != nil }) else {
                 kept.remove()
-                throw CommandFailure("\(names[0]) is no account; write \(ScreenName.writtenFormat)")
+                throw CommandFailure("\(names[0]) is not an account; write \(ScreenName.writtenFormat)")
             }
             try await OutputFile(path, isPrivate: true).write { try await $0(rows.flatMap(\.self)) }
         case .group(let group):

@@ -51,7 +51,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("public-url"),
         help: ArgumentHelp(
-            "The proxy or tunnel through which people reach it; loopback then grants nothing. See --trusted-proxy.",
+            "The URL of a proxy or tunnel to this node. Local pages then need a token too. See --trusted-proxy.",
             valueName: "url"))
     var publicURL: String?
 
@@ -61,7 +61,7 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: "Its share of the shards, relative to other nodes' (1).")
     var weight: Int?
 
-    @Option(help: ArgumentHelp("The memory to stay within; more makes large shards faster (184).", valueName: "MiB"))
+    @Option(help: ArgumentHelp("The memory budget; more makes large shards faster (184).", valueName: "MiB"))
     var memory: Int?
 
     @Option(
@@ -120,7 +120,7 @@ struct StartCommand: AsyncParsableCommand {
     var work: Bool = false
 
     @Flag(
-        help: "For one person: --insecure-http and --work, invites required in a new cluster, and the console opened.")
+        help: "For one person: implies --insecure-http and --work, and opens the console. A new cluster needs invites.")
     var open: Bool = false
 
     private var flags: [String: StartFlag] {
@@ -189,7 +189,7 @@ struct StartCommand: AsyncParsableCommand {
         }
         let logger = Logger(label: "dmcheck")
         guard !open || configuration.http.isLoopback else {
-            throw ValidationError("--open serves this machine alone; leave --http out, or give --work instead.")
+            throw ValidationError("--open serves only this machine; leave --http out, or give --work instead.")
         }
         let volunteer: OwnVolunteer? = settings.work ? try OwnVolunteer(for: configuration, logger: logger) : nil
         let isNew: Bool = configuration.join.isEmpty && !configuration.hasDataFolder

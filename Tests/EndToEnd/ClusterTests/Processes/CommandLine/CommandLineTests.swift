@@ -171,7 +171,7 @@ extension RealNodes {
             if line.first == "restore" {
                 #expect(run.errorOutput.hasPrefix("dmcheck: warning: users and datasets that were deleted after"))
             } else if line.starts(with: ["invite", "create"]) {
-                #expect(run.errorOutput.contains("word is final") && run.errorOutput.contains("trust=sampled"))
+                #expect(run.errorOutput.contains("result decides") && run.errorOutput.contains("trust=sampled"))
                 #expect(
                     ["this machine only", "publicPage=true", "enrollment=invite"].allSatisfy(run.errorOutput.contains))
             } else if line.starts(with: ["invite", "list"]) {
