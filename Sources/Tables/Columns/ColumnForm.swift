@@ -18,7 +18,7 @@ struct ColumnForm {
         /// `old_gate`: neither a word nor a part of a handle has an underscore.
         case underscored
         case word
-        /// `Journalists`
+        /// `Journalists`, `PRESS`, `NGOs`
         case capitalised
 
         init(_ text: String, _ name: ScreenName) {
@@ -30,7 +30,7 @@ struct ColumnForm {
                 self = sign == UInt8(ascii: "_") ? .underscored : .handle
             } else {
                 let isMixedCase: Bool =
-                    bytes.dropFirst().contains(where: \.isUppercase) && bytes.contains(where: \.isLowercase)
+                    bytes.dropFirst().contains(where: \.isUppercase) && bytes.dropLast().contains(where: \.isLowercase)
                 self = bytes.first?.isUppercase == true && !isMixedCase ? .capitalised : .word
             }
         }
@@ -61,6 +61,10 @@ struct ColumnForm {
     private let isDataset: Bool
     /// Programs send lists of users under `screenName`, with the names of both platforms in one column.
     private let isFromProgram: Bool
+    /// JSON objects have no titles between them.
+    private let mayHaveTitles: Bool
+    /// The lines of the rows that end a group of several, above an empty row. No title stands there.
+    private let groupEnds: Set<Int>
     private let hasRareGaps: Bool
     private let hasWideRows: Bool
     /// The columns that have a capitalised word above the first empty row. In any other, such a word is a new heading.
@@ -71,6 +75,8 @@ struct ColumnForm {
     private var confirmed: Set<ScreenName> = []
     /// The number of different bare names in each style.
     private var underscored: Int = 0, words: Int = 0, capitalised: Int = 0
+    /// Whether any name is written like `BBCNews` or `Old_Gate`. Then a capital letter is not unusual.
+    private var hasMixedCase: Bool = false
     /// How many rows have each bare name, and the median of those counts.
     private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
     /// Whether cells with links mostly show labels, such as `Profile` or a person's name.
@@ -81,12 +87,16 @@ struct ColumnForm {
 
     /// - Parameter mayHaveHeading: no header was found, and the user has not said that there is none.
     init(
-        _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, purpose: ReadingOptions.Purpose
+        _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, origin: ColumnPlan.Origin,
+        purpose: ReadingOptions.Purpose
     ) {
         self.column = column
         firstLine = rows.first?.line ?? 0
         isDataset = purpose == .dataset
         isFromProgram = purpose == .users && heading.folded == "screenname"
+        mayHaveTitles = origin != .objects
+        groupEnds = Set(
+            zip(rows.dropFirst(), rows.dropFirst(2)).filter { !$0.followsGap && $1.followsGap }.map(\.0.line))
         hasRareGaps = rows.count(where: \.followsGap) * 2 < rows.count
         hasWideRows = rows.count { $0.filled > 1 } * 3 >= rows.count * 2
         let firstBlock: ArraySlice<Record> = rows.prefix(TableLimits.titleRows).prefix {
@@ -126,6 +136,9 @@ struct ColumnForm {
             advance(to: row)
             guard let name else { continue }
             let style = Style(row.account(at: column), name)
+            if style.isBare, style != .capitalised, row[column].utf8.contains(where: \.isUppercase) {
+                hasMixedCase = true
+            }
             if !style.isBare {
                 confirmed.insert(name)
                 strong += 1
@@ -230,14 +243,20 @@ struct ColumnForm {
         let count: Int = repeats[name, default: 0]
         let isRepeated: Bool = count >= Self.clearRatio * usualRepeats
         guard style != .underscored else { return isRepeated && count >= Self.manyRepeats ? .doubtful : .fits }
-        let mayBeTitle: Bool =
-            section == .belowGap
-            ? row.filled == 1 || areCapitalsRare
-            : style == .capitalised && areCapitalsRare && hasWideRows && row.filled == 1
         let mayBeShortHandle: Bool =
             handles > 1 && handles * Self.clearRatio >= repeats.count && name.folded.utf8.allSatisfy(\.isLetter)
         let isOutsideList: Bool = section == .otherTable || possibleHeadings.contains(row.line)
-        return isRepeated || mayBeTitle || mayBeShortHandle || isOutsideList ? .doubtful : .fits
+        return isRepeated || mayBeTitle(name, style, in: row) || mayBeShortHandle || isOutsideList ? .doubtful : .fits
+    }
+
+    /// Whether a word among bare names may be the title of the rows below it.
+    private func mayBeTitle(_ name: ScreenName, _ style: Style, in row: Record) -> Bool {
+        guard section != .belowGap else { return row.filled == 1 || areCapitalsRare }
+        guard style == .capitalised, row.filled == 1 else { return false }
+        if hasWideRows, areCapitalsRare { return true }
+        // In a plain list, only its spelling tells a title from a name: it is a plural, or the names are in lower case.
+        let isListInLowerCase: Bool = areCapitalsRare && !hasMixedCase && underscored + words > Self.clearRatio
+        return mayHaveTitles && !groupEnds.contains(row.line) && (name.folded.hasSuffix("s") || isListInLowerCase)
     }
 
     /// Judges a bare name among links, `@names` or handles.

@@ -103,7 +103,7 @@ struct ColumnPlan {
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
         form = ColumnForm(
             rows, column: names, heading: Heading(header?[names] ?? ""),
-            mayHaveHeading: header == nil && choices.headerRow == nil, purpose: options.purpose)
+            mayHaveHeading: header == nil && choices.headerRow == nil, origin: origin, purpose: options.purpose)
         remedy = choice.remedy(insteadOf: names)
         let (added, prefix) = sets.answers(
             ofColumn: names, platform: form.platform, path: nested == nil ? nil : choices.column)

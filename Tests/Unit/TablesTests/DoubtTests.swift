@@ -14,6 +14,11 @@ struct DoubtTests {
             "- a_1 b_2 c_3 scientists? d_4 low_wall?"
         ),
         ("Twitter\nJournalists\na_1\nb_2\nReuters\n\nScientists\nd_4", "journalists? a_1 b_2 reuters scientists? d_4"),
+        ("Twitter\nJournalists\na_1\nb_2\nScientists\nc_3", "journalists? a_1 b_2 scientists? c_3"),
+        ("Twitter\nPresse\na_1\nb_2\nPOLITIK\nc_3\noldgate", "presse? a_1 b_2 politik? c_3 oldgate"),
+        ("Twitter\nBBCNews\nOprah\na_1\nNGOs\nOxfam\nb_2\nc_3", "bbcnews oprah a_1 ngos? oxfam b_2 c_3"),
+        ("Twitter\nJournalists\n\na_1\nb_2", "journalists? a_1 b_2"),
+        (#"[{"handle":"a_1"},{"handle":"Reuters"},{"handle":"b_2"}]"#, "a_1 reuters b_2"),
         ("Name,Twitter\nAnn,a_1\nBo,b_2\n\ncity,country\nrome,italy", "a_1 b_2 country? italy?"),
         ("Name,Twitter\nAnn Oak,a_1\nBo Elm,b_2\n\nItem,Status\nVenue,booked", "a_1 b_2 status? booked?"),
         ("Twitter\nOxfam\nReuters\n\nScientists\nNASA\nNature", "oxfam reuters scientists? nasa nature"),
