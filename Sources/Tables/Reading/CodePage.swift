@@ -25,9 +25,15 @@ enum CodePage {
         "GB18030": "GB18030", "BIG5": "Big5", "UHC": "CP949", "EUC-KR": "CP949", "KOI8-R": "KOI8-R",
     ]
 
+    /// The name of a code page, and a sentence for the user if another one fits as well.
+    struct Finding {
+        let name: String
+        var hint: String?
+    }
+
     /// - Parameter isCut: the text goes on, so the sample may end within a character.
     /// - Throws: if it is unsure.
-    static func detect(in sample: [UInt8], isCut: Bool) throws(TableError) -> String {
+    static func detect(in sample: [UInt8], isCut: Bool) throws(TableError) -> Finding {
         // No code page has these bytes within a character.
         let pieces: [ArraySlice<UInt8>] = sample.split { $0 < .space || $0 == .comma || $0 == 0x3B || $0 == .quote }
         var seen: Set<ArraySlice<UInt8>> = []
@@ -35,7 +41,7 @@ enum CodePage {
             cell.contains { $0 >= 0x80 } && seen.insert(cell).inserted
         }
         let odd: [ArraySlice<UInt8>] = cells.filter { String(validating: $0, as: UTF8.self) == nil }
-        guard odd.count * 2 >= max(cells.count, 1) else { return utf8 }
+        guard odd.count * 2 >= max(cells.count, 1) else { return Finding(name: utf8) }
         let words: Set<[Unicode.Scalar]> = Set(odd.flatMap { WesternText.words(in: String(cell: $0)) })
         let strange: Int = words.count { !WesternText.isPlausible($0) }
         let text: [UInt8] = Array(odd.joined(separator: [.lineFeed])) + [.lineFeed]
@@ -45,17 +51,20 @@ enum CodePage {
         let strangeOnMac: Int = macWords.count { !WesternText.isPlausible($0) }
         let likely: String
         if isBig5(text) {
-            if text.count(where: { $0 >= 0x80 }) >= enough.bytes { return "Big5" }
+            if text.count(where: { $0 >= 0x80 }) >= enough.bytes { return Finding(name: "Big5") }
             likely = "Big5"
         } else if !onMac.isEmpty, strangeOnMac * 4 <= macWords.count,
             strangeOnMac < strange || strangeOnMac == strange && WesternText.hasMacLetters(text)
         {
-            if strangeOnMac == 0, min(strange, macWords.count) >= enough.words { return macRoman }
+            if strangeOnMac == 0, min(strange, macWords.count) >= enough.words { return Finding(name: macRoman) }
             likely = macRoman
         } else {
-            guard strange > 0 else { return western }
+            let hint: String? = strangeOnMac <= strange ? macRomanHint(for: odd[0]) : nil
+            guard strange > 0 else { return Finding(name: western, hint: hint) }
             let guess: String = guess(of: text)
-            if let page = page(for: guess, of: text, words: words, strange: strange) { return page }
+            if let page = page(for: guess, of: text, words: words, strange: strange) {
+                return Finding(name: page, hint: page == western ? hint : nil)
+            }
             likely = pages[guess].flatMap { (try? Converter(from: $0).convert(text[...])) == nil ? nil : $0 } ?? western
         }
         let example: [UInt8]? = try? Converter(from: likely).convert(odd[0])
@@ -66,6 +75,16 @@ enum CodePage {
                     if: "\(TableError.quoted(String(decoding: $0, as: UTF8.self))) is right",
                     use: "--encoding \(likely)")
             })
+    }
+
+    /// Shows both readings of a cell. A few accents cannot tell them apart: `Raúl` in Mac Roman is `Raœl` in Windows-1252.
+    private static func macRomanHint(for cell: ArraySlice<UInt8>) -> String? {
+        let firstAccent: Int = cell.firstIndex { $0 >= 0x80 } ?? cell.startIndex
+        let start: Int = cell[..<firstAccent].lastIndex(of: .space).map { $0 + 1 } ?? cell.startIndex
+        let word: ArraySlice<UInt8> = cell[start...].prefix { $0 != .space }
+        guard let onMac = try? Converter(from: macRoman).convert(word) else { return nil }
+        return "the text is read as \(western); if \(TableError.quoted(String(cell: word))) should be "
+            + "\(TableError.quoted(String(decoding: onMac, as: UTF8.self))), give --encoding \(macRoman)"
     }
 
     /// Whether the text has words of Big5's common characters. Unlike the other code pages of two bytes, Big5 often has

@@ -20,6 +20,8 @@ struct TextEncoding {
     private var encoding: Encoding = .unknown(beginning: [])
     private let options: ReadingOptions
     private(set) var name: String = CodePage.utf8
+    /// What to tell the user if the text may be in another code page.
+    private(set) var hint: String?
     /// The byte-order mark that the file begins with.
     private(set) var mark: [UInt8] = []
 
@@ -85,9 +87,10 @@ struct TextEncoding {
         // A list of users keeps only names and ids, which are ASCII in every code page.
         guard options.purpose == .dataset else { return waiting[...] }
         let sample: [UInt8] = last + waiting.prefix(TableLimits.codePageBytes)
-        let found: String = try CodePage.detect(in: sample, isCut: waiting.count >= TableLimits.codePageBytes)
-        name = found
-        if found != CodePage.utf8, found != CodePage.western { encoding = .converted(try Converter(from: found)) }
+        let found: CodePage.Finding = try CodePage.detect(in: sample, isCut: waiting.count >= TableLimits.codePageBytes)
+        name = found.name
+        hint = found.hint
+        if name != CodePage.utf8, name != CodePage.western { encoding = .converted(try Converter(from: name)) }
         return try decode(waiting[...])
     }
 

@@ -65,6 +65,19 @@ struct EncodingTests {
         #expect(error?.description.hasSuffix("--encoding \(page)") == true)
     }
 
+    /// Raúl, Óscar and Österreich in Mac Roman, and Köln and José in Windows-1252.
+    @Test(
+        "a word that fits Mac Roman as well as Windows-1252 is shown in both",
+        arguments: [
+            ("52619c6c", #""Raœl" should be "Raúl""#), ("ee73636172", #""îscar" should be "Óscar""#),
+            ("85737465727265696368", #""…sterreich" should be "Österreich""#), ("4bf66c6e", nil), ("4a6f73e9", nil),
+        ])
+    func ambiguous(hex: String, readings: String?) async throws {
+        let table = try await Table(Array("Name;Bluesky\nTo ".utf8) + Self.bytes(hex) + Array(";a.example".utf8))
+        let hint: String? = readings.map { "the text is read as Windows-1252; if \($0), give --encoding Macintosh" }
+        #expect(table.layout.notes.hints.first == hint)
+    }
+
     @Test("too little text is refused with the option, which then decides")
     func unsure() async throws {
         let file = Array("Name;Bluesky\n".utf8) + Self.bytes("a3f3649f") + Array(";a.example".utf8)
