@@ -353,8 +353,7 @@ let package = Package(
             name: "ClusterTests",
             dependencies: [
                 "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "SeededRandom",
-                "ShardStore",
-                "TestSupport",
+                "Packing", "ShardStore", "TestSupport",
                 nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOHTTP1"), tls,

@@ -160,6 +160,8 @@ package struct TableRow: Hashable, Sendable {
     package var isDoubtful: Bool = false
     /// `nil` if a workbook shows it plainly, and for other files.
     package var look: RowLook?
+    /// The values that its empty cells show in a workbook. They are not in ``cells``.
+    package var mergedValues: [MergedValue] = []
     /// Whether the added columns of an earlier answer table have an answer in this row.
     var wasAnswered: Bool = false
     /// Its bytes in the decoded text, or in the XML of its sheet.
@@ -171,6 +173,9 @@ package struct TableRow: Hashable, Sendable {
         self.user = user
         self.earlier = earlier
     }
+
+    /// About the bytes that it takes when it is stored.
+    var size: Int { cells.reduce((look?.size ?? 0) + mergedValues.size) { $0 + $1.text.utf8.count + 2 } }
 
     /// Takes the account away from a row whose cell only looks like one.
     mutating func invalidate(_ cell: String) {

@@ -56,7 +56,7 @@ actor AnswerCopy {
     }
 
     func add(_ rows: [AnswerRow]) throws {
-        for row in rows {
+        for row in rows.lazy.map(\.withMergedValues) {
             let cells: [Cell] = table.cells(of: row)
             for column in values.indices where values[column]?.contains(cells[column].text) == false {
                 let isFull: Bool =

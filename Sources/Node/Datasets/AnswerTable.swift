@@ -8,8 +8,9 @@ import struct API.AccountProfile
 /// One row of an answer table.
 package struct AnswerRow: Sendable {
     /// The cells from the user's file, one for each of the dataset's headings.
-    package let ownCells: [Cell]
+    package private(set) var ownCells: [Cell]
     private(set) var look: RowLook?
+    private var mergedValues: [MergedValue] = []
     /// `nil` if the row names no account.
     package var answer: AccountAnswer?
     private let earlier: EarlierAnswer?
@@ -40,6 +41,7 @@ package struct AnswerRow: Sendable {
         if stored.isDoubtful == true { answer?.flags.insert(.doubtful) }
         users = row.users
         look = stored.look?.limited(to: columns)
+        mergedValues = stored.mergedValues?.filter { (0..<columns).contains($0.column) } ?? []
         events = row.facts.events
         guard let senders = dataset.terms?.senders, let answer else { return }
         if row.facts.fingerprint == senders.fingerprint {
@@ -49,6 +51,13 @@ package struct AnswerRow: Sendable {
             self.answer?.flags.insert(.notChecked)
         }
         reach = Reach(of: answer, ties: ties, from: senders)
+    }
+
+    /// The row with the values of its merged cells, for a table that may lack the rows above it.
+    var withMergedValues: AnswerRow {
+        var row: AnswerRow = self
+        mergedValues.fill(&row.ownCells, &row.look)
+        return row
     }
 
     /// The changes of its answer `canWrite` and of its membership in the group, oldest first. The first answer does not

@@ -76,7 +76,7 @@ package struct DatasetRows: Sendable {
         let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
         let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
         while let rows = try await next() {
-            let kept: [AnswerRow] = rows.map(\.row).filter(filter.keeps)
+            let kept: [AnswerRow] = rows.map(\.row).compactMap(filter.shown)
             let cells: [[Cell]] = kept.map(table.cells).map { counts?.withNumbers($0) ?? $0 }
             let bytes: [UInt8] = try writer.add(cells, looks: kept.map(\.look))
             if !bytes.isEmpty { try await write(bytes) }

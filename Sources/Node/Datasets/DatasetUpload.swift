@@ -101,6 +101,7 @@ package struct DatasetUpload: Sendable {
                 // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
                 let keepsAccount: Bool = !row.isDoubtful || version >= StateVersion.reach
                 if row.isDoubtful, keepsAccount { cells.markDoubtful() }
+                if version >= StateVersion.reach { cells.keep(row.mergedValues) }
                 return DatasetRow(number: number, user: keepsAccount ? row.user : nil, cells: cells.bytes)
             }
             count += rows.count

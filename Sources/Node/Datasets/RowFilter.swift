@@ -38,6 +38,13 @@ package struct RowFilter: Sendable {
 
     package func keeps(_ row: AnswerRow) -> Bool { matches(row) && !dropsAsDoubtful(row) }
 
+    /// The row as the filtered table shows it; `nil` if it is left out.
+    func shown(_ row: AnswerRow) -> AnswerRow? {
+        let leavesRowsOut: Bool = needsVerdicts || text?.isEmpty == false
+        let shown: AnswerRow = leavesRowsOut ? row.withMergedValues : row
+        return keeps(shown) ? shown : nil
+    }
+
     /// Whether `only` leaves out a row that has a wanted answer, because that answer may be about a stranger.
     package func dropsAsDoubtful(_ row: AnswerRow) -> Bool {
         only != nil && row.flags.contains(.doubtful) && matches(row)

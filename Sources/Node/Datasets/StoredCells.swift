@@ -8,19 +8,28 @@ struct StoredCells: Hashable, PackedRecord {
     var earlier: EarlierAnswer?
     /// From state version 8 on.
     var look: RowLook?
-    /// From state version 9 on. It is `true` or absent.
+    /// From state version 9 on. It is `false` only if a later field is present.
     var isDoubtful: Bool?
+    /// From state version 9 on.
+    var mergedValues: [MergedValue]?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look),
-            isDoubtful: coder.trailing(\.isDoubtful))
+            isDoubtful: coder.trailing(\.isDoubtful), mergedValues: coder.trailing(\.mergedValues))
     }
 
     mutating func markDoubtful() {
         // A trailing field can only be written after all the fields before it.
         look = look ?? RowLook()
         isDoubtful = true
+    }
+
+    mutating func keep(_ values: [MergedValue]) {
+        guard !values.isEmpty else { return }
+        look = look ?? RowLook()
+        isDoubtful = isDoubtful ?? false
+        mergedValues = values
     }
 
     var bytes: [UInt8] { encoded() }
@@ -35,6 +44,12 @@ extension RowLook: PackedRecord {
 extension RowLook.Place: PackedRecord {
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(format: coder.next(\.format), isHidden: coder.next(\.isHidden))
+    }
+}
+
+extension MergedValue: PackedRecord {
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(column: coder.next(\.column), cell: coder.next(\.cell), format: coder.next(\.format))
     }
 }
 

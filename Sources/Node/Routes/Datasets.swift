@@ -196,7 +196,8 @@ extension Endpoints {
         var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
         var (items, bytes, next): ([[UInt8]], Int, Int?) = ([], 0, nil)
         for _ in 0..<Self.readsPerPage where next == nil {
-            for (number, row) in try await rows.next(patiently: false) ?? [] where next == nil && filter.keeps(row) {
+            for (number, row) in try await rows.next(patiently: false) ?? [] where next == nil {
+                guard let row = filter.shown(row) else { continue }
                 guard items.count < call.page.limit, bytes < Self.bytesPerPage else {
                     next = number
                     continue

@@ -24,7 +24,7 @@ package enum TableReader {
         }
         return try await read(options, mayBePacked: true, from: next) { layout, rows in
             if options.purpose == .dataset {
-                for row in rows { rowBytes += row.cells.reduce(row.look?.size ?? 0) { $0 + $1.text.utf8.count + 2 } }
+                for row in rows { rowBytes += row.size }
                 try TableLimits.check(rowBytes: rowBytes, fileBytes: fileBytes)
             }
             try await each(layout, rows)

@@ -1,3 +1,4 @@
+import Foundation
 import Values
 
 /// Reads one sheet of an `.xlsx` file (ECMA-376, SpreadsheetML).
@@ -80,8 +81,8 @@ struct Workbook {
         let sheets = all.filter { relations[$0.relation]?.kind == "worksheet" }
         let sheet = try Self.choose(options.choices.sheet, from: sheets)
         let path = Self.path(relations[sheet.relation]?.target ?? "", from: main)
-        // Damage is found before the first row is handed out.
-        try await archive.read(path) { _ in }
+        // This reads the whole sheet, so damage is found before the first row is handed out.
+        var merged = MergedCells(try await mergedRanges(in: path))
 
         let strings = try StringsParser(scratchFolder: options.scratchFolder)
         if let path = part("sharedStrings") { try await archive.parse(path, with: strings) }
@@ -103,8 +104,9 @@ struct Workbook {
         collector.shape.kind = .workbook(parser.outline)
         var hasRows = false
         func handOut() async throws {
-            while let rows = collector.takeBatch() {
+            while var rows = collector.takeBatch() {
                 hasRows = true
+                merged.addValues(to: &rows, of: collector.layout)
                 try await each(collector.layout, rows)
             }
         }
@@ -248,6 +250,25 @@ struct Workbook {
             links[row, default: [:]][column] = target
         }
         return links
+    }
+
+    /// The merged cells that cover several rows. A sheet lists them after its rows.
+    private func mergedRanges(in sheet: String) async throws -> [CellRange] {
+        // Most sheets have none, and searching for the tag's name is much faster than parsing.
+        let name = Data("mergeCell".utf8)
+        var searched = Data()
+        var isFound: Bool = false
+        try await archive.read(sheet) { piece in
+            searched = Data(searched.suffix(name.count)) + piece
+            isFound = isFound || searched.range(of: name) != nil
+        }
+        guard isFound else { return [] }
+        var ranges: [CellRange] = []
+        try await archive.tags(in: sheet) { tag throws(TableError) in
+            guard tag.isCalled("mergeCell"), let range = tag.kept.range, range.rows.count > 1 else { return }
+            if ranges.count < TableLimits.sheetRows { ranges.append(range) }
+        }
+        return ranges
     }
 
     /// Counts an entry of a list against ``listBytes``.

@@ -180,13 +180,12 @@ struct CheckOutput: Sendable {
         let headings: [String] = keptColumns.map { input.layout.headings[$0] } + sets.flatMap(\.texts)
         let writer = try TableWriter(format, headings: headings, scratchFolder: input.options.scratchFolder)
         let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
-        var merged: MergedCells? = command.verdicts.only == nil ? nil : MergedCells(of: input.layout)
         var doubtful: Int = 0
         try await forEachBatch(answer: answer) { rows in
             var cells: [[Cell]] = []
             var looks: [RowLook?] = []
             for (var row, answers) in rows {
-                merged?.fill(&row)
+                if command.verdicts.only != nil { row.mergedValues.fill(&row.cells, &row.look) }
                 guard answers.contains(where: \.isWanted) else {
                     if answers.contains(where: \.isDroppedAsDoubtful) { doubtful += 1 }
                     continue

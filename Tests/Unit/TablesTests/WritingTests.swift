@@ -68,10 +68,13 @@ struct WritingTests {
         let table = try await Table(
             WorkbookTests.workbook(#"<sheetData>\#(rows)</sheetData><mergeCells><mergeCell ref="B2:B3"/></mergeCells>"#)
         )
-        var merged = MergedCells(of: table.layout)
-        var filled = table.rows
-        for index in filled.indices { merged.fill(&filled[index]) }
-        #expect(filled.map { $0.cells.dropFirst().first?.text } == ["Local news", "Local news", nil])
+        let filled: [[Cell]] = table.rows.map { row in
+            var row: TableRow = row
+            row.mergedValues.fill(&row.cells, &row.look)
+            return row.cells
+        }
+        #expect(filled.map { $0.dropFirst().first?.text } == ["Local news", "Local news", nil])
+        #expect(table.texts[1] == ["b.example"])
     }
 
     @Test("the keys of NDJSON are unique")

@@ -1,6 +1,7 @@
 import Foundation
 import NIOCore
 import NIOHTTP1
+import Packing
 import TestSupport
 import Testing
 
@@ -117,6 +118,32 @@ struct DatasetRouteTests {
             #expect(all.last?["verdict"] == "dm")
             let open = try await node.api.operate(.GET, "/v1/datasets/people/rows?only=dm").json["items"].array
             #expect(open.map { $0["who_is"] } == ["@a_1"])
+        }
+    }
+
+    @Test("a filtered table repeats the value of a merged cell, and the whole table does not")
+    func mergedCells() async throws {
+        let rows = [["handle", "Desk"], ["a_1", "Local news"], ["b_2"], ["c_3"]].map { cells in
+            "<row>" + cells.map { #"<c t="str"><v>\#($0)</v></c>"# }.joined() + "</row>"
+        }
+        let workbook = Packing.zip([
+            "xl/workbook.xml": #"<workbook><sheet name="People" r:id="r"/></workbook>"#,
+            "xl/_rels/workbook.xml.rels": #"<Relationship Id="r" Type="/worksheet" Target="a.xml"/>"#,
+            "xl/a.xml": #"<worksheet>\#(rows.joined())<mergeCells><mergeCell ref="B2:B3"/></mergeCells></worksheet>"#,
+        ])
+        try await TestNode.run { node in
+            _ = try await node.api.raw(
+                .PUT, "/v1/datasets/people", token: node.api.operatorToken, body: ByteBuffer(bytes: workbook))
+            try await check(node, node.registered(1), open: ["b_2", "c_3"])
+            func desks(_ query: String) async throws -> [String] {
+                try await node.api.operate(.GET, "/v1/datasets/people/export\(query)").text
+                    .split(whereSeparator: \.isNewline).dropFirst()
+                    .map { String($0.split(separator: ",", omittingEmptySubsequences: false)[1]) }
+            }
+            #expect(try await desks("") == ["Local news", "", ""])
+            #expect(try await desks("?only=dm") == ["Local news", ""])
+            let open = try await node.api.operate(.GET, "/v1/datasets/people/rows?only=dm").json["items"].array
+            #expect(open.map { $0["Desk"] } == ["Local news", ""])
         }
     }
 
