@@ -102,11 +102,14 @@ extension Platform {
     ///   - tokenFile: for a platform that needs a token.
     ///   - requestsPerSecond: replaces the published limit of a platform that is paced here.
     ///   - tellsTies: has results on X tell the follows between their accounts and the token's owner.
-    package func checker(api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, tellsTies: Bool = false)
-        -> any Checker
-    {
+    ///   - readsOwner: whether it may pay X for reading the token's own account.
+    package func checker(
+        api: any PlatformAPI, tokenFile: String?, requestsPerSecond: Int?, tellsTies: Bool = false,
+        readsOwner: Bool = true
+    ) -> any Checker {
         switch self {
-        case .x: XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""), tellsTies: tellsTies)
+        case .x:
+            XChecker(api: api, tokens: XTokenFile(path: tokenFile ?? ""), tellsTies: tellsTies, readsOwner: readsOwner)
         case .bluesky: BlueskyChecker(api: paced(api, requestsPerSecond), lookUpsAtOnce: Limits.lookUpsAtOnce)
         }
     }

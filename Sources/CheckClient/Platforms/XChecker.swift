@@ -23,11 +23,13 @@ package actor XChecker: Checker {
     /// How many answers in a row have had the status 429.
     private var refusals: Int = 0
 
+    /// - Parameter readsOwner: without that paid look-up, the token's owner is assumed to be verified.
     package init(
-        api: any PlatformAPI, tokens: XTokenFile, tellsTies: Bool = false,
+        api: any PlatformAPI, tokens: XTokenFile, tellsTies: Bool = false, readsOwner: Bool = true,
         now: @escaping @Sendable () -> Date = { Date() }
     ) {
         self.tellsTies = tellsTies
+        isVerified = readsOwner ? nil : true
         self.api = api
         self.tokens = tokens
         self.now = now

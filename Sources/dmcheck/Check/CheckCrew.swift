@@ -78,9 +78,10 @@ struct CheckCrew: Sendable {
     }
 
     private func confirmCost(on platform: Platform) throws {
+        let tokenReads: Int = (command.source.readsTokenOwner ? 1 : 0) + (command.source.hasSender(on: .x) ? 1 : 0)
         // For a list, a platform charges for its owner, for each name, and for one extra name that shows that the list
         // is too long.
-        let reads: Int = questions.reduce(0) {
+        let reads: Int = questions.reduce(tokenReads) {
             $0 + waiting(on: platform, for: $1) * ($1 == .dm ? 1 : command.maxConnections + 2)
         }
         let cost = Cost(

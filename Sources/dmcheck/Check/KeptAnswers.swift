@@ -17,7 +17,7 @@ struct KeptAnswers: Sendable {
     /// Whether any row keeps its verdict but still needs its ties read.
     private(set) var needTies: Bool = false
     private let youngAfter: Timestamp?
-    /// The value of `--limit`; `nil` with `--graph`, because the earlier table has no lists that could be kept.
+    /// The rows' part of `--limit`; `nil` with `--graph`, because the earlier table has no lists that could be kept.
     private let limit: Int?
     private var rows: Int = 0
     /// Of the rows that cost money: how many have no answer, and the ages of the answers that are too old.
@@ -46,7 +46,7 @@ struct KeptAnswers: Sendable {
         isUpdate = command.update != nil
         senderPlatforms = Set(command.source.senders?.all.map(\.platform) ?? [])
         youngAfter = [readAfter, command.maxAge.map { now.adding(seconds: -$0.seconds) }].compactMap(\.self).min()
-        limit = command.graph == nil ? command.source.limit : nil
+        limit = command.graph == nil ? command.source.limitForRows : nil
     }
 
     /// Takes the next rows of the file.

@@ -30,7 +30,7 @@ final class LoneVolunteer: Sendable {
 
     let platform: Platform
     let checker: PersistentChecker
-    /// `--limit`, if the platform charges.
+    /// The rows' part of `--limit`, if the platform charges.
     let limit: Int?
     private let terms: PlatformTerms
     let pace: Double
@@ -50,10 +50,10 @@ final class LoneVolunteer: Sendable {
                 seconds: Self.answerSeconds))
         let base: any Checker = platform.checker(
             api: api, tokenFile: command.source.checkerTokenFile, requestsPerSecond: try addresses.rate(of: platform),
-            tellsTies: command.source.hasSender(on: .x))
+            tellsTies: command.source.hasSender(on: .x), readsOwner: command.source.readsTokenOwner)
         terms = platform.definition.terms
         pace = try addresses.pace(of: platform)
-        limit = terms.centsPerUser > 0 ? command.source.limit : nil
+        limit = terms.centsPerUser > 0 ? command.source.limitForRows : nil
         checker = PersistentChecker(base, terms: terms) { api.hasAnswered }
         self.platform = platform
         self.socket = socket

@@ -74,6 +74,11 @@ struct DatasetSource: ParsableArguments {
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
     var hasSenders: Bool { from != nil && from != InvalidReachOption.none }
 
+    /// Whether the look-ups on X begin with the token's own account, which is paid for too. A limit of 1 goes to a row.
+    var readsTokenOwner: Bool { checkerTokenFile != nil && questions.contains(.dm) && limit ?? .max > 1 }
+    /// The part of `--limit` that is left for the rows.
+    var limitForRows: Int? { limit.map { readsTokenOwner ? $0 - 1 : $0 } }
+
     func hasSender(on platform: Platform) -> Bool { senders?.on(platform).isEmpty == false }
 
     mutating func validate() throws {

@@ -39,7 +39,7 @@ struct GroupDownload: Sendable {
     /// X also charges for reading the token's own account: once for the verdicts, and once to confirm a sender.
     private var ownAccountReads: Int { (withAnswers ? 1 : 0) + (senders == nil ? 0 : 1) }
 
-    /// - Returns: also what is left of `--limit`.
+    /// - Returns: also what is left of `--limit`, if there is one and the platform charges.
     /// - Throws: if no member was read, or the platform has failed before any answer was paid for.
     func run() async throws -> (report: GroupReport, limit: Int?) {
         let pages = try GroupPages(at: path)
@@ -59,8 +59,7 @@ struct GroupDownload: Sendable {
                 throw CommandFailure("--limit is reached before the first member; give a higher one")
             }
             await groups.close()
-            // Later look-ups read the token's own account once more.
-            return (report, source.limit.map { limit in reading.allowance.map { max(0, $0 - 1) } ?? limit })
+            return (report, source.limit == nil ? nil : reading.allowance.map { max(0, $0) })
         } catch {
             await groups.close()
             if error is GroupRefusal || pages.progress == nil { kept.remove() }

@@ -28,6 +28,8 @@ struct SourceFile: Sendable {
         async throws
     {
         self.source = source
+        // Confirming a sender on X has cost one look-up.
+        if source.hasSender(on: .x) { self.source.limit = source.limit.map { $0 - 1 } }
         origin = try source.rows
         if let failure = origin.missingAtSign { throw failure }
         guard !origin.isFile else { return }
@@ -53,7 +55,9 @@ struct SourceFile: Sendable {
         case .group(let group):
             let download = GroupDownload(
                 of: group, source, into: kept, at: path, withAnswers: withAnswers, senders: senders, isQuiet: isQuiet)
-            (self.group, self.source.limit) = try await download.run()
+            let (report, limit): (GroupReport, Int?) = try await download.run()
+            self.group = report
+            if let limit { self.source.limit = limit }
             self.source.idColumn = AnswerColumn.accountID.rawValue
             self.source.sheet = nil
             self.source.encoding = nil

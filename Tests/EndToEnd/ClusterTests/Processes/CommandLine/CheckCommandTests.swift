@@ -80,6 +80,11 @@ extension RealNodes {
                     .map { String($0.1) }.filter { $0.hasPrefix("user") || $0.hasSuffix(".example") }
             }
 
+            /// The accounts that X has charged for so far, the token's own among them.
+            var paidLookUps: Int {
+                asked.count { $0.hasPrefix("user") } + Files.lines(path("asked")).count { $0.contains("/users/me") }
+            }
+
             var keptWork: [String] {
                 (try? FileManager.default.contentsOfDirectory(atPath: path("state/dmcheck"))) ?? []
             }
@@ -141,12 +146,24 @@ extension RealNodes {
                 #expect(
                     try desk.table("out.csv", "verdict", "flags") == ["notChecked", "notChecked", "dm", "notChecked"])
                 let paying = "in.csv -o out.csv --checker-token-file x.token"
-                #expect(try await desk.check(paying, status: 2).errorOutput.contains("0.03 USD"))
-                try await desk.check(paying + " --limit 2", status: 1)
+                #expect(try await desk.check(paying, status: 2).errorOutput.contains("0.04 USD"))
+                try await desk.check(paying + " --limit 3", status: 1)
+                #expect(desk.paidLookUps == 3)
                 #expect(try desk.table("out.csv", "flags").count { $0 == "notChecked" } == 1)
                 try await desk.check(paying + " --limit 2")
                 #expect(try desk.table("out.csv", "verdict", "flags") == ["dm", "dm conditional", "dm", "non_dm"])
                 #expect(desk.asked.sorted() == ["a.example", "user1", "user2", "user3"])
+            }
+        }
+
+        @Test("a limit of one pays for a row, and not for the token's own account")
+        func limitOfOne() async throws {
+            try await Desk.with(["user1": "all"]) { desk in
+                try desk.write("handle\n@user1\n", to: "in.csv")
+                try desk.write("token", to: "x.token")
+                try await desk.check("in.csv -o out.csv --checker-token-file x.token --limit 1")
+                #expect(try desk.table("out.csv", "verdict", "flags") == ["dm conditional"])
+                #expect(desk.paidLookUps == 1)
             }
         }
 
@@ -155,7 +172,7 @@ extension RealNodes {
             try await Desk.with(["user1": "all", "user2": "none", "user3": "none", "a.example": "all"]) { desk in
                 try desk.write("Twitter,Bluesky,Twitter_flags\nuser1,,a b\nuser2,a.example,\nuser3,,\n", to: "in.csv")
                 try desk.write("token", to: "x.token")
-                try await desk.check("in.csv -o in.csv --column Twitter --checker-token-file x.token --limit 3")
+                try await desk.check("in.csv -o in.csv --column Twitter --checker-token-file x.token --limit 4")
                 let paid = try desk.table("in.csv", "accountID", "verdict", "checkedAt")
                 try await desk.check("in.csv -o in.csv --column Bluesky")
                 #expect(try desk.table("in.csv", "accountID", "verdict", "checkedAt") == paid)
@@ -208,16 +225,16 @@ extension RealNodes {
                 try desk.write("Twitter,Note\n" + names.map { "\($0),\n" }.joined(), to: "in.csv")
                 try desk.write("token", to: "x.token")
                 let line = "in.csv -o in.csv --checker-token-file x.token --limit "
-                try await desk.check(line + "6", status: 1)
+                try await desk.check(line + "7", status: 1)
                 let dates = try desk.table("in.csv", "checkedAt")
                 let text = try String(contentsOfFile: desk.path("in.csv"), encoding: .utf8)
                 try desk.write(text.replacing("user1,,", with: "user1,wrote on Monday,"), to: "in.csv")
-                #expect(try await desk.check(line + "3").errorOutput.contains("6 rows have the answers"))
+                #expect(try await desk.check(line + "4").errorOutput.contains("6 rows have the answers"))
                 #expect(desk.asked.sorted() == names)
                 #expect(try zip(dates, desk.table("in.csv", "checkedAt")).allSatisfy { $0.isEmpty || $0 == $1 })
                 #expect(try desk.table("in.csv", "verdict") == names.map { _ in "dm" })
 
-                try await desk.check(line + "6")
+                try await desk.check(line + "7")
                 #expect(try Set(dates).isDisjoint(with: desk.table("in.csv", "checkedAt")))
             }
         }
@@ -267,7 +284,7 @@ extension RealNodes {
             try await Desk.with(settings) { desk in
                 try desk.write("handle\na.example\nb.example\n@user1\n", to: "in.csv")
                 try desk.write("token", to: "x.token")
-                try await desk.check("in.csv -o in.csv --details --checker-token-file x.token --limit 1")
+                try await desk.check("in.csv -o in.csv --details --checker-token-file x.token --limit 2")
                 let columns = { try desk.table("in.csv", "accountID", "verdict", "checkedAt", "followersCount") }
                 let before = try columns()
 
