@@ -243,8 +243,7 @@ struct ColumnChoice {
             let mayHoldAccounts: Bool =
                 isHeadedAsAccounts(other) || other.isCertain
                 || !other.heading.isAboutOthers && other.shape[.domain, .plain] * 2 > other.shape.filled
-            return mayHoldAccounts && !isRepeated(other, in: own)
-                && !platforms(in: other).isDisjoint(with: platforms(in: own))
+            return mayHoldAccounts && !isRepeated(other, in: own) && shareAPlatform(other, own)
         }
     }
 
@@ -292,6 +291,10 @@ struct ColumnChoice {
     func hasIDs(inColumn index: Int) -> Bool {
         guard purpose == .dataset, let column = columns.first(where: { $0.index == index }) else { return false }
         return holdsIDs(column) || column.shape.isNumbers && (!hasHeader || column.meaning == .bareID)
+    }
+
+    func shareAPlatform(_ first: Column, _ second: Column) -> Bool {
+        !platforms(in: first).isDisjoint(with: platforms(in: second))
     }
 
     func platforms(in column: Column) -> Set<Platform> {

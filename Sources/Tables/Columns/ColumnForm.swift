@@ -81,11 +81,11 @@ struct ColumnForm {
     private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
     /// Whether cells with links mostly show labels, such as `Profile` or a person's name.
     private var hasLabels: Bool = false
-    /// The lines at the top that might be headings.
-    private var possibleHeadings: [Int] = []
+    /// The names in the first rows that might be headings. They are in doubt wherever they are repeated.
+    private var possibleHeadings: [ScreenName?] = []
     private var section: Section = .top
 
-    /// - Parameter mayHaveHeading: no header was found, and the user has not said that there is none.
+    /// - Parameter mayHaveHeading: no header was found, or only a title, and the user has not named the header's row.
     init(
         _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, origin: ColumnPlan.Origin,
         purpose: ReadingOptions.Purpose
@@ -110,22 +110,31 @@ struct ColumnForm {
         let known: Set<ScreenName?> = Set(names).subtracting([nil])
         hasLabels =
             zip(rows, names).count { $1 != nil && known.contains(ScreenName(typed: $0[column])) } * 2 < known.count
+        findPossibleHeadings(in: rows, names, mayHaveHeading: mayHaveHeading, hasTitles: hasTitles)
+    }
 
+    private mutating func findPossibleHeadings(
+        in rows: ArraySlice<Record>, _ names: [ScreenName?], mayHaveHeading: Bool, hasTitles: Bool
+    ) {
         // A further row of headings has no number or date in a column where every later row has one.
         let body: ArraySlice<Record> = rows.dropFirst(min(2, max(rows.count - 2, 1)))
         let numeric: [Int] = (body.first?.cells.indices ?? 0..<0).filter { index in
             body.count > 1 && body.allSatisfy { CellShape($0[index]).isNumeric }
         }
-        possibleHeadings = rows.prefix { row in
+        possibleHeadings = zip(rows, names).prefix { row, _ in
             let shapes: [CellShape] = numeric.map { CellShape(row[$0]) }
             let hasText: Bool = shapes.contains { $0 != .empty } || numeric.first == 0
             return hasText && !shapes.contains(where: \.isNumeric)
-        }.map(\.line)
+        }.map(\.1)
+        // Below a title such as `Twitter accounts`, the real heading is read as a row.
+        possibleHeadings += names.prefix(mayHaveTitles ? 2 : 0).filter { name in
+            name.map { $0.folded.utf8.allSatisfy(\.isLetter) && Heading($0.folded).isExact } ?? false
+        }
         guard let first = rows.first, let name = names[0], mayHaveHeading || hasTitles else { return }
         let isOnlyWord: Bool =
             words == 1 && underscored >= Self.clearRatio || name.folded.isDigits || name.folded.utf8.count == 1
         if Style(first[column], name) == .capitalised ? areCapitalsRare : mayHaveHeading && isOnlyWord {
-            possibleHeadings.append(first.line)
+            possibleHeadings.append(name)
         }
     }
 
@@ -148,13 +157,9 @@ struct ColumnForm {
             } else if !Self.fillers.contains(name.folded) {
                 repeats[name, default: 0] += 1
                 guard repeats[name] == 1 else { continue }
-                if style == .underscored {
-                    underscored += 1
-                } else if style == .word {
-                    words += 1
-                } else {
-                    capitalised += 1
-                }
+                if style == .underscored { underscored += 1 }
+                if style == .word { words += 1 }
+                if style == .capitalised { capitalised += 1 }
             }
         }
         if repeats.count > 1 { usualRepeats = repeats.values.sorted()[(repeats.count - 1) / 2] }
@@ -238,14 +243,14 @@ struct ColumnForm {
         guard !confirmed.contains(name) else { return .fits }
         guard !wasDoubtful else { return .doubtful }
         if isStrong, style != .underscored || strong >= Self.clearRatio * underscored {
-            return fit(ofWeaker: name, style, line: row.line)
+            return fit(ofWeaker: name, style)
         }
         let count: Int = repeats[name, default: 0]
         let isRepeated: Bool = count >= Self.clearRatio * usualRepeats
         guard style != .underscored else { return isRepeated && count >= Self.manyRepeats ? .doubtful : .fits }
         let mayBeShortHandle: Bool =
             handles > 1 && handles * Self.clearRatio >= repeats.count && name.folded.utf8.allSatisfy(\.isLetter)
-        let isOutsideList: Bool = section == .otherTable || possibleHeadings.contains(row.line)
+        let isOutsideList: Bool = section == .otherTable || possibleHeadings.contains(name)
         return isRepeated || mayBeTitle(name, style, in: row) || mayBeShortHandle || isOutsideList ? .doubtful : .fits
     }
 
@@ -260,13 +265,13 @@ struct ColumnForm {
     }
 
     /// Judges a bare name among links, `@names` or handles.
-    private func fit(ofWeaker name: ScreenName, _ style: Style, line: Int) -> Fit {
+    private func fit(ofWeaker name: ScreenName, _ style: Style) -> Fit {
         // Lists of users have always mixed the platforms, so it takes clear evidence to refuse one of their names.
         guard isDataset || style != .underscored && strong >= Self.clearRatio * max(words + underscored, 1) else {
             return .doubtful
         }
         guard handles * 2 <= strong else { return .lacksDomain }
-        guard !possibleHeadings.contains(line) else { return .invalid }
+        guard !possibleHeadings.contains(name) else { return .invalid }
         // A user has no flags, so a list of users refuses a possible title wherever it stands.
         let isTitle: Bool = style == .capitalised && (section == .top || !isDataset)
         let isRemark: Bool =

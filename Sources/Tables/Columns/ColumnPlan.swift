@@ -101,9 +101,15 @@ struct ColumnPlan {
         self.count = count
         self.nested = nested
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
+        // A header of a single cell may be only a title, if it has several words or an empty row below it.
+        let headings: [String] = header?.filter { !$0.isEmpty } ?? []
+        let mayBeTitle: Bool =
+            headings.count == 1 && Heading(headings[0]).meaning != .screenName
+            && (headings[0].contains(" ") || rows.first?.followsGap == true)
         form = ColumnForm(
             rows, column: names, heading: Heading(header?[names] ?? ""),
-            mayHaveHeading: header == nil && choices.headerRow == nil, origin: origin, purpose: options.purpose)
+            mayHaveHeading: (header == nil || mayBeTitle && origin != .objects) && choices.headerRow == nil,
+            origin: origin, purpose: options.purpose)
         remedy = choice.remedy(insteadOf: names)
         let (added, prefix) = sets.answers(
             ofColumn: names, platform: form.platform, path: nested == nil ? nil : choices.column)

@@ -171,7 +171,7 @@ extension ColumnChoice {
         let paired: [Column] = others.filter { $0.heading.isID(of: own.heading) && fits($0) }
         if isWanted, (try? byEvidence())?.index != own.index {
             let hasRival: Bool = others.contains {
-                isHeadedAsAccounts($0) && !self.platforms(in: $0).isDisjoint(with: platforms) && !agree($0, own)
+                isHeadedAsAccounts($0) && shareAPlatform($0, own) && !agree($0, own)
             }
             if hasRival { return paired.map { ($0, false) } }
             others.removeAll { !fits($0) }

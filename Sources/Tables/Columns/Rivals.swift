@@ -6,10 +6,9 @@ extension ColumnChoice {
     func isOutranked(_ column: Column) -> Bool {
         rivals(of: column).contains { rival in
             let sureness: Int = column.heading.sureness
-            let isSamePlatform: Bool = !platforms(in: rival).isDisjoint(with: platforms(in: column))
-            if sureness == 2 { return column.shape.isFreeText && isSamePlatform }
+            if sureness == 2 { return column.shape.isFreeText && shareAPlatform(rival, column) }
             return column.shape.isFreeText || sureness < rival.heading.sureness && column.shape.isProse
-                || rival.heading.sureness == 2 && isSamePlatform
+                || rival.heading.sureness == 2 && shareAPlatform(rival, column)
         }
     }
 
@@ -18,9 +17,8 @@ extension ColumnChoice {
         // Earlier releases read such a heading whatever stood beside it, and a list of users keeps that where it can.
         guard column.heading.sureness == 0 || purpose == .dataset else { return nil }
         return rivals(of: column).first { rival in
-            let isSamePlatform: Bool = !platforms(in: rival).isDisjoint(with: platforms(in: column))
-            guard column.heading.sureness > 0 else { return purpose == .dataset || isSamePlatform }
-            return rival.isCertain && rival.meaning >= .account && isSamePlatform
+            guard column.heading.sureness > 0 else { return purpose == .dataset || shareAPlatform(rival, column) }
+            return rival.isCertain && rival.meaning >= .account && shareAPlatform(rival, column)
                 && !agree(rival, column, whereFilled: true)
         }
     }

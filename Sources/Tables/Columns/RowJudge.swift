@@ -155,9 +155,7 @@ struct RowJudge {
         // In a text, a separator too many may have moved the name.
         let isMoved = extra > 0 && plan.origin == .text
         if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
-        if isLenient,
-            let id = id(in: record.cells[column], written: text) ?? (isMoved ? nil : id(besides: text, in: record))
-        {
+        if isLenient, let id = id(in: record.cells[column], written: text) {
             return .success(NamedAccount(screenName: ScreenName(id: id), accountID: id))
         }
         guard !plan.hasOnlyIDs || CellShape(text).certainty == 2, let name = ScreenName(typed: text),
@@ -191,37 +189,29 @@ struct RowJudge {
     private func id(in cell: Cell, written text: String) -> AccountID? {
         if let certain = AccountCell.certainID(in: text) { return certain }
         guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
-        let hasLostDigits: Bool =
-            plan.origin == .workbook && cell.kind == .number
-            ? id.text.utf8.count > AccountCell.exactDigits : plan.areOnlyIDsRounded && AccountCell.mayBeRounded(id)
-        return hasLostDigits ? nil : id
+        return hasLostDigits(id, in: cell, isColumnRounded: plan.areOnlyIDsRounded) ? nil : id
     }
 
-    /// The id of a row whose name is empty, if it is believable.
+    /// The id of a row whose name is empty or a broken handle, if it is believable.
     private func id(withoutName text: String, in record: Record) -> AccountID? {
-        guard let place = filled(plan.ids.index, or: otherIDs, in: record), record.cells[place].isValue,
-            AccountCell.isPlaceholder(text.withoutBlanks)
-        else { return nil }
-        let cell: Cell = record.cells[place]
+        let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
+        guard let cell = place.map({ record.cells[$0] }) ?? record.nestedID, cell.isValue else { return nil }
+        let isEmpty: Bool = AccountCell.isPlaceholder(text.withoutBlanks)
+        guard isEmpty || text.withoutBlanks.trimmingPrefix("@") == BlueskyPlatform.brokenHandle else { return nil }
         if let certain = AccountCell.certainID(in: cell.text) { return certain }
         // A line that ends before the name may be a count below the table.
-        guard plan.ids.believesNumbers, place == plan.ids.index,
+        guard isEmpty, plan.ids.believesNumbers, place == plan.ids.index,
             plan.origin != .text || plan.names < record.cells.count,
-            case .known(let id) = AccountCell.Identifier(cell.text), form.platform ?? id.platform == id.platform
+            case .known(let id) = AccountCell.Identifier(cell.text), form.platform ?? id.platform == id.platform,
+            cell.kind != .number || !AccountCell.looksRounded(id)
         else { return nil }
-        let hasLostDigits: Bool =
-            plan.origin == .workbook && cell.kind == .number
-            ? id.text.utf8.count > AccountCell.exactDigits
-            : plan.ids.isRounded && AccountCell.mayBeRounded(id) || cell.kind == .number && AccountCell.looksRounded(id)
-        return hasLostDigits ? nil : id
+        return hasLostDigits(id, in: cell, isColumnRounded: plan.ids.isRounded) ? nil : id
     }
 
-    /// The id beside a broken handle.
-    private func id(besides text: String, in record: Record) -> AccountID? {
-        guard text.utf8.count <= 2 * BlueskyPlatform.brokenHandle.utf8.count,
-            text.withoutBlanks.trimmingPrefix("@") == BlueskyPlatform.brokenHandle
-        else { return nil }
-        return AccountCell.certainID(in: plan.ids.index.map { record[$0] } ?? record.nestedID?.text ?? "")
+    /// The test for an id that has no name to fall back on. A workbook's number never holds a long id reliably.
+    private func hasLostDigits(_ id: AccountID, in cell: Cell, isColumnRounded: Bool) -> Bool {
+        plan.origin == .workbook && cell.kind == .number
+            ? id.text.utf8.count > AccountCell.exactDigits : isColumnRounded && AccountCell.mayBeRounded(id)
     }
 
     /// Whether zeros at the end of a long id are taken for lost digits. A list of users keeps such an id from a text,

@@ -51,6 +51,7 @@ struct ColumnTests {
         (",Social,\nName,Twitter,City\nAnn,old_gate,Oslo", "old_gate"),
         (",,\n,Name,Twitter\n,Ann,old_gate", "old_gate"),
         ("Name,Platform,Handle\nAnn,Twitter,old_gate\nBob,Bluesky,b.example", "old_gate b.example"),
+        ("Ann Oak,Twitter,x.com/old_gate\nBo Elm,Twitter,x.com/wet_stone", "old_gate wet_stone"),
         ("@old_gate,Twitter\n@b.example,Bluesky", "old_gate b.example"),
         ("Name,Twitter,Type\nAnn,old_gate,account\nBob,wet_stone,user", "old_gate wet_stone"),
         ("Partei,Kennung\nGreen,@old_gate\nBlue,@wet_stone", "old_gate wet_stone"),
