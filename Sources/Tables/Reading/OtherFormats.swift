@@ -20,6 +20,11 @@ enum OtherFormats {
             throw TableError("it is HTML or XML; import it into a spreadsheet, and save the table as CSV or .xlsx")
         }
         let lines: [ArraySlice<UInt8>] = start.split { $0 == .lineFeed || $0 == .carriageReturn }
+        if ["```", "//", "#"].contains(where: opening.hasPrefix),
+            lines.dropFirst().joined().first(where: { $0 > .space && $0 != .openBracket }) == .openBrace
+        {
+            throw TableError("it is JSON below a comment or a Markdown fence; delete the lines that are not JSON")
+        }
         // The last line may be cut off.
         guard lines.count(where: isYAML) > 1,
             lines.dropLast(lines.count > 3 ? 1 : 0).allSatisfy({

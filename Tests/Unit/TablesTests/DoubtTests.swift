@@ -127,6 +127,8 @@ struct DoubtTests {
             ("https://x.com/old_gate/verified_followers", "dmcheck check https://x.com/old_gate/followers"),
             ("bsky.app/profile/a.example/followers?x=1", "dmcheck check bsky.app/profile/a.example/followers"),
             ("https://docs.google.com/spreadsheets/d/1/edit", "dmcheck check FILE"),
+            ("// exported\n{\"handle\":\"a_1\",\"n\":1}", "lines that are not JSON"),
+            ("```json\n[\n {\"handle\":\"a_1\"}\n]\n```", "lines that are not JSON"),
             ("- name: Ann\n  twitter: old_gate", "list.json"), ("<people><a>@old_gate</a></people>", "CSV or .xlsx"),
         ])
     func remedy(text: String, ending: String) async {
