@@ -55,6 +55,7 @@ let package = Package(
         .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CXXHash", providers: [.apt(["libxxhash-dev"])]),
         .systemLibrary(name: "CZip", providers: [.apt(["libzip-dev"])]),
         .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CUchardet", providers: [.apt(["libuchardet-dev"])]),
@@ -86,7 +87,7 @@ let package = Package(
         ),
         .target(
             name: "ShardStore",
-            dependencies: ["CSQLite", "Files"],
+            dependencies: ["CSQLite", "CXXHash", "Files"],
             swiftSettings: strict
         ),
         .target(name: "TrustRules", dependencies: ["Coding", "Values"], swiftSettings: strict),

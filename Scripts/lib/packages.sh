@@ -2,9 +2,9 @@
 # shellcheck disable=SC2154  # root is set by common.sh
 # The part of common.sh that finds and installs the system's packages. The scripts call them by Debian's names.
 
-# The program uses the system's SQLite, libcrypto and zlib, and for people's files libzip, expat and uchardet. The scripts
-# ask nodes with curl.
-needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libzip-dev libexpat1-dev libuchardet-dev curl)
+# The program uses the system's SQLite, libcrypto, zlib and xxHash, and for people's files libzip, expat and uchardet.
+# The scripts ask nodes with curl.
+needed_packages=(libsqlite3-dev libssl-dev zlib1g-dev libxxhash-dev libzip-dev libexpat1-dev libuchardet-dev curl)
 # For tools that are installed in the clone.
 tools=$root/.build/tools
 
@@ -14,6 +14,7 @@ declare -A other_names=(
     [libsqlite3-dev]='sqlite-devel sqlite sqlite3.h'
     [libssl-dev]='openssl-devel openssl openssl/evp.h'
     [zlib1g-dev]='zlib-devel zlib zlib.h'
+    [libxxhash-dev]='xxhash-devel xxhash xxhash.h'
     [libzip-dev]='libzip-devel libzip zip.h'
     [libexpat1-dev]='expat-devel expat expat.h'
     [libuchardet-dev]='uchardet-devel uchardet uchardet/uchardet.h'

@@ -1,4 +1,4 @@
-import CSQLite
+import CXXHash
 import Files
 
 #if canImport(Glibc)
@@ -16,7 +16,7 @@ let pageBytes: Int = 4096
 func checksum(ofPage page: UnsafeRawBufferPointer) -> UInt64 {
     let hashOfZeros: UInt64 = 0xAC86_9B6F_32D8_BBDB
     precondition(page.count == pageBytes, "a checksum covers a whole page")
-    return dmcheck_page_hash(page.baseAddress) ^ hashOfZeros
+    return XXH64(page.baseAddress, pageBytes, 0) ^ hashOfZeros
 }
 
 /// The file `NAME-sums`: a ``CommitMark``, and then eight bytes for each page of the database `NAME`.

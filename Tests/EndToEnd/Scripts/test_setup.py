@@ -13,7 +13,7 @@ class Libraries(MachineTest):
     def setUp(self):
         super().setUp()
         self.headers = self.clone / "include"
-        for name in ("openssl/evp.h", "zlib.h", "zip.h", "expat.h", "uchardet/uchardet.h"):
+        for name in ("openssl/evp.h", "zlib.h", "xxhash.h", "zip.h", "expat.h", "uchardet/uchardet.h"):
             (self.headers / name).parent.mkdir(parents=True, exist_ok=True)
             (self.headers / name).touch()
         (self.headers / "openssl/opensslv.h").write_text(OPENSSL_3)
