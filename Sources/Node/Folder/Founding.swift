@@ -62,6 +62,7 @@ enum Founding {
                 "\(folder.path) holds shards but neither node.json nor node.db",
                 remedy: "restore both from a backup of this folder, or start with an empty --data")
         }
+        logger.warnIfChecksumsAreMissing(for: folder.log)
         let log = try NodeLog(path: folder.log)
         if try log.value(for: IdentityKey.node.rawValue) == nil {
             if known != nil {
@@ -183,6 +184,15 @@ enum Founding {
             if more.isEmpty { return records }
             records += more
         }
+    }
+}
+
+extension Logger {
+    func warnIfChecksumsAreMissing(for database: String) {
+        guard PageChecksums.areMissing(for: database) else { return }
+        warning(
+            "a file has no checksums, so they are computed from its present contents; this is expected after an upgrade",
+            metadata: ["file": "\(database)"])
     }
 }
 

@@ -78,6 +78,12 @@ package struct PageChecksums: Sendable {
 
     // MARK: Before a database is opened
 
+    /// Whether opening the database has to trust its pages as they are. A snapshot's trailer counts as a checksum.
+    package static func areMissing(for database: String) -> Bool {
+        let size: Int = Disk.size(of: database)
+        return size > 0 && size.isMultiple(of: pageBytes) && !Disk.exists(database + suffix)
+    }
+
     /// Computes the checksums of a database that has none. Checks that its write-ahead file has the last synced commit.
     static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents) throws(StoreError) {
         guard Disk.exists(database + suffix), Disk.size(of: database) > 0 else { return try create(for: database) }

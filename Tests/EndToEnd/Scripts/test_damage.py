@@ -40,6 +40,8 @@ class DamageTest(unittest.TestCase):
         file.with_suffix(".db-sums").unlink()
         second.start()
         damage.wait_until(trial.is_healthy, "the node is back")
+        warnings = [line for line in second.log.read_text().splitlines() if "has no checksums" in line]
+        self.assertEqual([file.name in line for line in warnings], [True])
         result = first.command("shard", "list", "--digest")
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stdout + result.stderr, "shard 2 on n2 .*differs")
