@@ -57,7 +57,7 @@ class DamageTest(unittest.TestCase):
         log.write_bytes(intact[:-1] + bytes([intact[-1] ^ 1]))
         third.launch()
         damage.wait_until(lambda: "waiting for a healthy majority" in third.log.read_text(), "the node waits")
-        third.stop(signal.SIGKILL)
+        third.stop(signal.SIGTERM)
         self.assertEqual(len(list(third.data.glob("shards/*.db"))), 3)
         log.write_bytes(intact)
         second.start()
