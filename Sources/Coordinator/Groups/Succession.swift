@@ -7,7 +7,7 @@ extension HostedGroup {
     /// Whether an established leader still leads in its term. It is `mutating` only so that the group is not copied.
     mutating func keepsLeadership() -> Bool {
         guard let term = leaderState.leadership?.term else { return false }
-        return raft?.term == term && leads
+        return raft?.term == term && raft?.isLeader == true
     }
 
     /// Starts a transfer, unless Raft refuses it. The caller tries again later.

@@ -117,10 +117,9 @@ struct DeadlineQueue<Element: Sendable>: Sendable {
         var parent = 0
         while true {
             var least = parent
-            for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count && heap[child].precedes(heap[least])
-            {
-                least = child
-            }
+            let left: Int = 2 * parent + 1
+            if left < heap.count, heap[left].precedes(heap[least]) { least = left }
+            if left + 1 < heap.count, heap[left + 1].precedes(heap[least]) { least = left + 1 }
             guard least != parent else { return }
             heap.swapAt(parent, least)
             parent = least
