@@ -58,7 +58,7 @@ package struct NodeConfiguration: Sendable {
     package var hasOwnVolunteer: Bool = false
 
     /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
-    private static let fixedMemory: Int = 128
+    package static let fixedMemory: Int = 128
 
     /// The page cache of each shard, in KiB. A tenth of its memory is left for SQLite's bookkeeping.
     package func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }

@@ -51,12 +51,16 @@ actor ShardApplier {
     private var machine: ShardMachine?
     private var post: (@Sendable (Input) -> Void)?
     private var uncommitted = 0
-    private var sinceCheckpoint = 0
+    private var sinceCheckpoint: (entries: Int, bytes: Int) = (0, 0)
     private var failed = false
     /// Reads the frozen file, for a snapshot or a digest.
     private var reading: Task<Void, Never>?
     /// Ends the digest that is being computed.
     private var digest: DigestRun?
+
+    /// Bytes of entries after which the file is checkpointed out of turn. The log keeps them in memory until then, so
+    /// the limit follows the node's memory: half of the page cache, and at least 1 MiB.
+    private var checkpointBytes: Int { max(1 << 20, cacheKiB * 1024 / 2) }
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { loop.executor.asUnownedSerialExecutor() }
 
@@ -82,7 +86,7 @@ actor ShardApplier {
         digest?.cancel()
         machine = nil
         uncommitted = 0
-        sinceCheckpoint = 0
+        sinceCheckpoint = (0, 0)
         self.generation = generation
         if before != 0, before != generation {
             try ShardFolder.discard(shard: shard.rawValue, generation: before, in: folder.shards)
@@ -100,7 +104,7 @@ actor ShardApplier {
         digest?.cancel()
         machine = nil
         uncommitted = 0
-        sinceCheckpoint = 0
+        sinceCheckpoint = (0, 0)
         guard generation != 0 else { return }
         try ShardFolder.discard(shard: shard.rawValue, generation: generation, in: folder.shards)
         generation = 0
@@ -194,7 +198,8 @@ actor ShardApplier {
         let batch = try machine.apply(entries.map { ($0.index.rawValue, $0.term.rawValue, $0.command) })
         crashPoints.reach(.applied, entries)
         uncommitted += entries.count
-        sinceCheckpoint += entries.count
+        sinceCheckpoint.entries += entries.count
+        sinceCheckpoint.bytes += entries.reduce(0) { $0 + ($1.command?.count ?? 0) }
         observer.applied(shard, results: batch.results, statements: machine.statements, rows: machine.rows)
         if let due = machine.dueDigest.take() { compute(due, of: machine) }
         if batch.outcomes.contains(where: { if case .digest = $0.outcome { true } else { false } }) {
@@ -205,7 +210,7 @@ actor ShardApplier {
             try machine.commit()
             uncommitted = 0
         }
-        if sinceCheckpoint >= Self.checkpointEvery { checkpoint() }
+        if sinceCheckpoint.entries >= Self.checkpointEvery || sinceCheckpoint.bytes >= checkpointBytes { checkpoint() }
     }
 
     /// Computes a digest while the shard keeps running.
@@ -277,7 +282,7 @@ actor ShardApplier {
 
     /// Makes everything applied durable in the shard's file, so that the log may be compacted.
     private func checkpoint() {
-        guard sinceCheckpoint > 0, !failed, let machine, !machine.isFrozen else { return }
+        guard sinceCheckpoint.entries > 0, !failed, let machine, !machine.isFrozen else { return }
         do {
             let durable = try machine.checkpoint()
             uncommitted = 0
@@ -292,7 +297,7 @@ actor ShardApplier {
     }
 
     private func noteCheckpoint(_ durable: UInt64) {
-        sinceCheckpoint = 0
+        sinceCheckpoint = (0, 0)
         observer.checkpointed()
         post?(.checkpointed(shard, durable: LogIndex(durable)))
     }

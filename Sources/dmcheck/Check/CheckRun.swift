@@ -17,6 +17,9 @@ struct CheckRun: Sendable {
         let answers: KeptAnswers
     }
 
+    /// Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
+    private static let cacheMiB: Int = 6
+
     private let command: CheckCommand
     private let file: SourceFile
     private let merged: TableUpdate.Merged?
@@ -104,8 +107,7 @@ struct CheckRun: Sendable {
             dataFolder: kept.nodeFolder, name: "check", http: anyPort, peer: anyPort, shards: 1, replicas: 1,
             insecureHTTP: true)
         configuration.isPrivate = true
-        // Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
-        configuration.memory = CommonLimits.memoryBudgets.lowerBound
+        configuration.memory = NodeConfiguration.fixedMemory + Self.cacheMiB
         do {
             // A fault of the node ends the check, and is reported then.
             return try await RunningNode.start(
