@@ -86,8 +86,9 @@ extension StoreError: FileFailure {
     }
 }
 
-/// A shard file keeps one for as long as its connection is open. Closing any descriptor of a file releases all of the
-/// process's locks on it, including SQLite's (fcntl(2), "Advisory record locking").
+/// An open file of the store. A shard file keeps its `StoreFile` open for as long as its SQLite connection is open,
+/// because closing any descriptor of a file releases all of the process's locks on that file, including SQLite's
+/// (fcntl(2), "Advisory record locking").
 typealias StoreFile = OpenFile<StoreError>
 
 extension StoreFile {
@@ -115,7 +116,8 @@ package struct FileOwner: Sendable {
 
     /// Permanently switches a root process to this owner. Does nothing in other processes.
     ///
-    /// - Parameter folder: The working folder. The process also joins its group, which may be what gives it access.
+    /// - Parameter folder: The owner of the working folder. The process also joins the folder's group, because the new
+    ///   user may have access only through that group.
     /// - Returns: `false` if the system refused the switch.
     package func become(in folder: FileOwner) -> Bool {
         guard geteuid() == 0, user != 0 else { return true }

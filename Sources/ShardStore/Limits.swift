@@ -6,31 +6,32 @@ enum Limits {
     /// The pages in the log's write-ahead file (4 MB) that trigger a checkpoint. It takes a few milliseconds.
     static let pagesPerCheckpoint = 1000
 
-    /// The most bytes in one write to the log's write-ahead file. That is four pages with their headers.
-    /// Larger writes save little more, and make Linux cache the file in larger units.
+    /// The most bytes in one write to the log's write-ahead file: four pages with their frame headers. Larger writes
+    /// are hardly faster, and make Linux use larger units for the file in its page cache.
     static let batchedWriteBytes = 4 * (4096 + 24)
 
-    /// The steps in which a scrubber covers a large file. With a step every ten seconds, that takes a day.
+    /// The most steps that a scrubber needs to verify a whole file. With a step every ten seconds, they take a day.
     static let scrubSteps: Int = 8640
 
     /// The highest log index. Its 47 bits share a signed integer with the 16 bits of the log number.
     static let logIndex: UInt64 = (1 << 47) - 1
 
-    /// The page cache of a shard file that no running node has opened. A node divides its memory among its shards.
+    /// The default size of a shard file's page cache. A running node overrides it, and divides its memory among its
+    /// shards.
     static let shardCacheKiB = 2048
 
     /// The page cache of the log file. Appends touch only the last pages of each log.
     static let logCacheKiB = 1024
 
-    /// The log file starts to shrink at 4 MiB of free pages and stops at 1 MiB. A busy log reuses that much between two
-    /// compactions, so releasing it would only add writes.
+    /// The log file starts to shrink when it has 4 MiB of free pages, and stops when 1 MiB is left. A busy log reuses
+    /// that much space between two compactions, so releasing the rest would only cause more writes.
     static let freePages = (shrinkFrom: 1024, keep: 256)
 
     /// The most pages released in one step (256 KiB). A step can delay a write by one fsync and a few milliseconds.
     static let pagesPerStep = 64
 
-    /// The largest old log file that is rewritten at start to enable incremental vacuum. These 64 MiB take about a
-    /// second.
+    /// The size limit, in pages, for rewriting a log file from an older version at startup to enable incremental
+    /// vacuum. Rewriting these 64 MiB takes about a second.
     static let convertiblePages = 16_384
 
     /// The size to which the write-ahead file is cut when it restarts. Only large transactions exceed it.

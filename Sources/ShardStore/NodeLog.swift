@@ -6,7 +6,7 @@ import Files
 /// returns, because the connection uses `synchronous=FULL`. After a failed write the contents of the disk are unknown,
 /// so the process must exit and not retry.
 ///
-/// It belongs to the log writer's thread.
+/// Only the log writer's thread may use this object.
 package final class NodeLog {
     private let connection: Connection
     /// The work done since the log was opened.
@@ -14,7 +14,7 @@ package final class NodeLog {
     private var numbers: LogNumbers
     /// Whether records were deleted since the free pages were last counted.
     private var mayShrink = true
-    /// Whether shrinking has begun. It continues down to the lower mark of ``Limits/freePages``.
+    /// Whether shrinking has begun. It continues until only the `keep` pages of ``Limits/freePages`` are free.
     private var isShrinking = false
     private var pagesSinceCheckpoint = 0
     /// The number of transactions at the last call of ``checkpointIfIdle()``.
@@ -70,8 +70,9 @@ package final class NodeLog {
         if let starts = try value(for: "starts"), try starts != value(for: "checkedStarts") { try setStarts(starts) }
     }
 
-    /// After a downgrade, an earlier release has changed the files without updating their checksums. That shows in the
-    /// number of starts: it raises only `starts` (the first release has none), and this one `checkedStarts` too.
+    /// Deletes the checksums if an earlier release has run since they were written. Such a release changes the files
+    /// without updating their checksums. The start counters reveal a downgrade: an earlier release increments only
+    /// `starts` (the first release has no counter), while this release also sets `checkedStarts`.
     private static func discardOutdatedChecksums(beside path: String) throws(StoreError) {
         let query: String = """
             SELECT ifnull((SELECT CAST(value AS INTEGER) FROM node WHERE key = 'starts'), 1)
@@ -86,7 +87,7 @@ package final class NodeLog {
         try Disk.delete(path + PageChecksums.suffix)
     }
 
-    /// Verifies the checksums of at least that many pages, continuing where the last call ended.
+    /// Verifies the checksums of at least `pages` pages, continuing where the last call ended.
     package func scrub(pages: Int) throws(StoreError) { try scrubber?.step(minimum: pages) }
 
     /// Enables incremental vacuum in a new file. SQLite allows this only before the first table exists.
@@ -346,8 +347,8 @@ package final class NodeLog {
         if transactionsSeen == figures.transactions, let path, WriteAheadFile.bytes(of: path) > 0 { try checkpoint() }
     }
 
-    /// Checkpoints early and keeps the write-ahead file. Overwriting it is much cheaper than letting it grow, because
-    /// an fsync then writes no metadata.
+    /// Counts a commit, and runs a checkpoint once enough pages have been written. The checkpoint does not truncate the
+    /// write-ahead file: overwriting a file is much cheaper than growing it, because the fsync writes no metadata.
     private func noteCommit() throws(StoreError) {
         figures.transactions += 1
         pagesSinceCheckpoint += connection.takePagesWritten()

@@ -2,7 +2,8 @@ import CSQLite
 
 /// A connection to one SQLite database: a thin wrapper around the C interface (see the Decisions page).
 ///
-/// Use it from one thread at a time. Its methods for SQL serve the schema and pragmas. Tables use ``StatementCache``.
+/// Use it from one thread at a time. Its methods that take SQL text are for schema changes and pragmas. Queries on
+/// tables go through ``StatementCache``.
 package final class Connection {
     /// The file's path, for messages.
     package let file: String
@@ -23,7 +24,8 @@ package final class Connection {
             fileSystem: hasChecksums ? layers : nil)
     }
 
-    /// Opens a file that nobody changes meanwhile, for reading. It takes no lock and ignores the write-ahead file.
+    /// Opens a file read-only, without locking it and ignoring its write-ahead file. Nothing may change the file while
+    /// it is open.
     convenience init(unchanging path: String, fileSystem: String? = nil) throws(StoreError) {
         let escaped: String = path.replacing("%", with: "%25").replacing("?", with: "%3F").replacing("#", with: "%23")
         try self.init(
@@ -31,8 +33,8 @@ package final class Connection {
             flags: SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, fileSystem: fileSystem)
     }
 
-    /// Opens a file that no process has open, for reading. It sees the write-ahead file, and leaves all files as they are.
-    /// It verifies no checksum.
+    /// Opens a file read-only. No other process may have it open. The connection sees the commits in the write-ahead
+    /// file, changes no file, and verifies no checksums.
     convenience init(inspecting path: String) throws(StoreError) {
         if Disk.exists(path + "-wal") {
             // Without locks, SQLite keeps the index of the write-ahead file in memory and creates no file for it.
@@ -60,7 +62,7 @@ package final class Connection {
         handle = opened
     }
 
-    /// Runs once. SQLite's memory statistics would take a lock that all threads share, for every allocation.
+    /// Disables SQLite's memory statistics, once per process. With them, every allocation would take a global lock.
     private static let configureLibrary: Void = dmcheck_sqlite_disable_memory_statistics()
 
     /// Statements retain their connection, so all of them are finalized by now.

@@ -28,7 +28,7 @@ package final class ShardFile {
     private var durableIndex: UInt64 = 0
     /// Whether the file is being copied. See ``freeze()``.
     package private(set) var isFrozen = false
-    /// `nil` for a database in memory. Copies use its descriptor too.
+    /// `nil` for a database in memory. Snapshots are also copied through the scrubber's file descriptor.
     private var scrubber: Scrubber?
 
     // MARK: Opening
@@ -126,7 +126,7 @@ package final class ShardFile {
         guard found == "ok" else { throw .corrupt(file: connection.file, detail: found) }
     }
 
-    /// Verifies the checksums of at least that many pages, continuing where the last call ended.
+    /// Verifies the checksums of at least `pages` pages, continuing where the last call ended.
     package func scrub(pages: Int) throws(StoreError) { try scrubber?.step(minimum: pages) }
 
     /// The size of the database; 0 if it is in memory.
@@ -137,7 +137,7 @@ package final class ShardFile {
         }
     }
 
-    /// The last entry in the file of a stopped node. It changes nothing on disk.
+    /// Returns the index of the last applied entry in a shard file of a stopped node. Changes nothing on disk.
     package static func appliedIndex(ofFileAt path: String) throws(StoreError) -> UInt64 {
         UInt64(bitPattern: try Connection(inspecting: path).number("SELECT applied FROM position"))
     }

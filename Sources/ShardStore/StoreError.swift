@@ -54,8 +54,9 @@ extension StoreError: CustomStringConvertible {
 
     /// `SQLITE_IOERR_SHORT_READ`. The missing bytes are filled with zeros.
     static let shortRead: Int32 = SQLITE_IOERR | 2 << 8
-    /// The result of reading a damaged page. SQLite does not use this code itself. With `SQLITE_IOERR` or
-    /// `SQLITE_CORRUPT`, a failed query would also end the open transaction, which holds applied entries.
+    /// The result code for a page that does not match its checksum. SQLite does not use this code itself. With
+    /// `SQLITE_IOERR` or `SQLITE_CORRUPT`, a failed query would also roll back the open transaction, which contains
+    /// entries that have been applied.
     static let wrongChecksum: Int32 = SQLITE_FORMAT
 
     /// Converts an SQLite result code.

@@ -5,16 +5,16 @@ package enum WriteAheadFile {
     /// The transactions that SQLite will recover from the file.
     struct Contents {
         var lastCommit: CommitMark?
-        /// The pages that they have changed, counted from 0.
+        /// The pages that these transactions have changed, counted from 0.
         var pages: Set<Int> = []
-        /// The size of the database after them.
+        /// The size of the database after these transactions, in pages.
         var pageCount: Int?
     }
 
     /// Where the page begins in a frame.
     static let pageStart: Int = 24
 
-    /// Returns its size, or 0 if it does not exist.
+    /// Returns the size of the database's write-ahead file, or 0 if that file does not exist.
     package static func bytes(of database: String) -> Int { Disk.size(of: database + "-wal") }
 
     /// The frame that contains a byte of the file, and the byte's position in it; `nil` for the file's header.
@@ -23,13 +23,13 @@ package enum WriteAheadFile {
         return position < 0 ? nil : (position / (pageStart + pageBytes), position % (pageStart + pageBytes))
     }
 
-    /// Reads the file as SQLite's recovery does: the first frame with a bad checksum is its end. O(size of the file).
+    /// Reads the file as SQLite's recovery does, stopping at the first frame with a bad checksum. O(size of the file).
     ///
-    /// That is right after a torn write. But if an earlier frame is damaged, it drops acknowledged transactions. The
-    /// ``CommitMark`` shows that, unless a power loss has left it outdated.
+    /// Stopping there is correct after a torn write. But if an earlier frame is damaged, it drops acknowledged
+    /// transactions. The stored ``CommitMark`` detects this loss, unless a power loss has left the mark outdated.
     ///
-    /// - Parameter isSyncedAtEachCommit: if so, a bad frame that is followed by a commit and another frame had been
-    ///   synced, and is reported as damage.
+    /// - Parameter isSyncedAtEachCommit: Whether every commit was synced. If so, a bad frame that is followed by a
+    ///   commit and one more frame cannot be a torn write, and is reported as damage.
     static func read(of database: String, isSyncedAtEachCommit: Bool) throws(StoreError) -> Contents {
         let path: String = database + "-wal"
         var contents = Contents()
@@ -63,9 +63,10 @@ package enum WriteAheadFile {
     }
 }
 
-/// The end of a transaction in a write-ahead file. A copy outside that file shows if the file has lost its end.
+/// The position where a transaction ends in a write-ahead file. It is stored outside that file, to detect whether the
+/// file has lost its last transactions.
 struct CommitMark {
-    /// It changes whenever the file starts again.
+    /// The salt of the write-ahead file. SQLite changes it whenever it restarts the file.
     let salt: UInt64
     /// The number of frames up to the end of the transaction.
     let frames: UInt64

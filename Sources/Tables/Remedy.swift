@@ -1,8 +1,10 @@
 import Values
 
-/// The last sentence of a refusal: the option, the command or the conversion with which the file can be read.
+/// The last sentence of an error message about a file. It suggests the option, the command or the conversion with which
+/// the file can be read.
 package struct Remedy: Hashable, Sendable {
-    /// Stands before an option. The command line finds it, also in a node's answer, and prints the whole command there.
+    /// The text that precedes the suggested options. The command-line tool searches for it, also in a node's response,
+    /// and prints the complete command in place of the options.
     package static let optionMark: String = ", use: "
 
     package let text: String
@@ -35,7 +37,7 @@ package struct Remedy: Hashable, Sendable {
         }
     }
 
-    /// A text of the user's as one word of a shell; `nil` if it has a character that is not safe there.
+    /// Quotes user-supplied text as one shell argument; `nil` if the text is too long or is not safe in a shell.
     static func word(_ text: String) -> String? {
         let isSafe: Bool =
             text.utf8.count < 200 && text.allSatisfy { $0.isLetter || $0.isNumber || " ._-@:".contains($0) }
@@ -43,9 +45,9 @@ package struct Remedy: Hashable, Sendable {
     }
 }
 
-/// The refusals of a file whose column of accounts is unclear.
+/// The errors for a file whose column of accounts is ambiguous.
 extension ColumnChoice {
-    /// The rows whose cells are searched for accounts within longer texts.
+    /// The number of rows whose cells are searched for accounts within longer texts.
     private static let searchedRows: Int = 200
 
     func twoColumns(_ first: Column, _ second: Column) -> TableError {
@@ -53,7 +55,7 @@ extension ColumnChoice {
         return unclear("two columns hold accounts, \(labels[0]) and \(labels[1])")
     }
 
-    /// - Parameter option: the one that the user gave, and whose value is at fault.
+    /// - Parameter option: the option whose value caused the error, if the user gave one.
     func unclear(_ cause: String, option: Option? = nil) -> TableError {
         let chooser: Option = option ?? .names
         let shown: [Column] = columns.filter { !$0.text.isEmpty || $0.shape.filled > 0 }
@@ -70,7 +72,7 @@ extension ColumnChoice {
         return "\(column.index + 1) \(TableError.quoted(text))"
     }
 
-    /// Where the accounts may be if the chosen column has none.
+    /// Suggests where else the accounts may be, if the chosen column has none.
     func remedy(insteadOf chosen: Int) -> Remedy? {
         columns.contains { $0.index == chosen && $0.shape.names > 0 }
             ? nil : remedy(among: columns.filter { $0.index != chosen })
@@ -106,7 +108,7 @@ extension ColumnChoice {
         )
     }
 
-    /// The path into the JSON values that leads to the most accounts, as a word of a shell.
+    /// The path into the JSON values that leads to the most accounts, quoted as a shell argument.
     private func nestedPath() -> String? {
         var weights: [String: Int] = [:]
         for row in rows {
@@ -116,7 +118,8 @@ extension ColumnChoice {
                 }
             }
         }
-        // Among equals, the last in the alphabet wins, so `handle` is preferred to `did`.
+        // If the weights are equal, the path that is last in alphabetical order wins, so `handle` is preferred to
+        // `did`.
         return weights.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.lazy.compactMap { Remedy.word($0.key) }.first
     }
 }

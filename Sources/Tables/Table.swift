@@ -2,7 +2,7 @@ import Values
 
 /// One cell of a table.
 package struct Cell: Hashable, Sendable {
-    /// Cells are stored, so the raw values never change.
+    /// The raw values are stored on disk, so they must never change.
     package enum Kind: UInt8, Sendable {
         case text = 0
         case number = 1
@@ -39,7 +39,8 @@ package struct ReadingChoices: Sendable {
     package var encoding: String?
     /// The line of the headings, from 1, or `none`.
     package var headerRow: String?
-    /// The user has said that an earlier answer table is about this column, although another one has accounts too.
+    /// Whether the user has confirmed that the file's earlier answers belong to this column, even if another column
+    /// also has accounts.
     package var areAnswersOwn: Bool = false
 
     package init(
@@ -59,9 +60,11 @@ package struct ReadingChoices: Sendable {
 /// How a file is read.
 package struct ReadingOptions: Sendable {
     package enum Purpose: Sendable {
-        /// Only the accounts are kept. A row with a wrong id, too many cells or too many bytes is invalid.
+        /// Imports a list of users: only the accounts are kept. A row with a wrong id, too many cells or too many bytes
+        /// is invalid.
         case users
-        /// Every cell is kept. An id that cannot be used is ignored, and a row that is too large refuses the file.
+        /// Reads a dataset: every cell is kept. An id that cannot be used is ignored, and a row that is too large
+        /// causes the whole file to be rejected.
         case dataset
     }
 
@@ -79,10 +82,11 @@ package struct ReadingOptions: Sendable {
     }
 }
 
-/// How a workbook shows a row.
+/// The formatting of a row in a workbook: its number formats, and what is hidden.
 package struct RowLook: Hashable, Sendable {
     package struct Place: Hashable, Sendable {
-        /// The code of a number format, or ``builtIn`` and its number. It is empty for the general format.
+        /// A number format code, or ``builtIn`` followed by the id of a built-in format. It is empty for the General
+        /// format.
         package var format: String
         package var isHidden: Bool
 
@@ -92,10 +96,10 @@ package struct RowLook: Hashable, Sendable {
         }
     }
 
-    /// No code of a format can begin with it.
+    /// The prefix that marks a built-in number format. No format code can begin with this character.
     static let builtIn: Character = "\u{1}"
 
-    /// By column. There may be fewer or more than cells.
+    /// The formatting of each column. The array may be shorter or longer than the row's cells.
     package var places: [Place]
     package var isHidden: Bool
 
@@ -104,10 +108,10 @@ package struct RowLook: Hashable, Sendable {
         self.isHidden = isHidden
     }
 
-    /// Without the places from this column on, where the answers stand in a new table.
+    /// The formatting of only the first `width` columns. In a new table, the later columns contain the answers.
     package func limited(to width: Int) -> RowLook { RowLook(places: Array(places.prefix(width)), isHidden: isHidden) }
 
-    /// About the bytes that it takes when it is stored.
+    /// The approximate size in bytes when stored.
     var size: Int { places.reduce(0) { $0 + $1.format.utf8.count + 3 } }
 
     subscript(column: Int) -> Place {
@@ -125,9 +129,10 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var checkedAt: String
     package var changedAt: String
     package var previousVerdict: String
-    /// If it is not empty, the answer may be about another column. It counts only for the account with this id.
+    /// If this is not empty, the answer may belong to another column, and applies only to the account with this id.
     package var onlyForID: String
-    /// The rest of the answer, which a dataset does not store. The length of a list that was not asked for is `nil`.
+    /// The remaining fields of the answer, which a dataset does not store. `followings` and `followers` are `nil` if
+    /// the table has no such column.
     package var currentName: String = "", flags: String = ""
     package var followings: String?, followers: String?
     /// The cells of ``AnswerColumn/details``, if the table has them.
@@ -156,15 +161,16 @@ package struct TableRow: Hashable, Sendable {
     package var earlier: EarlierAnswer?
     /// Why there is no ``user``.
     package var invalid: InvalidRow?
-    /// Whether its cell is unlike the rest of the column, so that ``user`` may be a stranger.
+    /// Whether the account cell does not match the rest of its column, so that ``user`` may be an unrelated account.
     package var isDoubtful: Bool = false
-    /// `nil` if a workbook shows it plainly, and for other files.
+    /// The row's formatting; `nil` if it has the default formatting, or if the file is not a workbook.
     package var look: RowLook?
-    /// The values that its empty cells show in a workbook. They are not in ``cells``.
+    /// The values that the row's empty cells display because they are merged with a cell above. They are not in
+    /// ``cells``.
     package var mergedValues: [MergedValue] = []
     /// Whether the added columns of an earlier answer table have an answer in this row.
     var wasAnswered: Bool = false
-    /// Its bytes in the decoded text, or in the XML of its sheet.
+    /// The row's byte range in the decoded text, or in the XML of its sheet.
     var span: Range<Int> = 0..<0
 
     package init(line: Int, cells: [Cell], user: NamedAccount? = nil, earlier: EarlierAnswer? = nil) {
@@ -174,10 +180,10 @@ package struct TableRow: Hashable, Sendable {
         self.earlier = earlier
     }
 
-    /// About the bytes that it takes when it is stored.
+    /// The approximate size in bytes when stored.
     var size: Int { cells.reduce((look?.size ?? 0) + mergedValues.size) { $0 + $1.text.utf8.count + 2 } }
 
-    /// Takes the account away from a row whose cell only looks like one.
+    /// Marks the row as invalid and removes its account, for a cell that only looks like an account.
     mutating func invalidate(_ cell: String) {
         invalid = InvalidRow(line: line, value: cell, reason: .invalidScreenName)
         user = nil
@@ -191,9 +197,9 @@ package struct InvalidRow: Error, Hashable, Sendable {
     package enum Reason: String, CaseIterable, Sendable {
         case invalidScreenName
         case invalidAccountID
-        /// A known answer that is `unknown`, or not a verdict of the service.
+        /// In an import of known answers: the verdict is `unknown`, or is not one of the service's verdicts.
         case invalidVerdict
-        /// A known user of another platform than the service's.
+        /// In an import of known answers: the user is on a platform that the service does not check.
         case unsuitable
         /// The id has lost its last digits: `1.13403E+18`, as spreadsheets write long numbers.
         case roundedAccountID
@@ -223,37 +229,38 @@ package struct InvalidRow: Error, Hashable, Sendable {
         self.init(line: line, value: value, reason: reason)
     }
 
-    /// A refused value as an answer shows it. A valid name stays whole, so that the caller can find its user.
+    /// Shortens a rejected value for a response. A valid name is not shortened, so that the caller can identify the
+    /// user.
     package static func shown(_ value: String) -> String {
         ScreenName(value) == nil ? String(value.unicodeScalars.prefix(TableLimits.shownCharacters)) : value
     }
 }
 
-/// A row as its format gives it, before the columns have a meaning.
+/// A row as parsed from the file, before the meaning of its columns is known.
 struct Record {
     var line: Int
     var cells: [Cell]
     /// Set if the format could not read the row properly.
     var fault: InvalidRow?
-    /// The account behind a cell's text, by column: the target of its hyperlink, or the name inside a JSON value.
+    /// The account that a cell refers to, by column: the target of its hyperlink, or the name inside its JSON value.
     var links: [Int: String] = [:]
     /// The id beside a name in a JSON value.
     var nestedID: Cell?
     var look: RowLook?
-    /// Its bytes in the decoded text, or in the XML of its sheet.
+    /// The record's byte range in the decoded text, or in the XML of its sheet.
     var span: Range<Int> = 0..<0
-    /// An empty row stands directly above this one.
+    /// Whether the row directly above this one is empty.
     var followsGap: Bool = false
 
     var isBlank: Bool { fault == nil && cells.allSatisfy(\.isBlank) }
     var filled: Int { cells.count { !$0.isBlank } }
-    /// About the memory that the cells take.
+    /// The approximate memory use of the cells, in bytes.
     var size: Int { cells.reduce(0) { $0 + $1.text.utf8.count + MemoryLayout<Cell>.stride } }
 
     subscript(column: Int) -> String { column < cells.count ? cells[column].text : "" }
 
-    /// The link if the cell's text could be a label, such as `profile`, and otherwise the text. This is evidence for
-    /// choosing a column. Within the chosen column, ``ColumnForm`` decides.
+    /// The cell's link if its text could be a label, such as `profile`, and otherwise its text. Use this when choosing
+    /// a column. For the chosen column, use ``ColumnForm/account(in:at:)``.
     func account(at column: Int) -> String {
         let text = self[column]
         guard !links.isEmpty, let link = links[column] else { return text }

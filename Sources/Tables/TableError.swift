@@ -5,11 +5,11 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     var cause: String
     var remedy: Remedy?
     package var description: String { remedy.map { "\(cause). \($0.text)" } ?? cause }
-    /// The parameter or field that an HTTP answer names.
+    /// The request parameter or field that the HTTP error response names.
     package var field: String
-    /// Whether the file is past one of the ``TableLimits``.
+    /// Whether the file exceeds one of the ``TableLimits``.
     package var isTooLarge: Bool
-    /// Whether the fault is this machine's, such as a full disk, and not the file's.
+    /// Whether the cause is a problem of this machine, such as a full disk, and not of the file.
     package var isLocal: Bool = false
 
     package init(_ cause: String, field: String = "screenName", isTooLarge: Bool = false, remedy: Remedy? = nil) {
@@ -55,53 +55,53 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "or use \"dmcheck dataset add\"")
     }
 
-    /// Some of the user's texts for a message: short, and on one line.
+    /// Joins user-supplied texts with commas for an error message, and shortens a long list.
     static func listing(_ texts: [String]) -> String {
         let shown = texts.prefix(TableLimits.shownColumns).joined(separator: ", ")
         return texts.count > TableLimits.shownColumns ? shown + ", ..." : shown
     }
 
-    /// A text of the user's in quotation marks: short, and without characters that steer a terminal.
+    /// Quotes user-supplied text for an error message. The text is shortened, and control characters become spaces.
     package static func quoted(_ text: String) -> String {
         let scalars = text.unicodeScalars.prefix(TableLimits.shownCharacters).map { $0.isBlank ? " " : $0 }
         return "\"\(String(String.UnicodeScalarView(scalars)))\""
     }
 }
 
-/// The limits of files. They are far above what people bring, and keep memory bounded.
+/// The size limits for files. They are far above the sizes of real files, and keep memory use bounded.
 package enum TableLimits {
     /// A cell of Excel has at most 32,767 characters, of up to four bytes.
     package static let cellBytes: Int = 128 << 10
-    /// The texts of one row. With four more bytes for each column, a row stays within 200 KiB.
+    /// The total size of the cell texts in one row. With four more bytes for each column, a row stays within 200 KiB.
     package static let rowBytes: Int = 180 << 10
-    /// The texts of all headings. With four more bytes for each column, they stay within 100 KiB.
+    /// The total size of all headings. With four more bytes for each column, they stay within 100 KiB.
     package static let headingBytes: Int = 80 << 10
     package static let columns: Int = 4096
     /// The rows of a dataset: ten full sheets. A list of users has no limit.
     package static let rows: Int = 10_000_000
-    /// A row of a list of users. A longer one is invalid, and reading goes on.
+    /// The size of one row in a list of users. A longer row is reported as invalid, and reading continues.
     package static let lineBytes: Int = 64 << 10
     /// One JSON value that holds rows, such as a page of the X API. A page of 1,000 users has about 1 MiB.
     package static let pageBytes: Int = 8 << 20
     /// A gzip file, or one part of a workbook, after unpacking. Also the limit before unpacking.
     package static let unpackedBytes: Int = 2 << 30
-    /// How many times larger a file may become by unpacking. Tables reach about 30, and only repetition gives more.
+    /// The maximum compression ratio. Real tables reach about 30, and only highly repetitive data compresses better.
     package static let unpackedRatio: Int = 300
     /// Up to this unpacked size, any ratio is accepted.
     package static let unpackedFreely: Int = 64 << 20
-    /// The rows of a sheet with its header, and the characters of its cells, as Excel allows them.
+    /// Excel's limits on the rows of a sheet, including the header, and on the characters in a cell.
     package static let sheetRows: Int = 1_048_576
     package static let sheetCellCharacters: Int = 32_767
 
-    /// The first rows, from which the header and the column of accounts are found.
+    /// The size of the sample at the start of a file, from which the header and the column of accounts are detected.
     static let sampleRows: Int = 1000
     static let sampleBytes: Int = 1 << 20
-    /// The rows that may stand above the header.
+    /// The maximum number of title rows above the header.
     static let titleRows: Int = 30
     /// The maximum size of one batch of rows that the reader passes on.
     static let batchRows: Int = 2000
     static let batchBytes: Int = 1 << 20
-    /// Bytes decoded at a time. Few bytes can stand for many cells, so a piece is small.
+    /// The number of bytes decoded at a time. It is small, because a few bytes can expand to many cells.
     static let pieceBytes: Int = 4096
     /// Bytes read from a temporary file or written to it at a time.
     static let blockBytes: Int = 64 << 10
@@ -109,11 +109,13 @@ package enum TableLimits {
     static let beginningBytes: Int = 256
     /// Bytes from which a code page is detected, counted from the first that is not ASCII.
     static let codePageBytes: Int = 256 << 10
-    /// The length of a user's text in a message, and the number of columns or sheets that it lists.
+    /// The maximum length of user-supplied text in a message, and the maximum number of columns or sheets that a
+    /// message lists.
     package static let shownCharacters: Int = 64
     static let shownColumns: Int = 30
 
-    /// Refuses a file whose rows are far larger than itself. A workbook can repeat one long text in every cell.
+    /// Rejects a file whose parsed rows are far larger than the file. A workbook can refer to one long shared string
+    /// from every cell.
     static func check(rowBytes: Int, fileBytes: Int) throws(TableError) {
         if rowBytes / 4 > fileBytes { try check(unpacked: rowBytes, packed: fileBytes) }
     }

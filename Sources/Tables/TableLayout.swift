@@ -1,6 +1,6 @@
 import Values
 
-/// The columns of a table, and what else its reading has found.
+/// The columns of a table, and other facts that were found while reading it.
 package struct TableLayout: Sendable {
     /// The owner's headings as written; they may be empty or repeated. The added columns of an earlier answer table are
     /// not among them. The list grows when a row has more cells or a new key.
@@ -25,17 +25,17 @@ package struct ReadingNotes: Sendable {
     package var otherSheets: [String] = []
     /// `nil` for a workbook.
     package var encoding: String?
-    /// The heading of the ids that are used.
+    /// The heading of the id column that is used.
     package var idColumn: String?
-    /// Sentences about ids that are not used.
+    /// Messages for the user about ids that are not used.
     package var remarks: [String] = []
-    /// The rows without an account: those whose cell is empty, and the others.
+    /// The number of rows without an account: those whose account cell is empty, and those where it is invalid.
     package private(set) var emptyCells: Int = 0, invalidCells: Int = 0
     package private(set) var firstInvalid: [InvalidRow] = []
 
     package private(set) var doubtfulCells: Int = 0
     package private(set) var firstDoubtful: [(line: Int, value: String)] = []
-    /// Other sentences about how the file was read.
+    /// Other messages for the user about how the file was read.
     package var hints: [String] = []
     /// What to tell the user if no row has an account.
     var remedy: Remedy?
@@ -52,7 +52,7 @@ package struct ReadingNotes: Sendable {
     }
 }
 
-/// Where the table stands in its file. An ``AnsweredCopy`` is made by it.
+/// The format of a file and the position of the table in it. ``AnsweredCopy`` uses this to insert the answers.
 package struct FileShape: Sendable {
     enum Kind: Sendable {
         case text(separator: UInt8)
@@ -62,11 +62,11 @@ package struct FileShape: Sendable {
     }
 
     var kind: Kind = .json(isLines: false)
-    /// The line of the header, and its bytes in the decoded text or in the XML of the sheet.
+    /// The header's line number, and its byte range in the decoded text or in the XML of the sheet.
     var header: (line: Int, span: Range<Int>)?
-    /// The columns to the left of the first heading: 1 for the row names that R writes without a heading.
+    /// The number of columns to the left of the first heading: 1 for the row names that R writes without a heading.
     var headerOffset: Int = 0
-    /// Where the first row begins.
+    /// The byte offset of the first data row.
     var firstRow: Int = .max
     /// The most cells that a row has.
     var width: Int = 0
@@ -83,10 +83,10 @@ package struct FileShape: Sendable {
     package var answerColumns: Set<AnswerColumn> { Set(added.keys) }
     package var isText: Bool { if case .text = kind { true } else { false } }
     package var isWorkbook: Bool { if case .workbook = kind { true } else { false } }
-    /// Whether a new NDJSON file has all that this file has.
+    /// Whether the file is JSON Lines with nothing that would be lost if it were rewritten as a new NDJSON file.
     package var isJSONLines: Bool { if case .json(let isLines) = kind { isLines && obstacle == nil } else { false } }
 
-    /// Whether a new file would lack something that this one has.
+    /// Whether writing only the cells to a new file would lose something, such as titles, formatting or the encoding.
     package var isMoreThanItsCells: Bool {
         switch kind {
         case .text(let separator): hasExtras || separator != .comma && separator != .tab
@@ -95,9 +95,9 @@ package struct FileShape: Sendable {
         }
     }
 
-    /// The sheets of a workbook besides the one that was read, also empty ones.
+    /// The number of other sheets in the workbook, including empty ones.
     package var otherSheets: Int { if case .workbook(let outline) = kind { outline.allSheets - 1 } else { 0 } }
 
-    /// Whether the sheet has what Excel calls a table. Added columns stand outside it.
+    /// Whether the sheet contains an Excel table (a range defined with "Format as Table").
     package var hasExcelTable: Bool { if case .workbook(let outline) = kind { outline.hasTables } else { false } }
 }

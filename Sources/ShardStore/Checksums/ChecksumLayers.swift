@@ -10,7 +10,8 @@ final class DatabaseLayer: FileLayer {
     }
 
     override func read(_ bytes: UnsafeMutableRawBufferPointer, at offset: Int) -> Int32 {
-        // SQLite looks at the header before it recovers from a crash. It reads the whole page before it uses the file.
+        // SQLite reads the file header before crash recovery, when page 1 may be torn, so this read is not verified.
+        // SQLite reads the whole page, which is verified, before it uses the file.
         if offset + bytes.count <= PageLayout.headerBytes { return super.read(bytes, at: offset) }
         let (page, start) = offset.quotientAndRemainder(dividingBy: pageBytes)
         guard start + bytes.count <= pageBytes else { return StoreError.wrongChecksum }
@@ -41,8 +42,8 @@ final class DatabaseLayer: FileLayer {
 
 /// Verifies the pages that SQLite reads back from a write-ahead file, and records the last commit that was synced.
 ///
-/// SQLite verifies its own checksums of this file only when it opens the file. Later damage would be served, and a
-/// checkpoint would copy it into the database.
+/// SQLite verifies its own checksums of this file only when it opens the file. Without this layer, a page that is
+/// damaged later would be returned to queries, and a checkpoint would copy it into the database.
 final class WriteAheadLayer: FileLayer {
     private let lower: FileLayer
     private let checksums: PageChecksums
@@ -78,7 +79,7 @@ final class WriteAheadLayer: FileLayer {
                 unsyncedCommit = commit
             }
         } else {
-            // A new header starts the file again.
+            // SQLite writes a new header when it restarts the write-ahead file, so the old frames are obsolete.
             frames.removeAll()
             unsyncedCommit = nil
         }

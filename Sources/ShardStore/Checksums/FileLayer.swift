@@ -28,9 +28,9 @@ class FileLayer {
     func truncate(to size: Int) -> Int32 { original.pointee.xTruncate(file, Int64(size)) }
     func size(_ size: UnsafeMutablePointer<sqlite3_int64>?) -> Int32 { original.pointee.xFileSize(file, size) }
 
-    // MARK: The file systems
+    // MARK: SQLite's virtual file systems (VFS)
 
-    /// The names for `sqlite3_open_v2`. The first use registers the file system.
+    /// The VFS names to pass to `sqlite3_open_v2`. Each VFS is registered when its name is first used.
     static let checksummed: String = register("dmcheck-checksums") { _, path, file, flags, openedFlags in
         FileLayer.open(path, file, flags, openedFlags, batchesWrites: false)
     }
@@ -38,7 +38,7 @@ class FileLayer {
         FileLayer.open(path, file, flags, openedFlags, batchesWrites: true)
     }
 
-    /// The default file system. All threads may share the pointer: SQLite keeps the record for the life of the process,
+    /// SQLite's default VFS. All threads may share the pointer: SQLite keeps the structure for the life of the process,
     /// and this code never writes to it.
     private nonisolated(unsafe) static let standard: UnsafeMutablePointer<sqlite3_vfs> = sqlite3_vfs_find(nil)
 
@@ -72,7 +72,8 @@ class FileLayer {
         if flags & SQLITE_OPEN_WAL == 0 {
             DatabaseLayer(file, checksums: checksums).attach()
         } else {
-            // Without this property SQLite pads a commit, and writes a part of the padding after the sync.
+            // Without "powersafe overwrite", SQLite pads a commit to a sector boundary and writes a part of the padding
+            // after the sync. Batching would leave that part in memory.
             let properties: Int32 = file.pointee.pMethods.pointee.xDeviceCharacteristics(file)
             let mayBatch: Bool = batchesWrites && properties & SQLITE_IOCAP_POWERSAFE_OVERWRITE != 0
             WriteAheadLayer(file, over: mayBatch ? BatchedWrites(file) : FileLayer(file), checksums: checksums).attach()
@@ -80,7 +81,7 @@ class FileLayer {
         return SQLITE_OK
     }
 
-    /// The memory behind the default file system's own data. It holds the file's top layer.
+    /// Where the pointer to the file's top layer is stored: directly after the default VFS's own data for the file.
     private static func slot(of file: File!) -> UnsafeMutablePointer<Unmanaged<FileLayer>> {
         (UnsafeMutableRawPointer(file) + Int(standard.pointee.szOsFile))
             .assumingMemoryBound(to: Unmanaged<FileLayer>.self)
@@ -111,11 +112,12 @@ class FileLayer {
     }
 }
 
-/// Joins consecutive writes to a write-ahead file.
+/// Coalesces consecutive writes to a write-ahead file.
 ///
-/// SQLite makes two system calls for each page of a commit. With this, it makes one for several pages. The bytes reach
-/// the file before any other use of it, such as a sync. So the connection must use `synchronous=FULL`: without the sync,
-/// the end of a commit would stay in memory. It must also be the only writer.
+/// SQLite makes two system calls for each page of a commit. This layer makes one call for several pages. The buffered
+/// bytes are flushed before any other operation on the file, such as a sync. So the connection must use
+/// `synchronous=FULL`: without the sync, the end of a commit would stay in memory. The connection must also be the only
+/// writer.
 final class BatchedWrites: FileLayer {
     private var pending: [UInt8] = []
     /// Where `pending` begins in the file.

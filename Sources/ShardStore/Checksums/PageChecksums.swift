@@ -12,7 +12,8 @@ import Files
 /// SQLite's default page size, which all releases have used.
 let pageBytes: Int = 4096
 
-/// It is 0 for a page of zeros. So a page that SQLite never writes matches a checksum that was never written.
+/// Returns the checksum of a page, which is 0 for a page of zeros. Unwritten parts of a file read as zeros, so a page
+/// that SQLite never wrote matches its checksum, which was never written either.
 func checksum(ofPage page: UnsafeRawBufferPointer) -> UInt64 {
     let hashOfZeros: UInt64 = 0xAC86_9B6F_32D8_BBDB
     precondition(page.count == pageBytes, "a checksum covers a whole page")
@@ -21,12 +22,13 @@ func checksum(ofPage page: UnsafeRawBufferPointer) -> UInt64 {
 
 /// The file `NAME-sums`: a ``CommitMark``, and then eight bytes for each page of the database `NAME`.
 ///
-/// A checksum inside its page would accept an outdated or misplaced page. A separate file also leaves the database in
-/// the format that earlier releases read. Pages and checksums change only in a checkpoint. If a crash interrupts it,
-/// SQLite takes those pages from the write-ahead file until the next checkpoint writes them again.
+/// The checksums are in a separate file, because a checksum stored inside its page would not detect an outdated or
+/// misplaced page. The database also keeps the format that earlier releases read. Pages and checksums change only
+/// during a checkpoint. If a crash interrupts the checkpoint, SQLite reads the affected pages from the write-ahead file
+/// until the next checkpoint writes them again.
 package struct PageChecksums: Sendable {
     static let suffix: String = "-sums"
-    /// The positions of the mark's fields and of the first checksum, in words of eight bytes.
+    /// The positions in the file of the commit mark's fields and of the first checksum, in 8-byte words.
     private static let words: (salt: Int, frames: Int, isCheckpointed: Int, firstPage: Int) = (0, 1, 2, 3)
 
     private let database: String
@@ -50,7 +52,8 @@ package struct PageChecksums: Sendable {
         try write(checksum(ofPage: bytes), at: Self.words.firstPage + page)
     }
 
-    /// The mark is not synced. After a power loss it may name an earlier commit, but never one that was not durable.
+    /// Stores the commit mark without syncing it. After a power loss the mark may refer to an earlier commit, but never
+    /// to a commit that was not durable.
     func record(_ commit: CommitMark) throws(StoreError) {
         try write((commit.salt, commit.frames, UInt64(0)), at: Self.words.salt)
     }
@@ -78,13 +81,15 @@ package struct PageChecksums: Sendable {
 
     // MARK: Before a database is opened
 
-    /// Whether opening the database has to trust its pages as they are. A snapshot's trailer counts as a checksum.
+    /// Whether the database has no checksums, so that its pages cannot be verified when it is opened. This is `false`
+    /// for a snapshot with a trailer, because the trailer is a checksum of all pages.
     package static func areMissing(for database: String) -> Bool {
         let size: Int = Disk.size(of: database)
         return size > 0 && size.isMultiple(of: pageBytes) && !Disk.exists(database + suffix)
     }
 
-    /// Computes the checksums of a database that has none. Checks that its write-ahead file has the last synced commit.
+    /// Computes the checksums of a database that has none. If it has checksums, verifies that its write-ahead file
+    /// still contains the last synced commit.
     static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents) throws(StoreError) {
         guard Disk.exists(database + suffix), Disk.size(of: database) > 0 else { return try create(for: database) }
         let stored = try PageChecksums(of: database)
@@ -94,11 +99,13 @@ package struct PageChecksums: Sendable {
         guard try stored.word(at: words.isCheckpointed) != 0 else {
             throw .corrupt(file: database + "-wal", detail: "it has lost transactions that were on the disk")
         }
-        // The database has all of the frames. Recovering only the first of them would bring old pages back.
+        // A checkpoint has already copied all frames into the database. Replaying only the remaining first frames would
+        // overwrite newer pages with older ones.
         if isSameFile { try Disk.delete(database + "-wal") }
     }
 
-    /// O(size of the database).
+    /// Creates the checksum file from the database's current pages, and removes a snapshot's trailer. O(size of the
+    /// database).
     private static func create(for database: String) throws(StoreError) {
         let output: StoreFile = try .creating(database + suffix + ".part", shownAs: database)
         try output.write([UInt8](repeating: 0, count: words.firstPage * 8))
@@ -130,12 +137,14 @@ package struct PageChecksums: Sendable {
     }
 }
 
-/// Verifies the pages of a database in turn, to find damage in data that nobody reads.
+/// Verifies the pages of a database a few at a time (scrubbing), to find damage in data that no query reads.
 ///
-/// Use it on the thread that runs the checkpoints, and keep it while the database is open (see ``StoreFile``).
+/// Use the scrubber on the thread that runs the checkpoints. Keep it alive while the database is open, because closing
+/// its file descriptor would release SQLite's locks (see ``StoreFile``).
 struct Scrubber {
     let file: StoreFile
-    /// What the write-ahead file held at the start. A crash may have left those pages half written in the database.
+    /// The contents of the write-ahead file when the database was opened. Its pages are skipped until the next
+    /// checkpoint, because a crash may have left them half written in the database.
     private var recovered: WriteAheadFile.Contents
     private var nextPage: Int = 0
 

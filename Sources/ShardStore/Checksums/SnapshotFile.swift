@@ -2,13 +2,15 @@ import Files
 
 /// A copy of a shard's file for another replica or a backup.
 ///
-/// Eight bytes follow its last page: a checksum of all pages. This trailer protects the copy on every disk until a node
-/// opens it. SQLite ignores the trailer, so earlier releases accept such a file. Their own copies have none.
+/// An 8-byte trailer follows the last page. It is a checksum of all pages, and detects damage to the copy wherever it
+/// is stored, until a node opens it. SQLite ignores the trailer, so earlier releases accept such a file. Snapshots
+/// written by those releases have no trailer.
 package enum SnapshotFile {
     private static let trailerBytes: Int = 8
-    /// The bytes that are read at once: few system calls for little memory.
+    /// The size of one read. It is large enough to need few system calls, and small enough to need little memory.
     private static let chunkBytes: Int = 256 << 10
-    /// The bytes after which a copy is synced. The log's next fsync may have to wait for all unsynced bytes.
+    /// A copy is synced each time this many bytes have been written. Otherwise the log's next fsync might have to wait
+    /// for a large amount of unsynced data.
     private static let syncBytes: Int = 16 << 20
 
     /// Verifies a database while copying it to a new private file, and syncs the copy. Unused bytes become zero.
@@ -41,7 +43,8 @@ package enum SnapshotFile {
         guard try readChecksums(of: path, { _ in }) else { throw .corrupt(file: path, detail: "it is cut short") }
     }
 
-    /// Passes the checksums of all pages of a database to `take`. Returns whether it has a trailer, which then matches.
+    /// Computes the checksums of all pages of a database and passes them to `take`. Returns whether the file has a
+    /// trailer, and throws if the trailer does not match the pages.
     static func readChecksums(of path: String, _ take: ([UInt64]) throws(StoreError) -> Void) throws(StoreError) -> Bool
     {
         let file: StoreFile = try .reading(path)
@@ -50,7 +53,8 @@ package enum SnapshotFile {
         for offset in stride(from: 0, to: end, by: chunkBytes) {
             try take(checksums(of: read(min(chunkBytes, end - offset), at: offset, of: file), addingTo: &total))
         }
-        // An earlier release keeps the trailer until its first checkpoint ends, and may have crashed in that checkpoint.
+        // If the write-ahead file is not empty, ignore the trailer. An earlier release keeps the trailer until its
+        // first checkpoint ends, and may have crashed during that checkpoint after changing some pages.
         guard file.size > end, WriteAheadFile.bytes(of: path) == 0 else { return false }
         guard try file.read(trailerBytes + 1, at: end) == trailer(total) else {
             throw .corrupt(file: path, detail: "it is cut short, or does not match its checksum")
@@ -67,7 +71,7 @@ package enum SnapshotFile {
     private static func checksums(of chunk: [UInt8], addingTo total: inout UInt64) throws(StoreError) -> [UInt64] {
         var found: [UInt64] = []
         try chunk.forEachPage { bytes, _ in found.append(checksum(ofPage: bytes)) }
-        // Multiplying by an odd number loses no information, and makes the order of the pages count.
+        // Multiplying by an odd number loses no information, and makes the total depend on the order of the pages.
         total = found.reduce(total) { ($0 &+ $1) &* 0x9E37_79B1_85EB_CA87 }
         return found
     }

@@ -1,6 +1,6 @@
 import Values
 
-/// Finds names and account ids in the forms that real lists have.
+/// Parses account names and ids in the various notations that people use in their lists.
 package enum AccountCell {
     /// The user with this name and id, which must be of one platform. The id may be empty.
     package static func user(name: String, id: String, line: Int) -> Result<NamedAccount, InvalidRow> {
@@ -14,18 +14,20 @@ package enum AccountCell {
         }
     }
 
-    /// The name or `id:ID` that a single text stands for.
+    /// The account that a text refers to, as a name or as `id:ID`.
     package static func account(in text: String) -> ScreenName? {
         certainID(in: text).map { ScreenName(id: $0) } ?? ScreenName(typed: text)?.withoutVariant
     }
 
-    /// A cell that is read as this name. Only a word that could also mean "no account" gets an `@`.
+    /// The cell text to write for an account name. It gets an `@` only if it could be misread as "no account" or as the
+    /// label of a total.
     package static func text(naming name: String) -> String {
         let word: String = name.lowercased()
         return ColumnForm.fillers.contains(word) || word == "total" || word == "sum" ? "@" + name : name
     }
 
-    /// A column for accounts that a user has typed. The names lose their `@`, unless that would put one of them in doubt.
+    /// The cell texts for a column of accounts that a user has typed. The `@` is removed from the names, unless any of
+    /// them would then be read as doubtful or invalid.
     package static func column(naming typed: [String]) -> [String] {
         let texts: [String] = typed.map {
             $0.hasPrefix("@") && isName(String($0.dropFirst())) ? text(naming: String($0.dropFirst())) : $0
@@ -39,7 +41,7 @@ package enum AccountCell {
         return allFit ? texts : typed
     }
 
-    /// What a cell of ids holds.
+    /// The result of parsing a cell in an id column.
     enum Identifier: Equatable {
         case none
         case known(AccountID)
@@ -55,12 +57,12 @@ package enum AccountCell {
         private static func cleaned(_ text: String) -> Self {
             guard let plain = WrittenName.trimmed(text) else { return .invalid(.invalidAccountID) }
             if plain.isEmpty || missingIDs.contains(plain.lowercased()) { return .none }
-            // rtweet writes an `x` before an id, so that spreadsheets leave it alone.
+            // The R package rtweet writes an `x` before an id, so that spreadsheets do not convert it to a number.
             if let id = AccountID(String(plain.trimmingPrefix("x"))) { return .known(id) }
             let digits = plain.prefix { ("0"..."9").contains($0) }
             let rest = plain[digits.endIndex...]
             if rest.first == ".", rest.dropFirst().allSatisfy({ $0 == "0" }) {
-                // `783214.0` was a floating-point number.
+                // An id such as `783214.0` has been stored as a floating-point number, which rounds long ids.
                 if digits.utf8.count > exactDigits { return .invalid(.roundedAccountID) }
                 return AccountID(String(digits)).map(Self.known) ?? .invalid(.invalidAccountID)
             }
@@ -69,7 +71,7 @@ package enum AccountCell {
         }
     }
 
-    /// The digits that a floating-point number keeps reliably.
+    /// The number of decimal digits that a `Double` always preserves.
     static let exactDigits: Int = 15
 
     /// Whether a long id ends in the zeros that rounding leaves.
@@ -79,7 +81,8 @@ package enum AccountCell {
         return digits.suffix(min(digits.count - exactDigits, 2)).allSatisfy { $0 == UInt8(ascii: "0") }
     }
 
-    /// Whether a long id could have come out of a floating-point number: as its exact value, or in its shortest digits.
+    /// Whether a long id could be the result of rounding to a `Double`. It is then either the exact value of a
+    /// `Double`, or the shortest decimal form of one, padded with zeros.
     static func mayBeRounded(_ id: AccountID) -> Bool {
         guard let number = UInt64(id.text), number > 1 << 53 else { return looksRounded(id) }
         let shortest: [UInt8] = "\(Double(number))".utf8.prefix { $0 != UInt8(ascii: "e") }.filter(\.isDigit)
@@ -98,7 +101,7 @@ package enum AccountCell {
     ]
     private static let missingIDs: Set<String> = ["null", "none", "nan", "na", "n/a", "#n/a", "-"]
 
-    /// An id that is no number, or the id in the address of a profile.
+    /// The id in a text that can only be an id: a non-numeric id such as a DID, or a profile URL that contains an id.
     static func certainID(in text: String) -> AccountID? {
         guard
             text.utf8.contains(where: { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "%") }

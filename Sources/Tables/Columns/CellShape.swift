@@ -3,17 +3,18 @@ import Values
 /// What a cell looks like, as evidence for a column of accounts.
 enum CellShape: Hashable {
     case empty
-    /// `@name`, or a handle that Bluesky gave out. It can only be an account.
+    /// `@name`, or a handle that ends in `.bsky.social`. It can only be an account.
     case marked
-    /// The address of a profile.
+    /// A profile URL.
     case address
-    /// A DID, or an address with an id.
+    /// A DID, or a profile URL that contains an id.
     case certainID
     /// A domain name: a handle, or a web site.
     case domain
     /// A valid name of X, such as `old_gate`.
     case plain
-    /// A capital and small letters. It is a valid name, but more often a first name, a place or a heading.
+    /// A capitalised word, such as `Berlin`. It is a valid account name, but more often a first name, a place or a
+    /// heading.
     case word
     case digits
     /// A number or a date that is not only digits.
@@ -35,7 +36,8 @@ enum CellShape: Hashable {
         } else if ScreenName(typed: text) != nil {
             self = bytes.first == UInt8(ascii: "@") ? .marked : .address
         } else if AccountCell.certainID(in: text) != nil {
-            // A table of posts has the addresses of many records, which do not show whose accounts are meant.
+            // A table of posts has many URLs of Bluesky records. They contain DIDs, but are no evidence that the column
+            // lists the accounts to check.
             self = plain.contains("/app.bsky.") ? .other : .certainID
         } else {
             let isNumber =
@@ -78,7 +80,7 @@ enum CellShape: Hashable {
         }
     }
 
-    /// No name or address is longer.
+    /// The maximum length of a name or URL, in bytes.
     private static let longest: Int = 1024
     private static let answers: Set<String> = ["yes", "no", "true", "false"]
     private static let fileEndings: Set<Substring> = [
@@ -87,7 +89,7 @@ enum CellShape: Hashable {
     ]
 }
 
-/// The shapes of a column's first cells.
+/// Counts how often each ``CellShape`` occurs in the sampled cells of a column.
 struct ColumnShape {
     private var counts: [CellShape: Int] = [:]
     /// Cells that are not empty.
@@ -109,7 +111,8 @@ struct ColumnShape {
     var isCertain: Bool { self[.marked, .address] > 0 && self[.marked, .address, .certainID] * 3 >= filled }
     /// Whether the cells look like the names of people or things: `Ann`, `Bob Smith`.
     var isProse: Bool { self[.word, .other] * 2 > filled || names * 2 < filled }
-    /// Whether many cells cannot be names at all, and none is surely one.
+    /// Whether at least a third of the cells cannot be account names, and no cell is an `@name`, a profile URL or a
+    /// domain.
     var isFreeText: Bool { self[.other] * 3 >= filled && self[.marked, .address, .domain] == 0 }
     var isCertainIDs: Bool { names == 0 && self[.certainID] * 2 > filled }
     var isNumbers: Bool { names == 0 && self[.digits, .number] * 2 > filled }

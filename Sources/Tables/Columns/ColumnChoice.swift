@@ -1,6 +1,7 @@
 import Values
 
-/// Chooses the column of accounts by the evidence of headings and cells. It never guesses.
+/// Chooses the column of accounts from the headings and the cells. If the evidence is ambiguous, it throws an error
+/// instead of guessing.
 struct ColumnChoice {
     /// The option with which a user chooses a column, and its name over HTTP.
     enum Option: String {
@@ -28,7 +29,7 @@ struct ColumnChoice {
 
     /// - Parameters:
     ///   - headings: `nil` for a file without a header.
-    ///   - indices: the columns that compete.
+    ///   - indices: the candidate columns.
     init(
         headings: [String]?, indices: [Int], rows: ArraySlice<Record>, origin: ColumnPlan.Origin,
         purpose: ReadingOptions.Purpose
@@ -38,13 +39,14 @@ struct ColumnChoice {
             return Column(index: index, text: text, heading: Heading(text), shape: ColumnShape(rows, column: index))
         }
         self.rows = rows
-        // Generated headings say no more about their columns than missing ones.
+        // Generated headings, such as `V1`, carry no information, so they are treated as missing.
         hasHeader = columns.contains { !$0.text.isEmpty && !Heading.isGenerated($0.text) }
         self.origin = origin
         self.purpose = purpose
     }
 
-    /// The headings that equal a text: exactly, or else without regard to case, or else by their letters and digits.
+    /// The indices of the headings that match `name`. It tries an exact match, then a case-insensitive match, and then
+    /// compares only letters and digits.
     static func columns(called name: String, in headings: [String]) -> [Int] {
         let forms: [(String) -> String] = [
             { String($0.withoutBlanks) }, { $0.withoutBlanks.lowercased() },
@@ -91,7 +93,8 @@ struct ColumnChoice {
         }
         if let only = try one(of: columns.filter(\.isCertain)) {
             try refuseOtherPlatform(than: only)
-            // `name` holds accounts after all if the addresses beside it say the same.
+            // Prefer a column headed `name` if it has the same accounts as the column that was found, such as one of
+            // URLs.
             let names = columns.first { $0.meaning == .name && !$0.shape.isProse && isRepeated(only, in: $0) }
             return names ?? only
         }
@@ -113,19 +116,19 @@ struct ColumnChoice {
         throw unclear("no column clearly holds accounts")
     }
 
-    /// Whether the heading means an account, and the cells do not say otherwise.
+    /// Whether the heading indicates accounts, and the cells do not contradict it.
     func isHeadedAsAccounts(_ column: Column) -> Bool {
         let shape = column.shape
         switch column.meaning {
         case .screenName: return shape.names + shape[.digits] > 0
         case .account:
-            // Many rows may say that there is no account.
+            // One clear account is enough under a platform's name, because many rows may say that there is no account.
             if column.heading.platform != nil, shape[.marked, .address, .domain] > 0 { return true }
-            // People's names also stand under `User` and `Account`.
+            // Columns headed `User` or `Account` may also contain people's real names.
             return shape.names > 0 && shape.names * 3 >= shape.filled - shape[.certainID]
                 && (column.heading.platform != nil && !column.heading.folded.hasSuffix("name") || !shape.isProse)
         case .phrase: return shape.isMostlyNames && !shape.isProse
-        // Many people call a name their `Twitter ID`.
+        // Many people use the heading `Twitter ID` for account names.
         case .accountID: return column.heading.platform != nil && shape.isMostlyNames && !holdsIDs(column)
         case .mention:
             return shape.isCertain
@@ -137,7 +140,7 @@ struct ColumnChoice {
 
     private func best(of headed: [Column]) throws(TableError) -> Column? {
         if let first = try first(of: headed, by: Heading.screenNames) { return first }
-        // A name wins over an address, and a plain heading over a phrase.
+        // Prefer a column of names to a column of URLs, and a heading of only known words to a longer phrase.
         let names = headed.filter { $0.meaning != .address }
         let exact = names.filter(\.heading.isExact)
         var rivals = [exact, names, headed].first { !$0.isEmpty } ?? []
@@ -166,17 +169,18 @@ struct ColumnChoice {
             $0.meaning == .name && (rows.isEmpty || $0.shape.isMostlyNames && !$0.shape.isProse)
         }
         if let only = try one(of: names) { return only }
-        // The first rows may have no account yet.
+        // Accept an empty column with a platform's heading: its accounts may come after the sampled rows.
         let unfilled = columns.filter { $0.meaning == .account && $0.heading.platform != nil && $0.shape.filled == 0 }
         if unfilled.count == 1, !columns.contains(where: holdsIDs) { return unfilled[0] }
         let filled = columns.filter { $0.shape.filled > 0 }
         if filled.count == 1, let only = filled.first, !only.heading.isAboutOthers, !only.heading.isForeign,
             only.meaning != .name
         {
-            // A plain list. It may have names of digits.
+            // This is a plain list without a header. Some of its names may consist only of digits.
             if !hasHeader { return only.shape.names > 0 ? only : nil }
 
-            // Any word can be a name. That is enough below a title, but not in a table or under a key.
+            // Any word can be an account name, so words are weak evidence. They are enough in a list with one heading.
+            // In a wider table or in JSON objects, the column must also contain a domain name.
             let isList = origin != .objects && columns.count { !$0.text.isEmpty } <= 1
             return only.shape.isMostlyNames && !only.shape.isProse && (isList || only.shape[.domain] > 0) ? only : nil
         }
@@ -187,7 +191,7 @@ struct ColumnChoice {
             ? likely.first : nil
     }
 
-    /// The column whose heading comes first in a list.
+    /// The column whose heading comes earliest in `order`.
     func first(of rivals: [Column], by order: [String]) throws(TableError) -> Column? {
         for word in order {
             let found = rivals.filter { $0.heading.folded == word }
@@ -197,7 +201,7 @@ struct ColumnChoice {
         return nil
     }
 
-    /// The only column. Several are as good as one if they name the same account in every row.
+    /// Returns the only candidate. If there are several, they must name the same account in every row, or this throws.
     private func one(of rivals: [Column]) throws(TableError) -> Column? {
         guard
             let best = rivals.max(by: {
@@ -208,7 +212,7 @@ struct ColumnChoice {
         return best
     }
 
-    /// Whether every account of a column stands in the same row of another one.
+    /// Whether every account in `column` also appears in the same row of `other`.
     private func isRepeated(_ column: Column, in other: Column) -> Bool {
         column.index == other.index
             || rows.allSatisfy { row in
@@ -217,7 +221,8 @@ struct ColumnChoice {
             }
     }
 
-    /// Columns for two platforms side by side are two columns, however well each is headed.
+    /// Throws if another column has accounts of a different platform. The user must then choose, even if one heading is
+    /// a better match.
     private func refuseOtherPlatform(than best: Column) throws(TableError) {
         guard let platform = best.heading.platform ?? platformByCells(of: best) else { return }
         let other = columns.first { column in
@@ -228,8 +233,8 @@ struct ColumnChoice {
         if let other { throw twoColumns(best, other) }
     }
 
-    /// The platform of a column such as `username`, whose heading names none. Earlier releases read such a column
-    /// whatever stood beside it, and a list of users still does.
+    /// Infers the platform from the cells, for a heading such as `username` that names no platform. Returns `nil` for a
+    /// list of users: as in earlier releases, such a column is read there whatever the other columns contain.
     private func platformByCells(of column: Column) -> Platform? {
         guard purpose == .dataset, column.heading.folded != "screenname" else { return nil }
         let found: Set<Platform> = platforms(in: column)
@@ -257,11 +262,13 @@ struct ColumnChoice {
         return column.shape.isCertainIDs || column.shape.isNumbers || shape.isMostlyNumbers || shape.isMostlyCertain
     }
 
-    /// The column of ids that has the accounts, unless they fit the names that weak evidence has found.
+    /// The id column to use as the column of accounts, for a file that identifies accounts only by id. Returns `nil` if
+    /// the ids can belong to the names in `weak`, the column that was found by weak evidence.
     private func onlyIDs(among filled: [Column], rather weak: Column?) throws(TableError) -> Column? {
         let found: [Column] = filled.filter { column in
             let shape = IDShape(rows, column: column.index)
-            // An X archive has nothing but ids. Elsewhere, a table may give its people numbers of its own.
+            // In JSON, such as an X archive, consecutive numbers can be real ids. In other tables they may be the
+            // owner's own numbering of people.
             guard origin == .objects || !shape.isCounting || filled.count == 1 && !numbersRows(column) else {
                 return false
             }
@@ -281,13 +288,14 @@ struct ColumnChoice {
         return first
     }
 
-    /// Whether the column counts from 0 or 1.
+    /// Whether the column contains row numbers: consecutive integers that start at 0 or 1.
     func numbersRows(_ column: Column) -> Bool {
         let numbers: [Int?] = rows.map { Int($0[column.index]) }
         return (0...1).contains { first in numbers.elementsEqual(first..<first + numbers.count) { $0 == $1 } }
     }
 
-    /// Whether the column of accounts has ids in place of names. Digits under a heading of names are names.
+    /// Whether the column of accounts contains ids instead of names. If the heading indicates names, cells of digits
+    /// are read as names.
     func hasIDs(inColumn index: Int) -> Bool {
         guard purpose == .dataset, let column = columns.first(where: { $0.index == index }) else { return false }
         return holdsIDs(column) || column.shape.isNumbers && (!hasHeader || column.meaning == .bareID)

@@ -1,8 +1,10 @@
 import Values
 
-/// How a column writes its accounts, learned from its first rows. A cell that is unlike them gets no plain verdict.
+/// The notation in which a column writes its accounts (its "form"), inferred from the first rows. A cell that does not
+/// match this form is flagged as doubtful, or rejected as invalid.
 ///
-/// On X almost every word is somebody's name, so a title or a remark that is looked up gets a stranger's verdict.
+/// On X almost every word is somebody's account name. If a title or a remark were looked up as a name, its row would
+/// get the verdict of an unrelated account.
 struct ColumnForm {
     enum Fit {
         case fits, doubtful, invalid
@@ -10,12 +12,13 @@ struct ColumnForm {
         case lacksDomain
     }
 
-    /// How a valid name is written, from the strongest form to the weakest.
+    /// How a valid name is written, ordered from the strongest evidence of an account to the weakest. The last three
+    /// styles are called "bare" names.
     private enum Style {
         /// A link, or `@name`.
         case marked
         case handle
-        /// `old_gate`: neither a word nor a part of a handle has an underscore.
+        /// A name with an underscore, such as `old_gate`. Ordinary words and Bluesky handles have no underscores.
         case underscored
         case word
         /// `Journalists`, `PRESS`, `NGOs`
@@ -38,7 +41,8 @@ struct ColumnForm {
         var isBare: Bool { self != .marked && self != .handle }
     }
 
-    /// Where a row stands. Titles and other tables begin below an empty row, and end where accounts begin again.
+    /// The part of the file that a row is in. An empty row may be followed by a title or by an unrelated table. That
+    /// part ends at the next row that looks like an account.
     private enum Section { case top, list, belowGap, otherTable }
 
     /// What people and formulas write for "no account". An account with such a name is written with `@`.
@@ -50,28 +54,32 @@ struct ColumnForm {
     ]
     /// One kind of cell clearly outnumbers another if it is this many times as frequent.
     private static let clearRatio: Int = 3
-    /// A name with an underscore, such as `not_found`, must fill this many rows to be taken for a remark.
+    /// A name with an underscore, such as `not_found`, must occur in this many rows to be treated as a possible remark.
     private static let manyRepeats: Int = 5
     private static let longestAbbreviation: Int = 3
 
-    /// The platform that the heading names. `X` can mean other things, as in `handle_x`, so the cells must agree with it.
+    /// The platform that the heading names. An `X` in a heading can mean other things, as in `handle_x`, so it is
+    /// ignored if most cells are Bluesky handles.
     private(set) var platform: Platform?
     private let column: Int
     private let firstLine: Int
     private let isDataset: Bool
-    /// Programs send lists of users under `screenName`, with the names of both platforms in one column.
+    /// Whether this is a list of users with the heading `screenName`. Programs send such lists, and may mix the names
+    /// of both platforms in one column.
     private let isFromProgram: Bool
-    /// JSON objects have no titles between them.
+    /// `false` for JSON objects, which have no title rows between them.
     private let mayHaveTitles: Bool
-    /// The lines of the rows that end a group of several, above an empty row. No title stands there.
+    /// The line numbers of the rows that end a group of several rows and are followed by an empty row. Such a row is
+    /// not a title.
     private let groupEnds: Set<Int>
     private let hasRareGaps: Bool
     private let hasWideRows: Bool
-    /// The columns that have a capitalised word above the first empty row. In any other, such a word is a new heading.
+    /// The columns that have a capitalised word above the first empty row. In any other column, such a word indicates
+    /// the header of a new table.
     private let wordColumns: Set<Int>
-    /// The cells that can only be accounts, and how many of them are on Bluesky.
+    /// The number of links, `@names` and handles in the column, and how many of them are on Bluesky.
     private var strong: Int = 0, handles: Int = 0
-    /// The names in those cells. They are beyond doubt in other rows too.
+    /// The names in those cells. They are also accepted where another row writes them as bare names.
     private var confirmed: Set<ScreenName> = []
     /// The number of different bare names in each style.
     private var underscored: Int = 0, words: Int = 0, capitalised: Int = 0
@@ -79,9 +87,10 @@ struct ColumnForm {
     private var hasMixedCase: Bool = false
     /// How many rows have each bare name, and the median of those counts.
     private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
-    /// Whether cells with links mostly show labels, such as `Profile` or a person's name.
+    /// Whether cells with hyperlinks mostly display labels, such as `Profile` or a person's name, and not account
+    /// names.
     private var hasLabels: Bool = false
-    /// The names in the first rows that might be headings. They are in doubt wherever they are repeated.
+    /// The names in the first rows that might be headings. They are also doubtful in any later row that repeats them.
     private var possibleHeadings: [ScreenName?] = []
     private var section: Section = .top
 
@@ -116,7 +125,7 @@ struct ColumnForm {
     private mutating func findPossibleHeadings(
         in rows: ArraySlice<Record>, _ names: [ScreenName?], mayHaveHeading: Bool, hasTitles: Bool
     ) {
-        // A further row of headings has no number or date in a column where every later row has one.
+        // Detect additional header rows: they have no number or date in the columns where every later row has one.
         let body: ArraySlice<Record> = rows.dropFirst(min(2, max(rows.count - 2, 1)))
         let numeric: [Int] = (body.first?.cells.indices ?? 0..<0).filter { index in
             body.count > 1 && body.allSatisfy { CellShape($0[index]).isNumeric }
@@ -126,7 +135,8 @@ struct ColumnForm {
             let hasText: Bool = shapes.contains { $0 != .empty } || numeric.first == 0
             return hasText && !shapes.contains(where: \.isNumeric)
         }.map(\.1)
-        // Below a title such as `Twitter accounts`, the real heading is read as a row.
+        // If a title such as `Twitter accounts` was taken for the header, the real heading is among the first data
+        // rows.
         possibleHeadings += names.prefix(mayHaveTitles ? 2 : 0).filter { name in
             name.map { $0.folded.utf8.allSatisfy(\.isLetter) && Heading($0.folded).isExact } ?? false
         }
@@ -138,7 +148,8 @@ struct ColumnForm {
         }
     }
 
-    /// Returns whether a capitalised word follows an empty row. Such words say nothing about the form of the column.
+    /// Counts the names of each style. Returns whether the column seems to have titles: a capitalised word that is
+    /// alone in its row, below an empty row. Such words are not counted.
     private mutating func countStyles(of rows: ArraySlice<Record>, _ names: [ScreenName?]) -> Bool {
         var hasTitles: Bool = false
         for (row, name) in zip(rows, names) {
@@ -167,14 +178,15 @@ struct ColumnForm {
         return hasTitles
     }
 
-    /// Whether the form is links, `@names` or handles. A capitalised word counts half, because it may be a title.
+    /// Whether the column consists mainly of links, `@names` or handles, and not of bare names. A capitalised word has
+    /// half the weight of other bare names, because it may be a title.
     private var isStrong: Bool {
         let lead: Int = 2 * (strong - underscored - words) - capitalised
         return lead > 0 || lead == 0 && strong > 1
     }
     private var areCapitalsRare: Bool { capitalised <= strong + underscored + words }
 
-    /// Call it for every row, in the order of the file, before asking about that row.
+    /// Updates the current section. Call it for every row, in file order, before ``fit(of:in:wasDoubtful:)``.
     mutating func advance(to row: Record) {
         if row.followsGap, hasRareGaps, row.line > firstLine {
             section = .belowGap
@@ -200,8 +212,8 @@ struct ColumnForm {
             || hasNewHeading && !shapes.contains { $0.isNumeric || $0.certainty > 0 }
     }
 
-    /// The text that names a cell's account. In a column of names it is the visible text, because a link stays behind
-    /// when its cell is corrected.
+    /// The text to read a cell's account from. If the column displays account names, the visible text takes precedence
+    /// over the hyperlink, because a spreadsheet keeps the old link when the text is corrected.
     func account(in row: Record, at column: Int) -> String {
         guard !row.links.isEmpty, !hasLabels, let link = row.links[column], let shown = ScreenName(typed: row[column]),
             ScreenName(typed: link)?.platform == shown.platform, !Self.fillers.contains(shown.folded),
@@ -210,7 +222,8 @@ struct ColumnForm {
         return row[column]
     }
 
-    /// Whether a valid name means "no account" in this column, even with an id beside it.
+    /// Whether a syntactically valid name must be rejected in this column, even if its row has an id. This applies to
+    /// placeholders for "no account", and to names of another platform than the heading's.
     func excludes(_ text: String, _ name: ScreenName, isNumber: Bool) -> Bool {
         if let platform, platform != name.platform { return CellShape(text) != .address && !name.isUnmistakable }
         guard isDataset || isStrong || isNumber || text == "0" && !isFromProgram else {
@@ -219,16 +232,18 @@ struct ColumnForm {
         return Self.fillers.contains(name.folded) && Style(text, name).isBare
     }
 
-    /// Judges the name of a row that has no believable id.
+    /// Decides whether a name matches the column's form, for a row that has no reliable id.
     ///
-    /// - Parameter wasDoubtful: an earlier answer table flags the row, whose surroundings may since have been lost.
+    /// - Parameter wasDoubtful: an earlier answer table flags the row as doubtful. The flag is kept, because the
+    ///   neighbouring rows that caused the doubt may since have been removed.
     func fit(of name: ScreenName, in row: Record, wasDoubtful: Bool = false) -> Fit {
         let text: String = account(in: row, at: column)
         let other: String? =
             row.links[column]
             ?? WrittenName.markdownLink(text[...]).flatMap { $0.label.hasPrefix("@") ? String($0.label) : nil }
         if let linked = other.flatMap(ScreenName.init(typed:)) {
-            // The cell says "none", but it still has its old link.
+            // The owner may have replaced the text with a placeholder such as "none", and left the old link in the
+            // cell.
             let shown: String = row[column].withoutBlanks.lowercased()
             let isWithdrawn: Bool = !hasLabels && Self.fillers.contains(shown) && !Heading(shown).isExact
             return linked == name && !isWithdrawn ? .fits : .doubtful
@@ -259,20 +274,22 @@ struct ColumnForm {
         guard section != .belowGap else { return row.filled == 1 || areCapitalsRare }
         guard style == .capitalised, row.filled == 1 else { return false }
         if hasWideRows, areCapitalsRare { return true }
-        // In a plain list, only its spelling tells a title from a name: it is a plural, or the names are in lower case.
+        // In a plain list, only spelling distinguishes a title from a name. A capitalised word may be a title if it is
+        // a plural, or if the other names are in lower case.
         let isListInLowerCase: Bool = areCapitalsRare && !hasMixedCase && underscored + words > Self.clearRatio
         return mayHaveTitles && !groupEnds.contains(row.line) && (name.folded.hasSuffix("s") || isListInLowerCase)
     }
 
     /// Judges a bare name among links, `@names` or handles.
     private func fit(ofWeaker name: ScreenName, _ style: Style) -> Fit {
-        // Lists of users have always mixed the platforms, so it takes clear evidence to refuse one of their names.
+        // Lists of users have always been allowed to mix platforms, so a name in them is rejected only on clear
+        // evidence.
         guard isDataset || style != .underscored && strong >= Self.clearRatio * max(words + underscored, 1) else {
             return .doubtful
         }
         guard handles * 2 <= strong else { return .lacksDomain }
         guard !possibleHeadings.contains(name) else { return .invalid }
-        // A user has no flags, so a list of users refuses a possible title wherever it stands.
+        // An imported user cannot be flagged as doubtful, so a list of users rejects a possible title in any row.
         let isTitle: Bool = style == .capitalised && (section == .top || !isDataset)
         let isRemark: Bool =
             name.folded.utf8.allSatisfy(\.isLetter)

@@ -1,6 +1,7 @@
 import Values
 
-/// What each column of a file means. Positions count the file's columns, the added ones of an answer table included.
+/// What each column of a file means. Column indices refer to the file as it is, including the answer columns that an
+/// earlier check has added.
 struct ColumnPlan {
     /// Where the rows come from.
     enum Origin {
@@ -19,9 +20,9 @@ struct ColumnPlan {
     let form: ColumnForm
     /// What to tell the user if no row turns out to have an account.
     let remedy: Remedy?
-    /// Set if the names stand within JSON values.
+    /// Set if the names are nested inside JSON values.
     let nested: NestedColumn?
-    /// Whether the column `names` has ids, and whether a spreadsheet has rounded them.
+    /// Whether the column of accounts contains ids instead of names, and whether a spreadsheet has rounded those ids.
     let hasOnlyIDs: Bool
     let areOnlyIDsRounded: Bool
     private(set) var ids = IDColumn()
@@ -29,18 +30,20 @@ struct ColumnPlan {
     let answerPrefix: AnswerPrefix
     /// The columns of all earlier answers, including those for another column of accounts.
     let answerColumns: Set<Int>
-    /// Whether the added columns are surely about these names. An answer table does not say which column was checked.
+    /// Whether the earlier answers are known to belong to this column of accounts. An answer table without prefixed
+    /// headings does not record which column was checked.
     let areAnswersOwn: Bool
     /// The line of the first row below the titles and the header.
     let firstLine: Int
-    /// Whether the account cells of an answer table are the labels of lost links: too many differ to be corrections.
+    /// Whether the account cells of an answer table are labels whose hyperlinks were lost. This is assumed if most of
+    /// them differ from `currentName`, which is too many to be manual corrections.
     let hasLabels: Bool
     private(set) var headerRow: Record?
     private(set) var hasTitles: Bool = false
     /// See ``FileShape/headerOffset``.
     private(set) var headerOffset: Int = 0
 
-    /// The heading of the ids that are used.
+    /// The heading of the id column that is used.
     var idHeading: String? {
         let column: Int? = (added?.usesIDs == true ? added?.positions[.accountID] : nil) ?? ids.index
         return column.map { header?[$0] ?? "column\($0 + 1)" }
@@ -57,7 +60,7 @@ struct ColumnPlan {
         var header: [String]? = found.header.map {
             Array(repeating: "", count: found.offset) + sample[$0].cells.map(\.text)
         }
-        // Some programs fill every row up to the last column that they have.
+        // Some programs pad every row with empty cells up to their maximum number of columns. Remove that padding.
         if let all = header, all.count > TableLimits.columns {
             header = Array(all[...(all.lastIndex { !$0.isEmpty } ?? 0)])
         }
@@ -70,7 +73,7 @@ struct ColumnPlan {
 
     /// Finds the columns from the first JSON objects.
     ///
-    /// - Parameter isPage: the objects stood in a page of an API.
+    /// - Parameter isPage: the objects came from a page of an API response.
     init(keys: [String], rows sample: [Record], isPage: Bool, _ options: ReadingOptions) throws(TableError) {
         guard options.choices.headerRow == nil else {
             throw TableError("the keys of JSON objects are their headings; leave --header-row out", field: "headerRow")
@@ -131,11 +134,12 @@ struct ColumnPlan {
     }
 }
 
-/// The columns that an earlier answer table has besides its owner's.
+/// The answer columns that an earlier check has added to the owner's own columns.
 struct AddedColumns {
     let positions: [AnswerColumn: Int]
     let all: Set<Int>
-    /// Whether `accountID` gives the rows their ids. The user may have chosen another column, or none.
+    /// Whether the rows take their ids from the column `accountID`. The user may have chosen another id column, or
+    /// none.
     let usesIDs: Bool
     /// Whether a spreadsheet has rounded those ids.
     let areIDsRounded: Bool
@@ -153,7 +157,8 @@ struct AddedColumns {
             guard let found = position(column) else { return nil }
             positions[column] = found
         }
-        // A question that was not asked has no column. Then a column of that name is the owner's, and stands apart.
+        // These answer columns are optional, so the owner may have a column with the same heading. Such a column counts
+        // as an answer column only if it has dmcheck's prefix, is in its usual place, or satisfies `isMoved`.
         func take(
             _ columns: [AnswerColumn], after first: AnswerColumn, before last: AnswerColumn,
             orIf isMoved: (AnswerColumn, Int) -> Bool
@@ -176,7 +181,8 @@ struct AddedColumns {
         }
         let hasVerdict: Bool = positions[.verdict] != nil
         take([.changedAt, .previousVerdict], after: .checkedAt, before: .flags) { _, _ in hasVerdict }
-        // The details come together, behind the flags. Single columns with such headings are the owner's.
+        // The detail columns count as dmcheck's only if all of them are present, after the column of flags. Otherwise,
+        // columns with such headings are the owner's.
         let details: [Int] = AnswerColumn.details.compactMap(position).filter { $0 > positions[.flags] ?? 0 }
         if details.count == AnswerColumn.details.count {
             for (column, found) in zip(AnswerColumn.details, details) { positions[column] = found }
@@ -203,10 +209,10 @@ struct AddedColumns {
         return labels > 1 && labels * 2 > named.count
     }
 
-    /// `nil` if it is missing or has lost digits.
+    /// The account id in the row's earlier answer; `nil` if it is missing or may have been rounded.
     func accountID(in record: Record) -> AccountID? {
         guard case .known(let id) = AccountCell.Identifier(text(.accountID, record)) else { return nil }
-        // This program writes an id as text.
+        // dmcheck writes ids as text, so a numeric cell has been converted by another program and may be rounded.
         let isNumber: Bool = positions[.accountID].map { record.cells[$0].kind == .number } ?? false
         return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id
     }

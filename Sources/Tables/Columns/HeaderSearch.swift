@@ -1,17 +1,18 @@
 import Values
 
-/// Finds the header among the first rows of a text or a sheet. Titles may stand above it, and it may be missing.
+/// Finds the header among the first rows of a text file or a sheet. There may be title rows above the header, or no
+/// header at all.
 struct HeaderSearch {
     struct Finding {
         /// The position of the header among the records.
         var header: Int?
         /// The position of the first record that is neither a title nor the header.
         var body: Int
-        /// The columns to the left of the first heading.
+        /// The number of columns to the left of the first heading.
         var offset: Int = 0
     }
 
-    /// A row with a heading of accounts or ids.
+    /// A row that may be the header, because one of its cells is a known heading for accounts or ids.
     private struct Candidate {
         var position: Int
         var column: Int
@@ -52,8 +53,9 @@ struct HeaderSearch {
             ? Finding(header: header, body: header + 1, offset: 1) : found
     }
 
-    /// Whether every row begins with a cell that has no heading, as the row names of R do. The extra cell is the last one
-    /// instead if it is always empty, or if a heading of accounts would lose its accounts.
+    /// Whether every row begins with a cell that has no heading, like the row names that R writes. The rows then have
+    /// one cell more than the header. The extra cell is assumed to be the last one instead if the last cell is always
+    /// empty, or if shifting the headings would move the account heading away from the accounts.
     private func lacksFirstHeading(_ position: Int) -> Bool {
         let headings: [Cell] = records[position].cells
         let rows: ArraySlice<Record> = records[(position + 1)...]
@@ -125,7 +127,7 @@ struct HeaderSearch {
             guard heading.meaning > best?.meaning ?? .none, !isValue(at: position, column, heading) else { continue }
             best = Candidate(position: position, column: column, meaning: heading.meaning)
         }
-        // `Twitter accounts` above a wider table is a title, unless accounts stand below it.
+        // A single cell such as `Twitter accounts` above a wider table is a title, unless its column contains accounts.
         if let best, isAlone, width > 1, best.column == 0, best.meaning != .screenName,
             ColumnShape(records[(position + 1)...], column: 0).isProse
         {
@@ -134,7 +136,7 @@ struct HeaderSearch {
         return hasAccount && (position > 0 || best?.meaning != .screenName) ? nil : best
     }
 
-    /// Tells headings from names that are made of the same words: `user_1`, `x`, `old_handle`.
+    /// Distinguishes headings from account names that consist of the same words, such as `user_1`, `x` or `old_handle`.
     private func isHeading(_ heading: Heading, _ text: String, _ shape: CellShape, in row: [CellShape], isAlone: Bool)
         -> Bool
     {
@@ -144,7 +146,7 @@ struct HeaderSearch {
         return !row.contains { $0.isNumeric || $0 == .domain }
     }
 
-    /// Whether a word such as `Twitter` is one of the values of its column, as under a heading `Platform`.
+    /// Whether a word such as `Twitter` is a data value and not a heading, as in a column headed `Platform`.
     private func isValue(at position: Int, _ column: Int, _ heading: Heading) -> Bool {
         guard heading.meaning != .screenName || position > 0 else { return false }
         let below = records[(position + 1)...].prefix(TableLimits.titleRows).map { $0[column] }.filter { !$0.isEmpty }
@@ -172,7 +174,8 @@ struct HeaderSearch {
         return record.filled == 2 && (isSentence || headings.count { $0.isExact || $0.isCommon } == 2)
     }
 
-    /// Whether the first candidate is only a title that has the words of a heading, such as `Twitter accounts`.
+    /// Whether the first candidate is only a title that looks like a heading, such as `Twitter accounts`, so that the
+    /// second candidate is the header.
     private func isTitle(_ first: Candidate, ratherThan second: Candidate) -> Bool {
         let (upper, lower) = (records[first.position], records[second.position])
         let between = records[(first.position + 1)..<second.position].map { CellShape($0[first.column]) }
@@ -196,13 +199,13 @@ struct HeaderSearch {
     private func byShape(column: Int?) -> Finding {
         let first = top.first { !isLoneText($0) } ?? 0
         if isHeader(first, column: column) { return Finding(header: first, body: first + 1) }
-        // In a plain list, the last title heads the column.
+        // In a list with one column, the last title row is used as the header.
         if width == 1, first > 0, records[first - 1].filled == 1, !isComment(records[first - 1]) {
             let title = records[first - 1]
             let column = title.cells.firstIndex { !$0.isBlank } ?? 0
             if !records[first][column].isEmpty { return Finding(header: first - 1, body: first) }
         }
-        // A row that only lacks its account has as many cells as the others.
+        // A data row with an empty account cell can look like a title, but it has as many cells as the other rows.
         let body = (0..<first).first { position in
             width > 1 && records[position].cells.count == records[first].cells.count && !records[first].followsGap
                 && !isComment(records[position])
@@ -210,7 +213,7 @@ struct HeaderSearch {
         return Finding(header: nil, body: body ?? first)
     }
 
-    /// Whether a row is only a comment or some words, as a title is.
+    /// Whether a row looks like a title: it contains only a comment or some text, and no account.
     private func isLoneText(_ position: Int) -> Bool {
         let record = records[position]
         if isComment(record) { return true }
@@ -227,7 +230,8 @@ struct HeaderSearch {
             || shapes == [.other] && (text.withoutBlanks.contains(" ") || !text.utf8.contains(where: \.isLetter))
     }
 
-    /// A misspelt account, or one with a remark beside it, stays a row, so that it is reported.
+    /// Whether the text seems to contain an account, possibly misspelt or with a remark beside it. Such a row is not
+    /// skipped as a title, so that it is reported as invalid.
     private func containsAccount(_ text: String) -> Bool {
         let words: [CellShape] = CellShape.ofWords(in: text)
         return text.contains("@") || text.contains("://") || words.contains { $0.certainty == 2 || $0.isCertain }
@@ -273,7 +277,7 @@ struct HeaderSearch {
                 return rest.isMostlyNames && rest[.word] == 0
                     && (heading.meaning != .none || width > 1 && !hasNumber && (rest.isCertain || column == chosen))
             }
-            // A valid name is a heading only if it is the one cell of its kind.
+            // A valid account name is taken as a heading only if no cell below it has the same shape.
             guard rest.names > 1 || width > 1 && rest.names > 0, rest[.word] == 0 else { return false }
             if shape == .word { return !hasNumber && (rest[.plain] == 0 || column == chosen && width > 1) }
             guard text.utf8.allSatisfy(\.isLetter), rest[.plain] == 0, rest.isCertain, !hasNumber else { return false }

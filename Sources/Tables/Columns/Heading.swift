@@ -1,6 +1,6 @@
 import Values
 
-/// What a heading says about its column. Only its Latin letters count, in any case.
+/// What a heading says about its column. Only the ASCII letters of the heading are compared, ignoring case.
 struct Heading {
     enum Meaning: Int, Comparable {
         case none
@@ -23,22 +23,24 @@ struct Heading {
         static func < (lhs: Self, rhs: Self) -> Bool { lhs.rawValue < rhs.rawValue }
     }
 
-    /// The letters in lower case.
+    /// The heading's ASCII letters in lower case, without any other characters.
     let folded: String
     private(set) var meaning: Meaning = .none
     /// The platform that the heading names, if it names exactly one.
     private(set) var platform: Platform?
-    /// Whether it names another network, whose accounts are written `@name` too.
+    /// Whether the heading names an unsupported network, such as Instagram, whose accounts are also written `@name`.
     private(set) var isForeign: Bool = false
 
-    /// Headings of names, best first. If a table has several, the first one wins.
+    /// Headings for account names, in order of preference. If a table has several of them, the earliest in this list
+    /// wins.
     static let screenNames: [String] = [
         "screenname", "username", "handle", "userscreenname", "userhandle", "twitterhandle", "twitterusername",
         "twitterscreenname", "xhandle", "xusername", "blueskyhandle",
     ]
-    /// Weaker headings that have an order among themselves too.
+    /// Less specific headings for accounts, also in order of preference.
     static let accounts: [String] = ["twitter", "account", "profile", "user"]
-    /// Headings of ids, best first. A wrong value under one of them makes its row invalid.
+    /// Headings for ids, in order of preference. In a list of users, an invalid id under one of them makes its row
+    /// invalid.
     static let accountIDs: [String] = ["accountid", "userid", "useridstr", "twitterid", "twitteruserid", "did"]
 
     init(_ text: String) {
@@ -69,29 +71,31 @@ struct Heading {
         }
     }
 
-    /// Whether a program has made the heading up by counting columns: `0`, `V1`, `Column2`, `Unnamed: 3`.
+    /// Whether a program has generated the heading by numbering the columns: `0`, `V1`, `Column2`, `Unnamed: 3`.
     static func isGenerated(_ text: String) -> Bool {
         text.utf8.last?.isDigit == true && text.utf8.count(where: \.isDigit) <= 2
             && ["", "c", "col", "column", "field", "q", "unnamed", "v", "var", "x"].contains(Heading(text).folded)
     }
 
-    /// How surely its words mean a platform's accounts, from 0 to 2. Any site has `username`.
+    /// How strongly the heading indicates accounts of a supported platform, from 0 to 2. For example, `username` scores
+    /// 0, because any web site has user names.
     var sureness: Int {
         guard isExact else { return platform == nil ? 0 : 2 }
         return platform != nil || folded.contains("screenname") ? 2 : folded.contains("handle") ? 1 : 0
     }
 
-    /// Whether it heads the ids of the names under another heading, as `author_id` does for `author_handle`.
+    /// Whether this is the id heading that corresponds to the heading `names`, as `author_id` does to `author_handle`.
     func isID(of names: Heading) -> Bool {
         guard let noun = Self.nouns.first(where: names.folded.hasSuffix), names.folded != noun else { return false }
         return ["id", "idstr", "userid", "did"].contains { names.folded.dropLast(noun.count) + $0 == folded }
     }
 
-    /// Whether every word is known to belong in a heading of accounts or ids.
+    /// Whether the heading consists only of words that are known from headings for accounts or ids.
     var isExact: Bool { meaning != .none && meaning != .mention && meaning != .phrase }
-    /// Whether the heading is a usual one for something else, or for a list as a whole.
+    /// Whether this is a common heading for other data, such as `city`, or for a whole list, such as `members`.
     var isCommon: Bool { Self.lists.contains(folded) || isAboutOthers || Self.foreign.contains(folded) }
-    /// Whether words and domain names under this heading are no accounts.
+    /// Whether the heading indicates other data, such as `website` or `city`. Words and domain names in its column are
+    /// then not accounts.
     var isAboutOthers: Bool { Self.others.contains(folded) }
 
     private static func meaning(ofKnown parts: [Substring]) -> Meaning {

@@ -1,33 +1,34 @@
 import Values
 
-/// The column with the ids of a file's accounts. An id wins over its name, so a wrong one means a stranger's verdict.
+/// The column with the ids of a file's accounts. An id takes precedence over the name in its row, so a wrong id would
+/// give the row the verdict of an unrelated account.
 struct IDColumn {
     var index: Int?
-    /// Whether a value that is no id makes its row invalid in a list of users.
+    /// Whether, in a list of users, a value that is not a valid id makes its row invalid.
     var isStrict: Bool = false
-    /// Whether a number is enough for a row without a name.
+    /// Whether a numeric id alone identifies the account in a row that has no name.
     var believesNumbers: Bool = false
-    /// Whether its long numbers have passed through a floating-point number.
+    /// Whether the column's long ids have been rounded by conversion to floating point.
     var isRounded: Bool = false
-    /// The columns whose numbers are not believed.
+    /// The columns that were rejected as id columns, because their numbers look like row numbers or look rounded.
     var doubted: [Int] = []
-    /// What the owner should know about columns and cells that are not used.
+    /// Messages for the file's owner about id columns and ids that are not used.
     var remarks: [String] = []
 }
 
-/// What the first cells of a column are as ids.
+/// Statistics of a column's sampled cells, for deciding whether they are usable account ids.
 struct IDShape {
-    /// The platform's own ids begin far above the numbers that a list gives its rows. Only its founders have smaller ones.
+    /// Smaller numbers are probably row numbers. Only the earliest accounts on X have ids below this value.
     private static let smallest: UInt64 = 100_000
-    /// Numbers up to this size count rows if they follow each other closely.
+    /// Numbers below `upTo` look like row numbers if, when sorted, they differ by at most `step`.
     private static let counted: (upTo: UInt64, step: UInt64) = (10_000_000, 10)
-    /// The digits of X's ids before 2016, and after.
+    /// The number of digits in X's ids before 2016, and since then.
     private static let digits: (old: ClosedRange<Int>, new: ClosedRange<Int>) = (6...10, 18...19)
-    /// So many real ids are hardly ever all floating-point numbers by chance.
+    /// If this many long ids all look like floating-point values, that is very unlikely to be chance.
     private static let convincing: Int = 12
 
     private var numbers: [AccountID] = []
-    /// Numbers such as `1.13403E+18`.
+    /// The number of ids that have visibly lost digits, such as `1.13403E+18`.
     private var cut: Int = 0
     private var certain: Int = 0
     private var filled: Int = 0
@@ -61,15 +62,17 @@ struct IDShape {
         return values.count > 2 && steps * 2 >= values.count + certain
     }
 
-    /// Whether nearly all long numbers are what a floating-point number leaves. Many real ids are, too, but not all.
+    /// Whether at least 90 % of the long ids could be the result of floating-point rounding. Many real ids also pass
+    /// that test, but usually not nearly all in a column.
     var isRounded: Bool { longCount > 0 && (long.count(where: AccountCell.mayBeRounded) + cut) * 10 >= longCount * 9 }
     /// A stricter test for rounding, for ids without a name to fall back on. It needs many rounded ids, or a
     /// spreadsheet's trailing zeros.
     var hasSurelyLostDigits: Bool {
         long.count(where: AccountCell.looksRounded) * 2 > long.count || isRounded && longCount >= Self.convincing
     }
-    /// The same for an answer table, whose names can replace the ids. A real id of X mostly fits a floating-point number
-    /// only if its sequence number, the last 12 bits, is zero.
+    /// A test for rounding that needs less evidence. It is for an answer table, where names can replace rejected ids. A
+    /// real X id is usually an exact `Double` only if its sequence number, the last 12 bits, is zero. So an id with
+    /// other bits there is evidence of rounding.
     var hasProbablyLostDigits: Bool {
         hasSurelyLostDigits
             || isRounded && (longCount * 2 >= Self.convincing || long.contains { (UInt64($0.text) ?? 0) & 0xFFF != 0 })
@@ -136,11 +139,12 @@ extension ColumnChoice {
         return IDColumn(index: column.index, isStrict: true, believesNumbers: true)
     }
 
-    /// Why a column's numbers are not believed.
+    /// The reason for not using a column's numbers as ids; `nil` if they can be used.
     private func doubt(about column: Column, _ shape: IDShape, beside own: Column, isPage: Bool) -> String? {
         let numbered: String = "its numbers look like those of rows"
         guard purpose == .dataset else {
-            // Programs send lists of users under these headings. A rounded id is reported row by row.
+            // Programs send lists of users with the headings `screenName` and `accountID`, so those ids are trusted.
+            // Rounded ids are reported later, row by row.
             return shape.isCounting && (own.text, column.text) != ("screenName", "accountID") ? numbered : nil
         }
         if shape.isRounded, shape.isMostlyLong, !isExact(column) { return "its numbers look rounded" }
@@ -148,7 +152,7 @@ extension ColumnChoice {
         return !isFromAPI && (shape.isSmall || shape.isCounting) ? numbered : nil
     }
 
-    /// Whether the ids are strings of JSON, as the platforms send them. Those have never been numbers.
+    /// Whether the ids are JSON strings, as the platforms' APIs send them. Such ids cannot have been rounded.
     private func isExact(_ column: Column) -> Bool {
         origin == .objects && column.meaning == .bareID
             && rows.allSatisfy { $0[column.index].isEmpty || $0.cells[column.index].kind == .text }
@@ -156,12 +160,13 @@ extension ColumnChoice {
 
     /// The columns that may hold the ids, best first.
     ///
-    /// - Parameter isWanted: the user chose the column of names, so the ids may belong to another one.
+    /// - Parameter isWanted: the user chose the column of names, so an id column may belong to a different column of
+    ///   names.
     private func candidates(beside own: Column, isWanted: Bool, isPage: Bool) throws(TableError)
         -> [(column: Column, isStrict: Bool)]
     {
         let platforms: Set<Platform> = platforms(in: own)
-        // Ids of the other platform belong to no name here.
+        // Skip columns whose heading names a platform that none of the names is on.
         var others: [Column] = columns.filter { column in
             column.index != own.index
                 && column.heading.platform.map { platforms.isEmpty || platforms.contains($0) } ?? true
@@ -194,7 +199,8 @@ extension ColumnChoice {
             .map { ($0, Heading.accountIDs.contains($0.heading.folded)) }
     }
 
-    /// A bare `id`, if the rows are users of the X API. Elsewhere it numbers rows or posts.
+    /// The columns headed just `id`, if the rows look like user objects of the X API. In other files, such a column has
+    /// row numbers or the ids of posts.
     private func objectIDs(beside own: Column, isPage: Bool) -> [Column] {
         let bare: [Column] = columns.filter { $0.meaning == .bareID }.sorted { $0.text.count > $1.text.count }
         let keys: Set<String> = Set(columns.map(\.heading.folded))
@@ -207,7 +213,7 @@ extension ColumnChoice {
                 return purpose == .dataset && (shape.hasBothAges || isAboutUsers && shape.isMostlyLong)
             }
         }
-        // Version 1 has `id_str`. In version 2, `id` is a text and no row number.
+        // Version 1 of the X API has `id_str`. In version 2, `id` is a string, which must not look like a row number.
         return bare.filter { column in
             guard column.text != "id_str" else { return true }
             guard !isExact(column) else { return isPage || !numbersRows(column) }

@@ -1,11 +1,11 @@
-/// Names that stand within the JSON values of a column, as `--column user.handle` says.
+/// A column whose account names are nested inside JSON values, selected by a path such as `--column user.handle`.
 struct NestedColumn {
     let column: Int
     private let path: [String]
-    /// Where the id may stand. The first path that leads somewhere counts.
+    /// The possible paths to the account's id. The first path that exists in the value is used.
     private let idPaths: [[String]]
 
-    /// How many keys deep, and in how many members of each value, a search looks for accounts.
+    /// The limits of the search for accounts: the nesting depth, and the number of members examined in each value.
     private static let searched: (depth: Int, members: Int) = (6, 200)
 
     /// `nil` unless the chosen column is a heading followed by keys.
@@ -28,7 +28,7 @@ struct NestedColumn {
 
     var hasIDs: Bool { !idPaths.isEmpty }
 
-    /// The record with the name behind its cell.
+    /// Returns the record with the nested name stored as the cell's link, and the nested id in ``Record/nestedID``.
     func opened(_ record: Record) -> Record {
         var record: Record = record
         let text: String = record[column]
@@ -37,7 +37,8 @@ struct NestedColumn {
         return record
     }
 
-    /// The paths to the values that look like accounts. A path weighs more if both its keys and its value say so.
+    /// The paths to the values that look like accounts. A path has a higher weight if both its key and its value
+    /// indicate an account.
     static func paths(to cell: Cell, at keys: [String]) -> [(path: String, weight: Int)] {
         guard keys.count <= searched.depth, !Heading(keys.last ?? "").isForeign else { return [] }
         if let first = cell.text.utf8.first, first == .openBrace || first == .openBracket {
@@ -57,7 +58,7 @@ struct NestedColumn {
         }
     }
 
-    /// The elements of an array have their positions as keys, from 0.
+    /// The members of a JSON object or array. The keys of an array's elements are their indices, from 0.
     static func members(of text: String) -> [(key: String, cell: Cell)] {
         var text: String = text
         return text.withUTF8 { bytes in

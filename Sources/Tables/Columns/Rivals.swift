@@ -1,6 +1,7 @@
 import Values
 
-/// Cells outrank headings: a column that is headed like accounts may hold display names, or another site's logins.
+/// Compares a candidate column with its rivals. Cells are stronger evidence than headings, because a column with an
+/// account heading may contain display names, or the user names of another site.
 extension ColumnChoice {
     /// Whether another column is clearly the one with the accounts.
     func isOutranked(_ column: Column) -> Bool {
@@ -12,9 +13,10 @@ extension ColumnChoice {
         }
     }
 
-    /// A column with other accounts that is as likely as this one.
+    /// Another column that has different accounts, and is as likely as this one to be the column to check.
     func equalRival(of column: Column) -> Column? {
-        // Earlier releases read such a heading whatever stood beside it, and a list of users keeps that where it can.
+        // For compatibility with earlier releases, a list of users accepts a specific heading such as `handle` even if
+        // there is an equally likely column.
         guard column.heading.sureness == 0 || purpose == .dataset else { return nil }
         return rivals(of: column).first { rival in
             guard column.heading.sureness > 0 else { return purpose == .dataset || shareAPlatform(rival, column) }
@@ -23,13 +25,13 @@ extension ColumnChoice {
         }
     }
 
-    /// The columns that surely hold accounts, and others than this one. There are none if its own cells are certain, or
-    /// if an address beside each says the same.
+    /// The columns that clearly contain accounts, and whose accounts differ from those in `column`. There are none if
+    /// the cells of `column` are certainly accounts, or if a column of links or `@names` confirms them.
     private func rivals(of column: Column) -> [Column] {
         guard !column.isCertain else { return [] }
         let others: [Column] = columns.filter { other in
             guard other.index != column.index else { return false }
-            // Many rows may say that there is no account, or have one of another network.
+            // A few clear accounts are enough, because many rows may have no account, or one on another network.
             let sure: Int = other.shape[.marked, .address]
             let isHeaded: Bool = isHeadedAsAccounts(other) && other.heading.sureness > 0 && other.heading.isExact
             return other.isCertain || other.shape[.address] * 5 > other.shape.filled
@@ -39,8 +41,8 @@ extension ColumnChoice {
         return isConfirmed ? [] : others.filter { !agree($0, column) && overlap($0, column) }
     }
 
-    /// Whether a column names the account of `own` in nine rows of ten. An empty cell under a platform's name says that
-    /// the row has none.
+    /// Whether `other` names the same account as `own` in at least 90 % of the compared rows. If the heading of `other`
+    /// names a platform, its cells without an account count as disagreement, unless `whereFilled` is set.
     func agree(_ other: Column, _ own: Column, whereFilled: Bool = false) -> Bool {
         var (compared, equal): (Int, Int) = (0, 0)
         for row in rows where !row[own.index].isEmpty {
@@ -52,12 +54,13 @@ extension ColumnChoice {
         return compared > 0 && equal * 10 >= compared * 9
     }
 
-    /// Objects of JSON may have the account under one key or another, but never under both.
+    /// Whether any row has a value in both columns. JSON objects may use either of two keys for the account, and such
+    /// columns are not rivals.
     private func overlap(_ first: Column, _ second: Column) -> Bool {
         rows.contains { !$0[second.index].isEmpty && ScreenName(typed: $0.account(at: first.index)) != nil }
     }
 
-    /// Refuses people's names under a heading such as `user_name`. A few of them are valid on X.
+    /// Throws if a column such as `user_name` contains people's real names. Some of those are also valid names on X.
     func refuseDisplayNames(in column: Column) throws(TableError) {
         guard purpose == .dataset, column.heading.sureness == 0, column.shape.isFreeText,
             column.shape[.word] > column.shape[.plain]
@@ -65,7 +68,8 @@ extension ColumnChoice {
         throw unclear("column \(label(column)) seems to hold the names of people")
     }
 
-    /// Refuses bare words that stand beside the addresses of Mastodon and its kind: `ann@example.org`, `example.org/@ann`.
+    /// Throws if a column of bare names is accompanied by addresses on Mastodon or a similar network, such as
+    /// `ann@example.org` or `example.org/@ann`.
     func refuseOtherNetwork(in column: Column) throws(TableError) {
         guard column.heading.sureness < 2, column.shape[.plain, .word] * 2 > column.shape.filled else { return }
         let other: Column? = columns.first { other in

@@ -4,7 +4,7 @@ import Values
 struct RowJudge {
     let plan: ColumnPlan
     private(set) var layout: TableLayout
-    /// Whether a name was invalid because it stood among Bluesky handles without a domain.
+    /// Whether a name was rejected because it has no domain, in a column of Bluesky handles.
     private(set) var hasNameWithoutDomain: Bool = false
     private var form: ColumnForm
     private let options: ReadingOptions
@@ -13,7 +13,7 @@ struct RowJudge {
     /// For JSON objects: other keys of names and of ids, for an object that lacks the usual one.
     private var otherNames: [Int] = []
     private var otherIDs: [Int] = []
-    /// The names that would be read from a repeated header.
+    /// The headings that would be misread as account names if the header row is repeated in the file.
     private let headingNames: Set<ScreenName>
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
@@ -71,7 +71,7 @@ struct RowJudge {
             takeEarlierAnswer(of: record, added, into: &row)
         }
         if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
-        // Text that is no object has no key. It is shown where the account would be.
+        // A line that is not a valid JSON object has no keys, so its text is put in the account column.
         if plan.origin == .objects, record.fault != nil {
             row.cells = Array(repeating: Cell(""), count: layout.accountColumn) + record.cells
         }
@@ -82,12 +82,12 @@ struct RowJudge {
         return row
     }
 
-    /// Whether a row is a total, provided that no account follows it.
+    /// Whether a row looks like a totals row. The caller treats it as one only if no account follows it.
     func mayBeTotal(_ row: TableRow) -> Bool {
         guard let name = row.user?.screenName, layout.accountColumn < row.cells.count else { return false }
         let own = row.cells[layout.accountColumn].text
         guard own.utf8.count <= Self.longestTotal else { return false }
-        // The word may also stand to the left of a count.
+        // If the account cell is a number, the label `Total` may be in the row's first filled cell.
         let label = name.folded.isDigits ? row.cells.first { !$0.isBlank }?.text ?? "" : own
         guard label.utf8.count <= Self.longestTotal,
             label.utf8.contains(where: { $0 | 0x20 == UInt8(ascii: "m") || $0 | 0x20 == UInt8(ascii: "l") })
@@ -120,7 +120,8 @@ struct RowJudge {
 
     // MARK: The account
 
-    /// Compares a row with the form of its column. An earlier answer's id settles the doubt, unless that answer was doubtful.
+    /// Marks a row as doubtful or invalid if its name does not match the column's form. A row with an id from an
+    /// earlier answer is accepted, unless that answer was flagged as doubtful.
     private mutating func applyForm(to row: inout TableRow, of record: Record) {
         let wasDoubtful: Bool = row.earlier?.flags.contains(AnswerFlag.doubtful.rawValue) == true
         guard let user = row.user, user.accountID == nil || wasDoubtful else { return }
@@ -152,7 +153,7 @@ struct RowJudge {
         guard column < record.cells.count, record.cells[column].isValue || record.links[column] != nil else {
             return plan.origin == .workbook ? invalid(.invalidScreenName, text) : malformed
         }
-        // In a text, a separator too many may have moved the name.
+        // In a text file, an extra separator may have shifted the name into another column.
         let isMoved = extra > 0 && plan.origin == .text
         if isMoved, !isLenient && plan.header != nil || !isInPlace(record, extra: extra) { return malformed }
         if isLenient, let id = id(in: record.cells[column], written: text) {
@@ -185,21 +186,22 @@ struct RowJudge {
         }
     }
 
-    /// The id that stands in place of a name.
+    /// The id in an account cell that contains an id instead of a name.
     private func id(in cell: Cell, written text: String) -> AccountID? {
         if let certain = AccountCell.certainID(in: text) { return certain }
         guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
         return hasLostDigits(id, in: cell, isColumnRounded: plan.areOnlyIDsRounded) ? nil : id
     }
 
-    /// The id of a row whose name is empty or a broken handle, if it is believable.
+    /// The id of a row whose name is missing or is Bluesky's placeholder for an invalid handle; `nil` if the id is not
+    /// reliable.
     private func id(withoutName text: String, in record: Record) -> AccountID? {
         let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
         guard let cell = place.map({ record.cells[$0] }) ?? record.nestedID, cell.isValue else { return nil }
         let isEmpty: Bool = AccountCell.isPlaceholder(text.withoutBlanks)
         guard isEmpty || text.withoutBlanks.trimmingPrefix("@") == BlueskyPlatform.brokenHandle else { return nil }
         if let certain = AccountCell.certainID(in: cell.text) { return certain }
-        // A line that ends before the name may be a count below the table.
+        // A line that ends before the name column may be a count below the table, so its number is not used as an id.
         guard isEmpty, plan.ids.believesNumbers, place == plan.ids.index,
             plan.origin != .text || plan.names < record.cells.count,
             case .known(let id) = AccountCell.Identifier(cell.text), form.platform ?? id.platform == id.platform,
@@ -208,14 +210,15 @@ struct RowJudge {
         return hasLostDigits(id, in: cell, isColumnRounded: plan.ids.isRounded) ? nil : id
     }
 
-    /// The test for an id that has no name to fall back on. A workbook's number never holds a long id reliably.
+    /// Whether an id may have been rounded, for a row that has no name to fall back on. A numeric cell in a workbook
+    /// never stores a long id reliably.
     private func hasLostDigits(_ id: AccountID, in cell: Cell, isColumnRounded: Bool) -> Bool {
         plan.origin == .workbook && cell.kind == .number
             ? id.text.utf8.count > AccountCell.exactDigits : isColumnRounded && AccountCell.mayBeRounded(id)
     }
 
-    /// Whether zeros at the end of a long id are taken for lost digits. A list of users keeps such an id from a text,
-    /// since the first result completes it.
+    /// Whether trailing zeros in a long id are treated as a sign of rounding. A list of users keeps such an id from a
+    /// text file, because the user's first check result supplies the exact id.
     private func mayBeRounded(_ cell: Cell) -> Bool {
         switch plan.origin {
         case .workbook: cell.kind == .number
@@ -224,13 +227,13 @@ struct RowJudge {
         }
     }
 
-    /// The first of these columns in which the record has something.
+    /// The first of these columns in which the record's cell is not empty.
     private func filled(_ column: Int?, or others: [Int], in record: Record) -> Int? {
         if let column, !record[column].isEmpty { return column }
         return others.first { !record[$0].isEmpty }
     }
 
-    /// Whether the row repeats the header, as in files that were joined.
+    /// Whether the row repeats the header, as happens when files are concatenated.
     private func isHeader(_ record: Record, _ name: ScreenName) -> Bool {
         guard headingNames.contains(name) else { return false }
         let own = record[plan.names].withoutBlanks
@@ -250,7 +253,7 @@ struct RowJudge {
         let text = record[plan.names]
         let certainty = CellShape(text).certainty
         if certainty == 2 { return true }
-        // Prose has a blank after its commas.
+        // A space after the separator suggests that a comma in ordinary text has split a cell.
         if text.utf8.first == .space || certainty == 0 && record[plan.names + 1].utf8.first == .space { return false }
         return plan.names == 0 || (1...extra).allSatisfy { CellShape(record[plan.names + $0]).certainty <= certainty }
     }
@@ -261,19 +264,20 @@ struct RowJudge {
         let answer: EarlierAnswer = added.answer(in: record)
         let text: String = form.account(in: record, at: plan.names)
         let isOtherPlatform: Bool = id.map { $0.platform != user.screenName.platform } ?? false
-        // The word is all that is left of a link, a part of a cell that a separator too many has moved here, or a
-        // total below which rows were added.
+        // Detect a word that only looks like an account: the label of a lost hyperlink, a part of a cell that an extra
+        // separator has shifted here, or the label of a totals row below which more rows were added.
         let isLeftOver: Bool =
             plan.areAnswersOwn && isOtherPlatform && form.platform == nil
             || answer.flags == AnswerFlag.invalid.rawValue && (text.utf8.first == .space || mayBeTotal(row))
         if isLeftOver, CellShape(text) == .word { return row.invalidate(text) }
         let isLabel: Bool = plan.hasLabels && plan.areAnswersOwn && text.utf8.allSatisfy(\.isLetter)
         guard !isOtherPlatform, isLabel || !isEdited(user.screenName, since: answer, about: id) else {
-            // The owner's own column of ids still has the account that was named before.
+            // The name was edited, but the owner's id column may still have the id of the previous account. Ignore that
+            // id.
             if user.accountID == id, !user.screenName.isID { row.user?.accountID = nil }
             return
         }
-        // The answer may be about the account in another column, unless it has this one's name.
+        // The answer may belong to the account in another column, unless its `currentName` is this row's name.
         guard plan.areAnswersOwn || ScreenName(answer.currentName) == user.screenName else {
             guard let id else { return }
             row.earlier = answer
@@ -281,14 +285,14 @@ struct RowJudge {
             return
         }
         if let id, added.usesIDs { row.user?.accountID = id }
-        // The id was lost, and the former name of a renamed account may have a new owner.
+        // If the id of a renamed account was lost, the row is doubtful: someone else may have taken the old name.
         row.isDoubtful =
             added.usesIDs && row.user?.accountID == nil && added.hasLostID(in: record)
             && answer.flags.contains(AnswerFlag.renamed.rawValue) && ScreenName(answer.currentName) != user.screenName
         row.earlier = answer
     }
 
-    /// Whether the cell names another account than the one that was answered.
+    /// Whether the cell now names a different account from the one that the earlier answer is about.
     private func isEdited(_ name: ScreenName, since answer: EarlierAnswer, about id: AccountID?) -> Bool {
         if let own = name.id { return id != nil && own != id }
         guard let found = ScreenName(typed: answer.currentName), found != name else { return false }

@@ -1,9 +1,10 @@
 import Values
 
-/// The sets of answer columns that earlier checks have added to a file, and the column of accounts that each belongs to.
+/// The sets of answer columns that earlier checks have added to a file. Each set belongs to one column of accounts.
 ///
-/// A set whose headings have a prefix, as in `Twitter_verdict`, belongs to the column with that heading. The set without
-/// a prefix belongs to the platform of its ids. A check replaces only the set of the column that it reads.
+/// A set whose headings have a prefix, as in `Twitter_verdict`, belongs to the column with that heading. The set
+/// without a prefix is matched to a column by the platform of its ids. A check replaces only the set of the column that
+/// it reads.
 struct AnswerSets {
     /// The headings, made unique so that no two columns have the same prefix.
     private let headings: [String]
@@ -44,7 +45,8 @@ struct AnswerSets {
         if let unprefixed, !isOfOtherPlatform(unprefixed, than: column, named: platform, isNested: path != nil) {
             let matching: [Int] = columnsWithNames(of: unprefixed)
             let other: String? = matching.contains(column) ? nil : matching.first.map { headings[$0] }
-            // A column of ids, or of labels that have lost their links, cannot match any name.
+            // A column of ids, or of labels whose hyperlinks were lost, never matches the names in the answers, even if
+            // the answers belong to it.
             let hasNames: Bool = rows.contains { CellShape($0.account(at: column)).certainty > 0 }
             return (unprefixed, AnswerPrefix(text: text, replacedColumn: hasNames ? other : nil))
         }
@@ -59,14 +61,15 @@ struct AnswerSets {
         return (nil, AnswerPrefix(text: text, isRequired: !all.isEmpty))
     }
 
-    /// Whether the names that the earlier check found show that it read this column and no other.
+    /// Whether this column, and no other, matches the names in the earlier answers. The earlier check then read this
+    /// column.
     ///
     /// - Parameter set: by default the one without a prefix.
     func namesMatch(_ column: Int, in set: AddedColumns? = nil) -> Bool {
         (set ?? unprefixed).map { columnsWithNames(of: $0) } == [column]
     }
 
-    /// The owner's columns that have the name from `currentName` in most rows.
+    /// The owner's columns that match the answer column `currentName` in most rows.
     private func columnsWithNames(of set: AddedColumns) -> [Int] {
         let found: [(row: Record, name: ScreenName)] = rows.compactMap { row in
             ScreenName(set.answer(in: row).currentName).map { (row, $0) }
@@ -82,7 +85,7 @@ struct AnswerSets {
             let text: String = row.account(at: index)
             let found: Platform? =
                 ScreenName(typed: text)?.platform ?? (AccountCell.certainID(in: text) ?? AccountID(text))?.platform
-            // Under a platform's heading, only a link can name an account on another platform.
+            // If the heading names a platform, the cell is assumed to be on that platform, unless it is a URL.
             return index == column && !text.contains("/") ? found.map { named ?? $0 } : found
         }
         let answered: [(row: Record, platform: Platform)] = rows.compactMap { row in
@@ -92,7 +95,8 @@ struct AnswerSets {
         }
         let withAccount: [Record] = rows.filter { platform(in: $0, at: column) != nil }
         guard let first = answered.first else {
-            // The ids may come after the sampled rows. A check of this column would not have found its accounts invalid.
+            // No sampled answer shows a platform. If the answers mark most of this column's accounts as invalid, they
+            // must belong to another column.
             let invalid: Int = withAccount.count { set.answer(in: $0).flags == AnswerFlag.invalid.rawValue }
             return invalid > 1 && invalid * 2 > withAccount.count
         }
@@ -100,18 +104,19 @@ struct AnswerSets {
         let ownMatches: Int = matches(column)
         let onSamePlatform: Int = withAccount.count { platform(in: $0, at: column) == first.platform }
         guard ownMatches * 2 < answered.count, onSamePlatform * 2 <= withAccount.count else { return false }
-        // If no other column can be the source of the answers, the cells were edited, or have lost their links.
+        // If no other column matches the answers better, assume that they belong to this column, and that its cells
+        // were edited or have lost their hyperlinks.
         return named != nil || isNested || headings.indices.contains { !all.contains($0) && matches($0) > ownMatches }
     }
 }
 
-/// What the headings of a column's answers begin with, in a file that has answers for several columns.
+/// The prefix for the headings of a column's answers, in a file that has answers for several columns.
 package struct AnswerPrefix: Sendable {
     /// The column's heading and `_`.
     package var text: String = ""
     /// Whether the file already has answers with this prefix, or answers for another column.
     package var isRequired: Bool = false
-    /// The heading of another column on the same platform, if the answers that would be replaced are about that one.
+    /// Set if the answers that would be replaced belong to another column on the same platform: that column's heading.
     package var replacedColumn: String?
 }
 

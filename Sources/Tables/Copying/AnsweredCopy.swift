@@ -3,11 +3,12 @@ import Values
 
 /// Writes a copy of a file with the answers added. Every other byte stays as it was.
 ///
-/// Each row knows its bytes in the file's decoded text, or in the XML of its sheet. What lies between the rows is copied.
+/// Each row records its byte range in the file's decoded text, or in the XML of its sheet. The bytes between the rows
+/// are copied.
 package final class AnsweredCopy {
     private let source: ScratchFile
     private let editor: any RowEditor
-    /// The changes outside the rows, in their order.
+    /// The edits outside the data rows, sorted by position.
     private var edits: ArraySlice<Edit>
     private var position: Int = 0
     private let packing: Packing
@@ -15,11 +16,11 @@ package final class AnsweredCopy {
     /// The positions of the owner's columns in the file.
     private let ownColumns: [Int]
     private var newLines: Range<Int>
-    /// Whether the file can hold every letter.
+    /// Whether the file's encoding can represent every Unicode character.
     package private(set) var isUnicode: Bool = true
     /// The file extension that a workbook's content type requires. Excel does not open it under another one.
     package private(set) var workbookEnding: String?
-    /// A change to the file that its owner may not expect.
+    /// A message about a change to the file that its owner may not expect.
     package private(set) var note: String?
 
     private enum Packing {
@@ -34,7 +35,7 @@ package final class AnsweredCopy {
     ///   - sets: the answer columns for each column of accounts.
     ///   - prefersTabs: for a list of one column, which has no separator yet.
     ///   - newLines: the line numbers of the rows that will be appended, directly below the last one.
-    /// - Throws: ``TableError`` if something of the file would be lost.
+    /// - Throws: ``TableError`` if the copy would lose any of the file's contents.
     package init(
         of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
         adding sets: [AnswerHeadings], prefersTabs: Bool = false, newLines: Range<Int> = 0..<0
@@ -157,9 +158,10 @@ package final class AnsweredCopy {
         hasBegun = true
     }
 
-    /// The text as the reader has seen it.
+    /// Decodes the file to the same text that the reader saw, so that the byte ranges of the rows apply to it.
     ///
-    /// - Throws: unless encoding it again gives the file's bytes. Some code pages have two forms of a letter.
+    /// - Throws: if encoding the text again does not reproduce the file's bytes. Some code pages have two encodings for
+    ///   the same character.
     private static func decode(_ file: ScratchFile, _ options: ReadingOptions) async throws
         -> (ScratchFile, TextEncoding)
     {
@@ -190,9 +192,9 @@ struct Edit {
 
 /// Puts answers into the rows of one format.
 protocol RowEditor {
-    /// What changes besides the rows of the table, such as its header.
+    /// The edits outside the data rows, such as the new headings.
     func edits(in source: ScratchFile) throws(TableError) -> [Edit]
-    /// - Parameter answers: `nil` keeps what is there.
+    /// - Parameter answers: a `nil` answer keeps the existing cell.
     func row(_ own: [UInt8], line: Int, with answers: [Cell?]) throws(TableError) -> [UInt8]
     /// - Parameter position: the end of the row above.
     func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile)

@@ -1,6 +1,6 @@
 import Files
 
-/// Adds answers to the lines of a text. The owner's cells keep their quotation marks and blanks.
+/// Adds answers to the lines of a CSV or similar text file. The owner's cells keep their quotation marks and spaces.
 struct CSVEditor: RowEditor {
     private let separator: UInt8
     private let placement: Placement
@@ -19,7 +19,7 @@ struct CSVEditor: RowEditor {
         let headings: [PlacedCell] = placement.placed(placement.newHeadings)
         if let span = layout.shape.header?.span {
             let own: [UInt8] = try source.read(span.count, at: span.lowerBound)
-            // R's column of row names stays without a heading.
+            // R writes no heading for its column of row names. Pad the header to align it, and then remove the padding.
             let missing = [UInt8](repeating: separator, count: layout.shape.headerOffset)
             return [Edit(span: span, bytes: Array(line(missing + own, with: headings).dropFirst(missing.count)))]
         }

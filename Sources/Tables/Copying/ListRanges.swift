@@ -2,10 +2,11 @@ import Files
 
 /// Extends a list's filter, the filter's defined name and the list's Excel table over added columns and rows.
 ///
-/// Sorting moves only the cells inside these ranges, so an answer outside them would end up beside another person.
+/// Sorting moves only the cells inside these ranges, so an answer outside them would end up in another person's row.
 struct ListRanges {
     private let outline: SheetOutline
-    /// A heading that the list's ranges contain, usually the one above the accounts.
+    /// The position of a header cell that identifies the list's ranges. It is usually the heading of the account
+    /// column.
     private var heading: (line: Int, column: Int)
     private let tables: [ExcelTable]
     /// The last column of the answers, and the last appended row.
@@ -23,7 +24,8 @@ struct ListRanges {
         self.outline = outline
         self.heading = heading
         self.tables = tables
-        // The accounts may have been typed in beside an older filter or table. Only an empty column separates two lists.
+        // The account column may have been added to the right of an existing filter or table, so search to the left.
+        // Stop at an empty heading, which separates two lists.
         while lastSortedColumn == nil, header.prefix(self.heading.column).last?.isEmpty == false {
             self.heading.column -= 1
         }
@@ -34,10 +36,11 @@ struct ListRanges {
 
     /// The columns of the list's Excel table; `nil` if the list is not such a table.
     var tableColumns: ClosedRange<Int>? { table?.range?.columns }
-    /// The last column that is sorted with the accounts so far; `nil` without a filter or a table.
+    /// The last column of the list's filter or table before it is extended; `nil` if the list has neither.
     var lastSortedColumn: Int? { (tableColumns ?? filters.first?.columns)?.upperBound }
 
-    /// Whether a range contains the top of the list. A saved sort order begins below the heading.
+    /// Whether a range belongs to the list: it contains the heading or the cell below it. The range of a saved sort
+    /// order begins below the heading.
     private func isOfList(_ range: CellRange?) -> Bool {
         range.map { $0.columns.contains(heading.column) && $0.rows.overlaps(heading.line...heading.line + 1) } ?? false
     }
@@ -47,7 +50,8 @@ struct ListRanges {
         range.extended(toColumn: end.column, row: table?.hasTotals == true ? 0 : end.line)
     }
 
-    /// Refuses an extension that would make Excel report the workbook as damaged, and remove a table from it.
+    /// Throws if the ranges cannot be extended safely, for example because they would overlap another table. Excel
+    /// would report such a workbook as damaged, and remove a table from it.
     func requireRoom() throws(TableError) {
         let otherTables: [CellRange] = tables.filter { $0 !== table }.compactMap(\.range)
         func refuse(_ obstacles: [CellRange], _ kind: String, near range: CellRange) throws(TableError) {
@@ -70,7 +74,7 @@ struct ListRanges {
         }
     }
 
-    /// The changes to the ranges that the sheet itself states.
+    /// The edits to the ranges that are stored in the sheet's own XML.
     func edits(inSheet sheet: ScratchFile) throws(TableError) -> [Edit] {
         let sorted: [KeptTag] = filters.isEmpty ? [] : (outline.filters + outline.sortOrders)
         var edits: [Edit] = try self.edits(extending: sorted, in: sheet)
@@ -149,7 +153,8 @@ private final class ExcelTable: XMLHandler {
 
     var range: CellRange? { tags.first?.range }
     var hasTotals: Bool { tags.first?["totalsRowCount"] ?? "0" != "0" }
-    /// The columns of a table that a query fills are also listed in the query.
+    /// Whether columns can be added. A table that is filled by a query cannot grow, because the query lists its columns
+    /// too.
     var acceptsColumns: Bool { highestColumnID > 0 && tags.first?["tableType"] != "queryTable" }
 
     func edits(adding names: [String]) -> [Edit] {
@@ -191,7 +196,7 @@ private final class FilterNames: XMLHandler {
 
     func start(_ tag: XMLTag) {
         guard tag.isCalled("definedName"), tag["localSheetId"] == String(sheet), let name = tag["name"] else { return }
-        // The second kind belongs to a saved view of the sheet.
+        // Names that end in `.wvu.FilterData` belong to saved views of the sheet.
         if name.hasSuffix("_FilterDatabase") || name.hasSuffix(".wvu.FilterData") { textStart = tag.span.upperBound }
     }
 

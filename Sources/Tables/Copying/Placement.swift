@@ -8,10 +8,11 @@ package struct AnswerHeadings: Sendable {
     let prefix: String
     /// The headings without that prefix.
     let columns: [(column: AnswerColumn, heading: String)]
-    /// The file's columns with the earlier answers, which these replace.
+    /// The positions in the file of the earlier answers, which the new answers replace.
     let earlier: [AnswerColumn: Int]
 
-    /// - Parameter shape: from reading this column of accounts; `nil` to replace nothing.
+    /// - Parameter shape: the result of reading the file for this column of accounts; `nil` to replace no earlier
+    ///   answers.
     package init(_ columns: [(column: AnswerColumn, heading: String)], prefix: String = "", replacing shape: FileShape?)
     {
         self.prefix = prefix
@@ -26,20 +27,21 @@ package struct AnswerHeadings: Sendable {
 struct Placement {
     /// For each answer, its column and its heading. The heading is `nil` if the file has it already.
     private(set) var columns: [(index: Int, heading: String?)] = []
-    /// The columns of earlier answers to questions that are not asked now.
+    /// The columns of earlier answers that are not requested this time.
     private(set) var emptied: [Int] = []
 
     /// - Parameters:
     ///   - width: the first column that is free.
     ///   - header: the file's headings.
-    ///   - isExcelTable: the columns of such a table keep their headings, which must differ by more than letter case.
+    ///   - isExcelTable: whether the list is an Excel table. Its existing columns keep their headings, and all headings
+    ///     must be unique, ignoring case.
     init(_ sets: [AnswerHeadings], after width: Int, header: [String], isExcelTable: Bool = false) throws(TableError) {
         let reserved: Set<String> = isExcelTable ? Set(header.map { $0.lowercased() }) : []
         var free: Int = width
         for set in sets {
             let first: Int = set.earlier.values.min() ?? free
             let hasOtherQuestions: Bool = Set(set.earlier.keys) != Set(set.columns.map(\.column))
-            // Earlier answers at the end of the file can be laid out again, in the usual order.
+            // If the earlier answers are the file's last columns, they can be rearranged in the standard order.
             let isInOrder: Bool =
                 set.earlier.isEmpty || hasOtherQuestions && first + set.earlier.count == free && !isExcelTable
             for (offset, (column, heading)) in set.columns.enumerated() {
@@ -49,8 +51,8 @@ struct Placement {
                     columns.append((index, old.hasPrefix(set.prefix) ? nil : set.prefix + name))
                     continue
                 }
-                // The next reading recognises an answer column by its neighbours, or else by `dmcheck_`.
-                // The details and the columns about senders are also recognised because they come together.
+                // When the file is read again, an answer column is recognised by its neighbours, or else by the prefix
+                // `dmcheck_`. The detail columns and the columns about senders are also recognised as complete groups.
                 let staysPlain: Bool =
                     isInOrder || isExcelTable && (column.condition == .senders || column.condition == .details)
                 let isMarked: Bool =
@@ -88,13 +90,13 @@ extension TableLayout {
     /// The positions in the file of the earlier answers for the column of accounts.
     package var answerPositions: Set<Int> { Set(shape.added.values) }
 
-    /// `false` if ``headings`` are made up, because the file has none.
+    /// `false` if the file has no header, so that ``headings`` are generated.
     package var hasHeader: Bool { shape.header != nil || !shape.keys.isEmpty }
 }
 
 extension TableRow {
-    /// The cells to write into this row of a copy. `nil` keeps a cell: in a row without an account, the owner may have
-    /// put something under the answers, such as a count.
+    /// The answer cells to write into this row of a copy; `nil` keeps the existing cell. In a row without an account,
+    /// the owner may have put something in the answer columns, such as a count.
     package func replacements(_ answers: [Cell]) -> [Cell?] {
         answers.map { user == nil && !wasAnswered && $0.text.isEmpty ? nil : $0 }
     }

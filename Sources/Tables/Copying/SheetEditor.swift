@@ -17,14 +17,14 @@ struct SheetEditor: RowEditor {
     /// The last column with a heading, and the widths of the columns that are new.
     private let lastOwn: Int
     private let newWidths: [(column: Int, width: Int)]
-    /// The rows that have only formats, and that appended rows fill.
+    /// The byte ranges, by line number, of the empty but formatted rows that appended rows will reuse.
     private let emptyRows: [Int: Range<Int>]
     let ranges: ListRanges
     /// The headings of the columns that the list's Excel table gains.
     private(set) var newTableColumns: [PlacedCell] = []
     /// The cells to write into the header.
     private var newHeadings: [PlacedCell]
-    /// A change to the sheet that its owner may not expect.
+    /// A message about a change to the sheet that its owner may not expect.
     private(set) var note: String?
 
     init(
@@ -45,7 +45,8 @@ struct SheetEditor: RowEditor {
             in: archive)
         let tableColumns: ClosedRange<Int>? = ranges.tableColumns
         var free: Int = max(outline.width, (tableColumns?.upperBound ?? 0) + 1)
-        // Hidden columns stay hidden, unless the owner has simply hidden all unused columns.
+        // Place the answers after hidden columns, so that those stay hidden. The exception is a hidden range that
+        // extends to the end of the sheet: the owner has simply hidden all unused columns.
         for hidden in outline.hidden.sorted(by: { $0.lowerBound < $1.lowerBound })
         where sets.contains(where: \.earlier.isEmpty) && hidden.upperBound < SheetOutline.allColumns
             && hidden.overlaps(free..<free + headings.count)
@@ -126,7 +127,7 @@ struct SheetEditor: RowEditor {
         return try edits + ranges.edits(inSheet: source)
     }
 
-    /// The sheet's list of columns, in which the new ones are wide enough and not hidden.
+    /// The sheet's `cols` element, updated so that the new columns are visible and wide enough.
     private func columns(prefix: String) -> [UInt8] {
         func tag(_ base: KeptTag, _ range: Range<Int>) -> KeptTag {
             var tag: KeptTag = base
@@ -186,7 +187,7 @@ struct SheetEditor: RowEditor {
         for (column, cell) in new.sorted(by: { $0.column < $1.column }) {
             let next: WrittenRow.Place? = written.cells.first { $0.column >= column && $0.span.lowerBound >= position }
             let old: WrittenRow.Place? = next?.column == column ? next : nil
-            // A formula is the owner's, such as a count below the verdicts.
+            // Never overwrite a formula. It is the owner's, such as a count below the verdicts.
             guard old?.hasFormula != true, old != nil || !cell.text.isEmpty else { continue }
             let start: Int = max(position, next?.span.lowerBound ?? written.cells.last?.span.upperBound ?? position)
             bytes += own[position..<start]
@@ -199,7 +200,7 @@ struct SheetEditor: RowEditor {
     }
 }
 
-/// The places of the cells in the XML of one row.
+/// Collects the byte ranges of the cells in the XML of one row.
 private final class WrittenRow: XMLHandler {
     struct Place {
         let column: Int

@@ -1,6 +1,6 @@
 import Values
 
-/// Reads CSV, TSV and plain lists. The first lines wait until the separator and the columns are known.
+/// Reads CSV, TSV and plain lists. The first lines are buffered until the separator and the columns are known.
 struct CSVRecords {
     private let collector: RowCollector
     private let receive: CSVJoiner.Receiver
@@ -17,7 +17,7 @@ struct CSVRecords {
     init(_ collector: RowCollector) {
         self.collector = collector
         receive = { record throws(TableError) in try collector.add(record) }
-        // A cell's quotation marks are doubled in the file.
+        // A dataset's line may be twice as long as its cells, because quotation marks are escaped by doubling them.
         limit = collector.options.purpose == .users ? TableLimits.lineBytes : 2 * TableLimits.rowBytes
         lines = LineSplitter(limit: limit)
     }
@@ -45,7 +45,7 @@ struct CSVRecords {
                 return
             }
         }
-        // A copy, so that the chunk is not kept.
+        // Copy the bytes, so that the slice does not keep the whole input chunk in memory.
         var kept = line
         kept.bytes = Array(line.bytes)[...]
         opening.append(kept)
@@ -67,7 +67,7 @@ struct CSVRecords {
         opening = []
     }
 
-    /// The records of some lines that are not empty.
+    /// Parses the lines, and returns the records that are not blank.
     private func sample(_ lines: ArraySlice<LineSplitter.Line>, _ separator: UInt8) throws(TableError) -> [Record] {
         var joiner = CSVJoiner(separator: separator, limit: limit, plan: nil, purpose: .users)
         var records: [Record] = []
@@ -86,11 +86,12 @@ struct CSVRecords {
         return records
     }
 
-    /// The separator that gives a known heading, rows of one length, and cells with accounts.
+    /// Chooses the separator that best yields a known heading, rows with equal numbers of cells, and cells with
+    /// accounts.
     private func detectSeparator() throws(TableError) -> UInt8 {
         let headerLine: Int = collector.options.choices.headerRow.flatMap { Int($0) } ?? 0
         let first = opening.drop { $0.number < headerLine }.prefix(2 * TableLimits.titleRows)
-        // By default, R quotes every text and separates the cells with blanks.
+        // By default, R's `write.table` quotes every string and separates the cells with spaces.
         let spaced: Int = first.count { $0.bytes.contains("\" \"".utf8) }
         if let header = first.first?.bytes, header.first == .quote, header.last == .quote,
             !header.contains(where: Self.separators.contains),
@@ -117,7 +118,7 @@ struct CSVRecords {
         return best.separator
     }
 
-    /// `sep=;`, as Excel writes and reads it.
+    /// Parses a first line such as `sep=;`, which declares the separator to Excel.
     private static func declaredSeparator(_ line: ArraySlice<UInt8>) -> UInt8? {
         let plain = line.filter { $0 != .quote }
         guard plain.count > 4, String(decoding: plain.prefix(4), as: UTF8.self).lowercased() == "sep=" else {
@@ -129,8 +130,9 @@ struct CSVRecords {
 
 /// Joins lines into records, without losing rows after a stray quotation mark.
 ///
-/// A quoted cell may span lines. Its opening mark is a mistake if it is never closed, or if most of the enclosed lines
-/// are rows. The line with the mark then has a fault, and the following lines are read again.
+/// A quoted cell may span lines. Its opening quote is treated as a mistake if it is never closed, or if most of the
+/// enclosed lines look like complete rows. The line with that quote is then marked as faulty, and the following lines
+/// are parsed again.
 private struct CSVJoiner {
     typealias Line = LineSplitter.Line
     typealias Receiver = (Record) throws(TableError) -> Void
@@ -144,9 +146,10 @@ private struct CSVJoiner {
         /// The lines inside the quotation marks, and how many of them are rows on their own.
         var inside: Int = 0
         var rows: Int = 0
-        /// The rows that cannot be lines of an ordinary text: they have tabs, or a name that is no word.
+        /// How many of those rows are unlikely to be ordinary text: they have tabs, or a name that is not just letters.
         var clearRows: Int = 0
-        /// The rows whose name is a word, but not a capitalised one as in a postal address.
+        /// How many of those rows have a word as their name. Capitalised words, as in a postal address, are not
+        /// counted.
         var wordRows: Int = 0
     }
 
@@ -160,7 +163,8 @@ private struct CSVJoiner {
     private let plan: ColumnPlan?
     private let purpose: ReadingOptions.Purpose
     private var open: OpenRecord = OpenRecord()
-    /// The last line of a broken record. Lines up to it cannot open another one, which keeps the time linear.
+    /// The number of the last line of a broken record. Lines up to this one cannot start another multi-line record,
+    /// which keeps the parsing time linear.
     private var lastBroken: Int = 0
 
     init(separator: UInt8, limit: Int, plan: ColumnPlan?, purpose: ReadingOptions.Purpose) {
@@ -187,7 +191,7 @@ private struct CSVJoiner {
         }
     }
 
-    /// Gives up the open record, and reads its lines one by one.
+    /// Abandons the unfinished record, and parses each of its lines as a separate record.
     mutating func finish(_ receive: Receiver) throws(TableError) {
         let lines = open.lines
         open = OpenRecord()
@@ -225,7 +229,7 @@ private struct CSVJoiner {
                     + "\(TableLimits.cellBytes >> 10) KiB; shorten it, or add its closing quotation mark")
         }
         let close = line.bytes.withUnsafeBufferPointer { CSVFields.closingQuote(in: $0, from: 0) }
-        // A line with the closing mark can be a row whose last cell ends with a mark of its own (`5,alice,height 6"`).
+        // The line with the closing quote may itself be a row that ends with a literal quote (`5,alice,height 6"`).
         let separators = close.map { line.bytes.prefix($0).count { $0 == fields.separator } } ?? .max
         if let plan, separators > plan.names || isRow(open.lines[0], plan) && isRow(line, plan) {
             open.inside += 1
@@ -250,36 +254,39 @@ private struct CSVJoiner {
         return step
     }
 
-    /// Whether two stray marks explain the open record better than one cell does.
+    /// Whether the open record is more likely several rows between two stray quotes than one multi-line cell.
     private var enclosesRows: Bool {
-        // An answer table was written by a program.
+        // An answer table was written by a program, so it has no stray quotes.
         guard let plan, plan.answerColumns.isEmpty, open.rows > 0 else { return false }
         let isFirstWhole: Bool = fields.cells(of: open.lines[0].bytes).cells.count == plan.count
-        // Lists of words in a bio look like rows too, so such rows count only if every line is one.
+        // Comma-separated words in a bio look like rows too, so such rows are evidence only if every line is a row.
         let areAllRows: Bool =
             open.rows == open.lines.count && plan.count > 2 && open.wordRows + open.clearRows > 0
             && open.rows + plan.count > 4
         if isFirstWhole, fields.separator == .tab || open.clearRows * 2 > open.lines.count || areAllRows { return true }
         guard open.rows * 2 > open.inside else { return false }
-        // Any word is a name on X, so without ids the lines of an address look like rows.
+        // Any word is a valid name on X, so in a table without ids, the lines of a postal address look like rows.
         if purpose == .dataset, open.platform?.definition.namesResemble == .words, plan.ids.index == nil,
             open.rows <= Self.addressLines, open.clearRows * 2 <= open.lines.count
         {
             return false
         }
-        // A line or two of a real cell can look like rows. Then the first line must be a whole row too.
+        // One or two lines of a real multi-line cell can look like rows. With so few, the first line must be a complete
+        // row too.
         return open.rows > 2 || isFirstWhole && open.rows + plan.count > 3
     }
 
-    /// Whether a line is a valid row on its own. A blank after a separator indicates prose, so it does not count.
+    /// Whether a line is a valid row on its own. A line with a space after a separator is taken for ordinary text.
     private func isRow(_ line: Line, _ plan: ColumnPlan) -> Bool {
         let cells = fields.cells(of: line.bytes).cells
-        // People type no tabs within a cell, so several tabs show a row even if it has no account.
+        // People do not type tabs within a cell, so a line with the expected several tabs is a row even without an
+        // account.
         if fields.separator == .tab, cells.count == plan.count, plan.count > 2 { return true }
         guard cells.count == plan.count, !cells.contains(where: { $0.text.utf8.first == .space }) else { return false }
         let id = plan.ids.index.map { cells[$0].text } ?? ""
         guard let name = ScreenName(typed: cells[plan.names].text) else { return false }
-        // Any word is a name on X. Below a Bluesky handle it is only a word.
+        // Any word is a valid name on X. If the record began with a Bluesky handle, a bare word is not taken as an
+        // account.
         if open.platform?.definition.namesResemble == .domains, name.platform.definition.namesResemble == .words,
             !CellShape(cells[plan.names].text).isCertain
         {

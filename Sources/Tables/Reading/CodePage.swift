@@ -1,10 +1,10 @@
 import CUchardet
 import Foundation
 
-/// Finds the encoding of a text that does not name it. Excel saves CSV in the code page of its region.
+/// Detects the encoding of a text that does not declare one. Excel saves CSV in the code page of the user's locale.
 ///
-/// uchardet always has a guess, and on a few words it is often wrong. So a text that reads well as Windows-1252 is that,
-/// and for any other the guess needs enough text.
+/// The uchardet library always returns a guess, which is often wrong for only a few words. So a text that is plausible
+/// as Windows-1252 is read as Windows-1252. For any other text, the guess is accepted only if there is enough text.
 enum CodePage {
     static let utf8: String = "UTF-8"
     static let western: String = "Windows-1252"
@@ -13,10 +13,10 @@ enum CodePage {
         "name it with --encoding (over HTTP: encoding=), such as Windows-1250, Windows-1251, Windows-1252 or "
         + "Shift_JIS, or save the file as UTF-8"
 
-    /// A guess counts with this many different words, or with this many bytes that are not ASCII.
+    /// A guess is accepted only with at least this many different words, or this many non-ASCII bytes.
     private static let enough: (words: Int, bytes: Int) = (3, 10)
 
-    /// The code page of Windows for each guess that is taken.
+    /// Maps each supported guess of uchardet to the encoding to use, which is the Windows code page where there is one.
     private static let pages: [String: String] = [
         "ISO-8859-1": western, "ISO-8859-15": western, "WINDOWS-1252": western, "ISO-8859-2": "Windows-1250",
         "WINDOWS-1250": "Windows-1250", "WINDOWS-1251": "Windows-1251", "ISO-8859-7": "Windows-1253",
@@ -31,10 +31,10 @@ enum CodePage {
         var hint: String?
     }
 
-    /// - Parameter isCut: the text goes on, so the sample may end within a character.
-    /// - Throws: if it is unsure.
+    /// - Parameter isCut: the sample is only the beginning of the text, so it may end within a character.
+    /// - Throws: if the encoding cannot be determined reliably.
     static func detect(in sample: [UInt8], isCut: Bool) throws(TableError) -> Finding {
-        // No code page has these bytes within a character.
+        // Split at control characters and CSV punctuation. These bytes never occur inside a multi-byte character.
         let pieces: [ArraySlice<UInt8>] = sample.split { $0 < .space || $0 == .comma || $0 == 0x3B || $0 == .quote }
         var seen: Set<ArraySlice<UInt8>> = []
         let cells: [ArraySlice<UInt8>] = pieces.dropLast(isCut ? 1 : 0).filter { cell in
@@ -45,7 +45,7 @@ enum CodePage {
         let words: Set<[Unicode.Scalar]> = Set(odd.flatMap { WesternText.words(in: String(cell: $0)) })
         let strange: Int = words.count { !WesternText.isPlausible($0) }
         let text: [UInt8] = Array(odd.joined(separator: [.lineFeed])) + [.lineFeed]
-        // uchardet does not know Mac Roman, and takes names in Big5 for other code pages.
+        // uchardet does not support Mac Roman, and mistakes names in Big5 for other code pages. So test for both here.
         let onMac: [UInt8] = (try? Converter(from: macRoman).convert(text[...])) ?? []
         let macWords: Set<[Unicode.Scalar]> = Set(WesternText.words(in: String(decoding: onMac, as: UTF8.self)))
         let strangeOnMac: Int = macWords.count { !WesternText.isPlausible($0) }
@@ -77,7 +77,8 @@ enum CodePage {
             })
     }
 
-    /// Shows both readings of a cell. A few accents cannot tell them apart: `Raúl` in Mac Roman is `Raœl` in Windows-1252.
+    /// A hint that shows a word decoded as Windows-1252 and as Mac Roman. A few accented letters are not enough to
+    /// distinguish the two: `Raúl` in Mac Roman is `Raœl` in Windows-1252.
     private static func macRomanHint(for cell: ArraySlice<UInt8>) -> String? {
         let firstAccent: Int = cell.firstIndex { $0 >= 0x80 } ?? cell.startIndex
         let start: Int = cell[..<firstAccent].lastIndex(of: .space).map { $0 + 1 } ?? cell.startIndex
@@ -87,8 +88,8 @@ enum CodePage {
             + "\(TableError.quoted(String(decoding: onMac, as: UTF8.self))), give --encoding \(macRoman)"
     }
 
-    /// Whether the text has words of Big5's common characters. Unlike the other code pages of two bytes, Big5 often has
-    /// ASCII as the second byte of such a character.
+    /// Whether the text has words made of Big5's common characters. Unlike the other double-byte encodings, Big5 often
+    /// has a second byte in the ASCII range in such characters.
     private static func isBig5(_ text: [UInt8]) -> Bool {
         var characters: [(first: UInt8, second: UInt8)] = []
         var words: Int = 0
@@ -119,7 +120,8 @@ enum CodePage {
             let decoded = try? Converter(from: page).convert(text[...]),
             !WesternText.hasInnerCapital(Array(String(decoding: decoded, as: UTF8.self).unicodeScalars))
         else { return nil }
-        // The pages of ISO have no letters from 0x80 to 0x9F, and some in other places than those of Windows.
+        // ISO 8859 encodings have no letters from 0x80 to 0x9F, and encode some letters differently from the Windows
+        // code pages. If the text may be ISO 8859, both encodings must give the same result.
         let mayBeISO: Bool = guess.hasPrefix("ISO") && !text.contains { (0x80..<0xA0).contains($0) }
         return mayBeISO && (try? Converter(from: guess).convert(text[...])) != decoded ? nil : page
     }
@@ -133,7 +135,8 @@ enum CodePage {
     }
 }
 
-/// Tells the words of western Europe from those that another code page gives when it is read as Windows-1252.
+/// Distinguishes words of Western European languages from the garbled words that result when text in another code page
+/// is decoded as Windows-1252.
 private enum WesternText {
     private static let signs: Set<Unicode.Scalar> = Set("\u{A0}‘’“”„–—…•€°§©®™«»´·½×²".unicodeScalars)
     /// The letters of German and Swedish, French, Spanish, Portuguese, Italian and Danish.
@@ -179,7 +182,7 @@ private enum WesternText {
         return accents.allSatisfy { place in
             let (before, after): (Unicode.Scalar, Unicode.Scalar) =
                 (place > 0 ? word[place - 1] : " ", place + 1 < word.count ? word[place + 1] : " ")
-            // In Windows-1250 these are č, ă, ń, ő, ć, ě, ň and ů.
+            // Check the neighbouring letters, because in Windows-1250 the same bytes are č, ă, ń, ő, ć, ě, ň and ů.
             return switch word[place] {
             case "è": before != "a" && !"aeiou".unicodeScalars.contains(after)
             case "ã": "oeis ".unicodeScalars.contains(after)
@@ -197,14 +200,15 @@ private enum WesternText {
 final class Converter {
     private let state: iconv_t
     private let name: String
-    /// The beginning of a character whose end has not arrived.
+    /// The first bytes of a multi-byte character whose remaining bytes have not arrived yet.
     private var rest: [UInt8] = []
 
     convenience init(from name: String) throws(TableError) { try self.init(name, from: name, to: CodePage.utf8) }
     convenience init(to name: String) throws(TableError) { try self.init(name, from: CodePage.utf8, to: name) }
 
     private init(_ name: String, from source: String, to target: String) throws(TableError) {
-        // iconv takes an empty name for the locale's, and options behind a slash.
+        // Reject the names that are special to iconv: an empty name means the locale's encoding, and a slash starts
+        // options.
         guard name.utf8.contains(where: \.isLetter), !name.contains("/"),
             let state = iconv_open(Self.systemName(target), Self.systemName(source)), Int(bitPattern: state) != -1
         else {
@@ -216,7 +220,8 @@ final class Converter {
 
     deinit { iconv_close(state) }
 
-    /// People mean the page of Windows by `Shift-JIS`. The standard one has `¥` for the backslash, and fewer letters.
+    /// Maps common names to iconv's names. By `Shift-JIS`, people mean the Windows variant CP932. Standard Shift-JIS
+    /// has `¥` in place of the backslash, and fewer characters.
     private static func systemName(_ name: String) -> String {
         ["shiftjis": "CP932", "sjis": "CP932", "macroman": "MACINTOSH"][name.lowercased().filter(\.isLetter)] ?? name
     }
@@ -225,7 +230,7 @@ final class Converter {
         var input: [UInt8] = rest + bytes
         guard !input.isEmpty else { return [] }
         var (left, failure): (Int, Int32) = (input.count, 0)
-        // A byte of Tamil stands for up to twelve of UTF-8.
+        // In the worst case, the Tamil encoding TSCII, one input byte becomes twelve bytes of UTF-8.
         let output = [UInt8](unsafeUninitializedCapacity: 12 * input.count + 16) { output, count in
             var room: Int = output.count
             input.withUnsafeMutableBytes { input in
@@ -241,7 +246,7 @@ final class Converter {
         return output
     }
 
-    /// The last letter, which iconv holds back in code pages that have accents of their own.
+    /// Returns the last character if iconv has buffered it. iconv does so for code pages with combining accents.
     func finish() throws(TableError) -> [UInt8] {
         guard rest.isEmpty else { throw misfit }
         return [UInt8](unsafeUninitializedCapacity: 32) { output, count in

@@ -5,7 +5,8 @@ struct JSONRecords {
     enum Shape {
         /// A value on each line. A broken line is one invalid row.
         case lines
-        /// Arrays or objects in any layout. A syntax error refuses the file, because the next row cannot be found.
+        /// Arrays or objects in any layout. A syntax error rejects the whole file, because the next row cannot be
+        /// found.
         case document
 
         /// `nil` if the text is not JSON.
@@ -31,10 +32,10 @@ struct JSONRecords {
     /// A value that waits to be read.
     private struct Value {
         var bytes: ArraySlice<UInt8>
-        /// `nil` in a document, where the rows are counted.
+        /// The line number; `nil` in a document, where rows are numbered by counting them.
         var line: Int?
         var isTooLong: Bool = false
-        /// It is an element of an array or of a page, so it need not be an object.
+        /// Whether the value is an element of an array or of a page. Such a value need not be an object.
         var isElement: Bool = false
         /// The bytes of its line in the decoded text.
         var span: Range<Int> = 0..<0
@@ -42,7 +43,7 @@ struct JSONRecords {
 
     private let shape: Shape
     private let collector: RowCollector
-    /// Whether each row is the only member of an object, as in an X archive.
+    /// Whether each row is wrapped in an object with a single key, as in an X archive.
     private let isWrapped: Bool
     private var lines: LineSplitter = LineSplitter(limit: TableLimits.pageBytes)
     private var splitter: JSONSplitter = JSONSplitter()
@@ -61,7 +62,7 @@ struct JSONRecords {
     ]
     /// Lists of Bluesky's API whose entries have the account under a key: a like, and an item of a list.
     private static let wrappers: [String: String] = ["likes": "actor", "items": "subject"]
-    /// The keys of a page of the X API that has no users.
+    /// The keys that an X API response may have when it contains no users.
     private static let emptyPageKeys: Set<String> = ["meta", "errors", "includes"]
 
     init(_ shape: Shape, _ collector: RowCollector, isWrapped: Bool = false) {
@@ -98,7 +99,7 @@ struct JSONRecords {
     }
 
     private mutating func add(_ line: LineSplitter.Line) {
-        // Files that were joined have a byte-order mark at the start of each part.
+        // Concatenated files may have a byte-order mark at the start of each part.
         let text = line.bytes.dropFirst(line.bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop { $0 <= .space }
         guard let last = text.lastIndex(where: { $0 > .space && $0 != .comma }) else { return }
         waiting.append(
@@ -111,7 +112,7 @@ struct JSONRecords {
             let bytes = page.value.bytes.dropFirst(range.lowerBound).prefix(range.count)
             try read(Value(bytes: bytes, line: page.value.line, isElement: true), mayBePage: false)
         } else if count == 0, waiting.count == 1, !hasEnded {
-            // The first value is read differently if it is the only one.
+            // Wait for more input, because the first value is read differently if it is the only one in the file.
             return false
         } else if let value = waiting.popFirst() {
             try read(value, mayBePage: true)
@@ -166,7 +167,7 @@ struct JSONRecords {
         guard isObject || value.isElement && value.bytes.first != .openBracket,
             let row = try arrange(cells, items, line: line)
         else { return try refuse(value, line: line, .malformedRow) }
-        // A list of users counts every object, also one without values.
+        // A list of users must account for every object, so one without values is reported as invalid, and not skipped.
         if collector.options.purpose == .users, row.allSatisfy(\.isBlank) {
             return try refuse(value, line: line, .malformedRow)
         }
@@ -174,8 +175,8 @@ struct JSONRecords {
         try collector.add(Record(line: line, cells: row, span: value.span))
     }
 
-    /// The rows of a file that is one object with a key for each person, or for each list of people; `nil` for any other
-    /// object. Each row keeps its key in the column `_key`.
+    /// Extracts the rows from a file that is a single object, with a key for each person or for each list of people.
+    /// Returns `nil` for any other object. Each row keeps its key in the column `_key`.
     private static func people(in object: String) -> [[UInt8]]? {
         let members: [(key: String, cell: Cell)] = NestedColumn.members(of: object)
         guard !members.contains(where: { $0.cell.isValue && Heading($0.key).meaning >= .phrase }) else { return nil }
@@ -192,7 +193,7 @@ struct JSONRecords {
         func isList(_ cell: Cell) -> Bool { cell.kind == .json && cell.text.hasPrefix("[") }
         guard let first = withAccounts.first else { return nil }
         if withAccounts.allSatisfy({ isList($0.cell) }) {
-            // Every list with the same kind of elements is read, so that no row vanishes.
+            // Also read the other arrays with the same kind of elements, so that no row is silently dropped.
             let openings: Set<Substring> = Set(withAccounts.map { $0.cell.text.prefix(2) })
             return members.filter { isList($0.cell) && openings.contains($0.cell.text.prefix(2)) }.flatMap { list in
                 NestedColumn.members(of: list.cell.text).map { row(list.key, $0.cell) }
@@ -211,7 +212,7 @@ struct JSONRecords {
         // Most objects have the keys of the first one, in the same order.
         if items.count <= collector.keys.count, zip(items, collector.keys).allSatisfy({ $0.key == $1 }) { return cells }
         guard Set(items.map(\.key)).count == items.count else { return nil }
-        // A list of users tells a missing name from an empty one.
+        // A list of users distinguishes a missing name from an empty one, so a missing key becomes `null` there.
         let missing = Cell("", kind: collector.options.purpose == .users ? .json : .text)
         var row: [Cell] = []
         for (item, cell) in zip(items, cells) {
@@ -222,7 +223,8 @@ struct JSONRecords {
         return row
     }
 
-    /// `nil` for a key past the limits, which a list of users ignores.
+    /// The column of a key, which is added if it is new. A list of users ignores keys beyond the limits, and gets
+    /// `nil`.
     private mutating func column(for key: String, line: Int) throws(TableError) -> Int? {
         if let known = columns[key] { return known }
         guard columns.count < TableLimits.columns, keyBytes + key.utf8.count <= TableLimits.headingBytes else {
@@ -247,7 +249,7 @@ struct JSONRecords {
             Record(line: line, cells: cells, fault: InvalidRow(line: line, bytes: value.bytes, reason: reason)))
     }
 
-    /// The positions of the rows, if an object is a page and not itself a row.
+    /// The byte ranges of the rows in a page of an API response; `nil` if the object is itself a row.
     private func rows(ofPage members: [JSONScanner.Item], _ value: Value) -> [Range<Int>]? {
         value.bytes.withUnsafeBufferPointer { bytes in
             func isNested(_ item: JSONScanner.Item) -> Bool { bytes[item.range.lowerBound] | 0x20 == .openBrace }
@@ -270,7 +272,7 @@ struct JSONRecords {
             }
             guard !isRow else { return nil }
             if list.key == "data" { collector.isPage = true }
-            // The look-up of one user has an object in place of the list.
+            // The API's response for a single user has an object in place of the array.
             guard bytes[list.range.lowerBound] == .openBracket else { return [list.range] }
             let wrapper: String? = Self.wrappers[list.key].flatMap { wanted.hasPrefix($0 + ".") ? nil : $0 }
             return JSONScanner.items(of: bytes, in: list.range)?.map { entry in
@@ -284,7 +286,7 @@ struct JSONRecords {
     }
 }
 
-/// Cuts a JSON text of any length into its objects, and its outermost arrays into their elements.
+/// Splits a JSON stream of any length into its top-level objects and the elements of its top-level arrays.
 private struct JSONSplitter {
     private var value: [UInt8] = []
     private var depth: Int = 0
@@ -298,7 +300,7 @@ private struct JSONSplitter {
         while let byte = text.first {
             let isOutside = depth == 0 && !isInString
             let isDivider = byte <= .space || byte == .comma || byte == .closeBracket
-            // A number or a word ends at the byte after it.
+            // A number or a literal such as `true` has no closing character, so it ends at the next delimiter.
             if isOutside, isDivider, !value.isEmpty { return take() }
             text = text.dropFirst()
             if isOutside, value.isEmpty, try isBetweenValues(byte, isDivider: isDivider) { continue }

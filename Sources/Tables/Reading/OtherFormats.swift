@@ -1,4 +1,4 @@
-/// Recognises the formats that are not read, so that a refusal can name the format and how to convert it.
+/// Recognises unsupported file formats, so that the error message can name the format and say how to convert it.
 enum OtherFormats {
     /// - Parameter start: the first bytes of the file.
     static func refuse(bytes start: ArraySlice<UInt8>) throws(TableError) {
@@ -35,7 +35,8 @@ enum OtherFormats {
             "it is YAML; write one account on each line, or convert it to JSON, as with: yq -o=json FILE > list.json")
     }
 
-    /// Whether a line is `---`, `- item` or `key: value`. An item that is a Markdown link can be read as a cell.
+    /// Whether a line is `---`, `- item` or `key: value`. An item that is a Markdown link does not count as YAML,
+    /// because it can be read as a cell.
     private static func isYAML(_ line: ArraySlice<UInt8>) -> Bool {
         let text: ArraySlice<UInt8> = line.drop { $0 == .space }
         let afterKey: ArraySlice<UInt8> = text.drop { !":,;\t|#".utf8.contains($0) }

@@ -1,14 +1,14 @@
 import Values
 
-/// Takes the records of any format and holds their rows until they are handed out.
+/// Converts the records of any format to rows, and buffers the rows until the reader takes them in batches.
 ///
-/// The first records wait until the columns are known, so a file whose columns are unclear gives no row.
+/// The first records are buffered until the columns are known. So if the columns are ambiguous, no row is returned.
 final class RowCollector {
     let options: ReadingOptions
     var origin: ColumnPlan.Origin = .text
     var shape = FileShape()
     var notes = ReadingNotes()
-    /// Whether JSON objects stood in a page of an API, or in an X archive.
+    /// Whether the JSON objects came from a page of an API response, or from an X archive.
     var isPage: Bool = false
     /// The keys of JSON objects, in the order of their first appearance.
     private(set) var keys: [String] = []
@@ -17,13 +17,14 @@ final class RowCollector {
     private var sample: [Record] = []
     private var sampleBytes: Int = 0
     private var isAfterGap: Bool = false
-    /// A row that looks like a total, and the invalid rows after it.
+    /// A possible totals row and the invalid rows after it. They are held back until it is known whether an account
+    /// follows.
     private var held: [TableRow] = []
     private var full: [[TableRow]] = []
     private var rows: [TableRow] = []
     private var bytes: Int = 0
 
-    /// The notes that may stand below a total.
+    /// The maximum number of rows, such as notes, that may follow a totals row.
     private static let footerRows: Int = 10
 
     init(_ options: ReadingOptions) { self.options = options }
@@ -69,7 +70,7 @@ final class RowCollector {
         shape.keys.append(key)
     }
 
-    /// Notes that rows are missing before the next one.
+    /// Records that there are empty rows before the next record.
     func addGap() { isAfterGap = true }
 
     func add(_ record: Record) throws(TableError) {
@@ -124,7 +125,8 @@ final class RowCollector {
             throw TableError(
                 "line \(fault.line) is not valid JSON; write one object on each line, or one array of them")
         }
-        // The sender named the format, so each line gets its own answer.
+        // The sender declared the format as NDJSON, so report each line as invalid instead of rejecting the whole
+        // input.
         keys = ["screenName"]
         return try ColumnPlan(keys: keys, rows: [], isPage: false, options)
     }

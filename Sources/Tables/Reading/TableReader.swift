@@ -1,13 +1,14 @@
 import Files
 
-/// Reads people's files: CSV and its relatives, JSON, workbooks, and each of them gzipped.
+/// Reads users' files: CSV and similar text formats, JSON and workbooks. Each may be compressed with gzip.
 ///
 /// The stages are bytes (``Gzip``), text (``TextEncoding``), records (``CSVRecords``, ``JSONRecords``, ``SheetParser``)
-/// and rows (``RowCollector``). Every row that is not empty is handed out, valid or not.
+/// and rows (``RowCollector``). Every row that is not empty is passed to the caller, whether it is valid or not.
 package enum TableReader {
     /// Detects the format from the bytes, and calls `each` with the next rows in order, in bounded memory.
     ///
-    /// A file whose column is unclear, a damaged archive and one that unpacks to too much are refused before the first call.
+    /// A file is rejected before the first call of `each` if its account column is ambiguous, or if it is an archive
+    /// that is damaged or too large when unpacked.
     ///
     /// - Returns: the final layout.
     /// - Throws: ``TableError``, and what `chunks` or `each` throw.
@@ -43,7 +44,8 @@ package enum TableReader {
         while beginning.count < zipSignature.count, !hasEnded {
             if let chunk = try await next() { beginning += chunk } else { hasEnded = true }
         }
-        // No closure gives the beginning back: optimised by Swift 6.3, its captured variable is released twice.
+        // Pass `beginning` as an argument, and do not wrap it in a closure that replays it: the optimiser of Swift 6.3
+        // releases that closure's captured variable twice.
         if beginning.starts(with: gzipSignature) {
             guard mayBePacked else { throw TableError("it is compressed with gzip twice; unpack it first") }
             let file = try await spool(beginning, hasEnded: hasEnded, next, options)

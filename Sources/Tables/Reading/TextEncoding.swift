@@ -1,13 +1,14 @@
 /// Converts the bytes of a text to UTF-8.
 ///
-/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter, and
-/// a ``CodePage`` by the text from the first byte on that is not ASCII. UTF-8 and Windows-1252 pass unchanged, and each
-/// cell is decoded by itself, because joined files mix them.
+/// A byte-order mark determines the encoding. Without one, UTF-16 is detected by the zero byte in every Latin letter. A
+/// ``CodePage`` is detected from a sample that starts at the first non-ASCII byte. UTF-8 and Windows-1252 pass through
+/// unchanged, and each cell is decoded separately later, because concatenated files can mix these two encodings.
 struct TextEncoding {
     private enum Encoding {
         /// Too few bytes have arrived to detect the encoding.
         case unknown(beginning: [UInt8])
-        /// All was ASCII so far. The last bytes are kept, since they may begin a word.
+        /// All bytes so far were ASCII. The last ones are kept, because they may begin a word that has non-ASCII
+        /// letters.
         case ascii(last: [UInt8])
         case undecided(last: [UInt8], waiting: [UInt8])
         case unchanged
@@ -27,7 +28,7 @@ struct TextEncoding {
 
     init(_ options: ReadingOptions) { self.options = options }
 
-    /// Whether the decoded bytes are the file's own.
+    /// Whether decoding passes the file's bytes through unchanged.
     var isUnchanged: Bool {
         switch encoding {
         case .unknown, .ascii, .undecided, .unchanged: true
@@ -53,7 +54,7 @@ struct TextEncoding {
             encoding = .undecided(last: end, waiting: [])
             return try plain + decode(bytes[plain.endIndex...])
         case .undecided(let last, var waiting):
-            // Without another reference, the array grows in place.
+            // Drop the enum's reference to the array, so that appending does not copy it (copy-on-write).
             encoding = .unchanged
             waiting += bytes
             guard waiting.count < TableLimits.codePageBytes else { return try decide(waiting, after: last) }
@@ -125,7 +126,8 @@ struct TextEncoding {
         }
         let first: Int = zeros.count { ($0 - probe.startIndex).isMultiple(of: 2) }
         let second: Int = zeros.count - first
-        // In UTF-16 nearly all zero bytes are in the same half of a code unit. Some non-Latin characters differ.
+        // In UTF-16, nearly all zero bytes are in the same half of a code unit. Only some non-Latin characters have a
+        // zero byte in the other half.
         guard max(first, second) > 4 * min(first, second) else { throw Self.notText }
         useUTF16(isBigEndian: first > second)
     }

@@ -1,6 +1,8 @@
-/// Reads the ZIP file in which X gives users their own data. Its two lists of accounts are chosen like sheets.
+/// Reads the ZIP archive in which X exports a user's data. Its two lists, `following.js` and `follower.js`, are
+/// selected with `--sheet`.
 struct XArchive {
-    /// Far more than the rows of a dataset fill. Finding each part goes through all names in the archive.
+    /// The maximum number of files per list, which is far more than the largest dataset needs. There is a limit because
+    /// each lookup scans all file names in the archive.
     private static let mostParts: Int = 1000
 
     private let archive: Archive
@@ -25,7 +27,7 @@ struct XArchive {
     func read(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws
         -> TableLayout
     {
-        // This also finds damage before the first row is handed out.
+        // Find the lists that have rows. Reading all their files also detects damage before the first row is returned.
         var filled: [String] = []
         for list in lists {
             var hasRows: Bool = false
@@ -42,7 +44,8 @@ struct XArchive {
         textOptions.choices.sheet = nil
         var table = try TextTable(textOptions)
         for part in list.parts {
-            // Each part assigns its array to a variable. Only the first assignment is needed, to show the format.
+            // Each file is JavaScript that assigns an array to a variable. Keep the assignment only in the first file,
+            // where it identifies the format.
             var isBeforeArray: Bool = part != list.parts.first
             try await archive.read(part, pieceBytes: TableLimits.pieceBytes) { piece in
                 try table.push(piece.drop { isBeforeArray && $0 != .openBracket })

@@ -50,7 +50,7 @@ final class Archive {
             }
             guard count >= 0 else { throw Self.damaged }
             if count == 0 { return }
-            // The stated size can be false.
+            // Check the actual size too, because the size in the archive's directory can be false.
             unpacked += count
             try TableLimits.check(unpacked: unpacked, packed: packed)
             try await each(piece)
@@ -86,7 +86,7 @@ final class Archive {
 extension Archive {
     typealias Part = (path: String, file: ScratchFile)
 
-    /// zlib's usual one. The library's own takes twice as long, for one part in a hundred.
+    /// zlib's default compression level. libzip's default takes twice as long, and saves only about 1 %.
     private static let compression: UInt32 = 6
 
     /// Writes an archive with these parts, and with all others of `original` as they are.
@@ -94,7 +94,7 @@ extension Archive {
         _ parts: [(path: String, file: ScratchFile)], over original: ScratchFile? = nil, scratchFolder folder: String,
         to write: ([UInt8]) async throws -> Void
     ) async throws {
-        // The library replaces the file at a path.
+        // libzip writes an archive by replacing the file at a path, so this temporary file needs a name.
         let (copy, path): (ScratchFile, String) = try ScratchFile.temporary(in: folder)
         defer { unlink(path) }
         try await original?.pieces { try copy.write($0) }
@@ -111,7 +111,7 @@ extension Archive {
         try await packed.pieces(each: write)
     }
 
-    /// Returns why it has failed.
+    /// Adds or replaces parts in the archive at `path`. Returns an error message, or `nil` on success.
     private static func add(_ parts: [(path: String, file: ScratchFile)], to path: String, isNew: Bool) -> String? {
         guard let archive = zip_open(path, isNew ? ZIP_CREATE | ZIP_TRUNCATE : 0, nil) else {
             return "it does not open"

@@ -1,6 +1,7 @@
 import Values
 
-/// A formula `HYPERLINK(address, label)`. The address may be joined from texts and cells of the formula's own row.
+/// A formula `HYPERLINK(address, label)`. The address may be a concatenation of string literals and cells in the same
+/// row.
 struct LinkFormula {
     private enum Part {
         case text(String)
@@ -9,11 +10,11 @@ struct LinkFormula {
         case label
     }
 
-    /// `nil` if it is computed in another way.
+    /// `nil` if the expression is not such a concatenation, so that it cannot be evaluated here.
     private let address: [Part]?
     private let label: [Part]?
 
-    /// `nil` for another formula. The link may stand within a condition, as in `IF(B2="","",HYPERLINK(...))`.
+    /// Returns `nil` if the formula has no `HYPERLINK`. The call may be nested, as in `IF(B2="","",HYPERLINK(...))`.
     init?(_ formula: String, row: Int) {
         let bytes: [UInt8] = Array(formula.utf8)
         guard let start = bytes.map({ $0.isLowercase ? $0 - 0x20 : $0 }).firstRange(of: "HYPERLINK(".utf8)?.upperBound
@@ -53,7 +54,7 @@ struct LinkFormula {
             if term.count > 1, term.first == .quote, term.last == .quote {
                 return .text(String(decoding: term.dropFirst().dropLast(), as: UTF8.self).replacing("\"\"", with: "\""))
             }
-            // Neither function changes which account a cell names.
+            // Ignore `TRIM` and `LOWER`, because neither changes which account a cell names.
             let place: String = ["TRIM(", "LOWER(", ")", "$"].reduce(String(decoding: term, as: UTF8.self)) {
                 $0.replacing($1, with: "")
             }
@@ -63,7 +64,8 @@ struct LinkFormula {
         return parts.count == terms.count && parts.count <= mostParts ? parts : nil
     }
 
-    /// Splits outside of texts and brackets, up to the bracket that closes the expression.
+    /// Splits at each `divider` outside string literals and nested parentheses. Stops at the parenthesis that closes
+    /// the expression.
     private static func split(_ expression: ArraySlice<UInt8>, at divider: UInt8) -> [ArraySlice<UInt8>] {
         var terms: [ArraySlice<UInt8>] = []
         var (start, end, depth, isInText): (Int, Int, Int, Bool) = (

@@ -17,7 +17,7 @@ package struct MergedValue: Hashable, Sendable {
 }
 
 extension [MergedValue] {
-    /// About the bytes that the values take when they are stored.
+    /// The approximate size of the values in bytes when stored.
     var size: Int { reduce(0) { $0 + $1.cell.text.utf8.count + $1.format.utf8.count + 4 } }
 
     /// Writes the values into their row.
@@ -33,7 +33,7 @@ extension [MergedValue] {
 
 /// Finds the ``MergedValue``s of a sheet's rows.
 struct MergedCells {
-    /// The ranges that begin below the rows so far, from the top.
+    /// The merged ranges that begin below the rows processed so far, sorted by their first row.
     private var upcoming: ArraySlice<CellRange>
     private var current: [(value: MergedValue, lastLine: Int)] = []
 

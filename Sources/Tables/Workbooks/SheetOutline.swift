@@ -8,17 +8,18 @@ struct SheetOutline: Sendable {
     /// The sheet's path in the archive.
     let path: String
     let allSheets: Int
-    /// The part that lists the sheets, and this sheet's place in it from 0.
+    /// The path of the XML part that lists the sheets, and this sheet's index in that list, from 0.
     let listing: (path: String, index: Int)
     /// The paths of the sheet's Excel tables.
     let tablePaths: [String]
-    /// The rows below the last value, which have only formats.
+    /// The rows below the last value, which have formatting but no contents.
     private(set) var emptyRows: [(line: Int, span: Range<Int>)] = []
     private(set) var dimension: KeptTag?
-    /// The tags that give columns their widths or hide them, and the bytes of the list that holds them.
+    /// The `col` tags, which set the widths of columns or hide them, and the byte range of the enclosing `cols`
+    /// element.
     private(set) var columns: [KeptTag] = []
     private(set) var columnsSpan: Range<Int>?
-    /// The tag that begins the rows.
+    /// The `sheetData` start tag, which precedes the rows.
     private(set) var rows: KeptTag?
     /// The sheet's filter, and those of its saved views.
     private(set) var filters: [KeptTag] = []
@@ -38,7 +39,7 @@ struct SheetOutline: Sendable {
         self.tablePaths = tablePaths
     }
 
-    /// The columns of a tag `col`, from 0.
+    /// The range of columns that a `col` tag applies to, counted from 0.
     static func range(of tag: KeptTag) -> Range<Int> {
         let (first, last): (Int, Int) = (tag["min"].flatMap { Int($0) } ?? 0, tag["max"].flatMap { Int($0) } ?? 0)
         return (1...allColumns).contains(first) && first <= last ? first - 1..<min(last, allColumns) : 0..<0

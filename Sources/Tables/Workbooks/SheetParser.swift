@@ -2,7 +2,7 @@
 private struct RunText {
     private(set) var bytes: [UInt8] = []
     private var isInText: Bool = false
-    /// Japanese text carries its pronunciation, which is not part of the cell.
+    /// Whether the parser is inside a phonetic guide (`rPh`) of Japanese text, which is not part of the cell's value.
     private var isInPronunciation: Bool = false
 
     mutating func pass(_ tag: XMLTag, isStart: Bool) {
@@ -52,9 +52,9 @@ final class SheetParser: XMLHandler {
     private(set) var outline: SheetOutline
     /// Whether a formula has no value, or the 0 that programs write when they do not compute it.
     private(set) var lacksFormulaValues: Bool = false
-    /// Whether each column is hidden, as far as rows have reached.
+    /// Whether each column is hidden, up to the widest row read so far.
     private var hidden: [Bool] = []
-    /// The links among the formulas that other cells share, by their numbers.
+    /// The shared formulas that are hyperlinks, by their shared index (the attribute `si`).
     private var sharedLinks: [String: LinkFormula] = [:]
 
     private var record: Record = Record(line: 0, cells: [])
@@ -64,12 +64,13 @@ final class SheetParser: XMLHandler {
     private var type: String?
     private var style: Int = 0
     private var run: RunText = RunText()
-    /// A string that stands in its cell. Some programs give the cell a value too.
+    /// The cell's inline string (`is`). Some programs also write a value (`v`) in the same cell.
     private var inline = RunText()
     private var isInline: Bool = false
     private var formula: [UInt8] = []
     private var sharedNumber: String?
-    /// The links of the row, which are read at its end.
+    /// The row's hyperlink formulas. They are evaluated at the end of the row, because they may refer to its other
+    /// cells.
     private var rowLinks: [(column: Int, formula: LinkFormula, hasValue: Bool)] = []
     private var isInFormula: Bool = false
     private var isInCell: Bool = false
@@ -87,7 +88,7 @@ final class SheetParser: XMLHandler {
         self.links = links
     }
 
-    /// The column of a place such as `AB12`, from 0.
+    /// The column index, from 0, of a cell reference such as `AB12`.
     static func column(of place: String) -> Int? {
         let letters = place.utf8.prefix(while: \.isLetter)
         guard (1...3).contains(letters.count) else { return nil }
@@ -196,7 +197,7 @@ final class SheetParser: XMLHandler {
             let text = String(decoding: formula, as: UTF8.self)
             let link: LinkFormula? = LinkFormula(text, row: record.line) ?? sharedNumber.flatMap { sharedLinks[$0] }
             if let sharedNumber, sharedLinks.count < TableLimits.columns { sharedLinks[sharedNumber] = link }
-            // A program that writes formulas does not compute them. It leaves the value out, or writes 0.
+            // Libraries that write workbooks usually do not evaluate formulas. They omit the cached value, or write 0.
             let hasValue: Bool =
                 type == "str" ? !run.bytes.isEmpty || !text.hasPrefix("HYPERLINK(") : !run.bytes.isEmpty
             let isZero: Bool = type != "str" && run.bytes == [UInt8(ascii: "0")]
@@ -226,7 +227,8 @@ final class SheetParser: XMLHandler {
         {
             return Cell(iso, kind: .date)
         }
-        // Some programs write all digits of a long id. Otherwise the shortest text of the value is the one that was typed.
+        // Keep an integer as written, because some programs write all digits of a long id. For other numbers, use the
+        // shortest decimal form, which is what the user typed.
         if text.isDigits, text.utf8.first != UInt8(ascii: "0") { return Cell(text, kind: .number) }
         let isWhole = value == value.rounded() && abs(value) < 1e15
         return Cell(isWhole ? String(Int(value)) : "\(value)", kind: .number)

@@ -9,7 +9,7 @@ struct Workbook {
         var isHidden: Bool
     }
 
-    /// A reference from one part to another, or to an address.
+    /// A relationship from one part of the workbook to another part, or to a URL.
     private struct Relation {
         var kind: String
         var target: String
@@ -17,7 +17,7 @@ struct Workbook {
 
     private let archive: Archive
 
-    /// Bytes kept of a part that lists sheets, formats or links. Excel allows about 65,000 of each.
+    /// The memory limit for each list of sheets, formats or links. Excel allows about 65,000 of each.
     private static let listBytes: Int = 32 << 20
     private static let computing = Remedy(
         "Its formulas have no saved values; open it in a spreadsheet, recalculate it, and save it again as .xlsx")
@@ -45,7 +45,7 @@ struct Workbook {
     }
 
     private func otherSheet(_ options: ReadingOptions) async -> Remedy? {
-        /// Only an error ends the reading after the first rows.
+        /// Thrown to stop reading after the first batch of rows. The reader has no other way to stop early.
         struct FirstRows: Error { let hasAccount: Bool }
         let all: [Sheet] = (try? await sheets(in: mainPart()).sheets) ?? []
         for (number, sheet) in zip(1...TableLimits.shownColumns, all)
@@ -164,13 +164,14 @@ struct Workbook {
         return (sheets, countsFrom1904)
     }
 
-    /// Whether a sheet has a cell with a value. One whose beginning does not tell may have.
+    /// Whether a sheet has a cell with a value. Only its beginning is examined; if that is inconclusive, returns
+    /// `true`.
     private func hasValues(_ path: String) async -> Bool {
         var room: Int = TableLimits.blockBytes
         do {
             try await archive.tags(in: path) { tag throws(TableError) in
                 room -= 1
-                // Only an error ends the parsing.
+                // Throw to stop parsing early. The `catch` below then returns `true`.
                 if tag.isCalled("v") || tag.isCalled("is") || room == 0 { throw .empty }
             }
             return false
@@ -179,7 +180,7 @@ struct Workbook {
         }
     }
 
-    /// The sheet with that name or number. By default it is the first one that people see.
+    /// The sheet with the wanted name or number. The default is the first sheet that is not hidden.
     private static func choose(_ wanted: String?, from sheets: [Sheet]) throws(TableError) -> Sheet {
         guard let first = sheets.first(where: { !$0.isHidden }) ?? sheets.first else { throw .empty }
         guard let wanted else { return first }
@@ -211,7 +212,7 @@ struct Workbook {
         return relations
     }
 
-    /// For each style of cells, how it shows numbers.
+    /// The number format of each cell style.
     private func styles(in path: String?) async throws -> [NumberStyle] {
         guard let path else { return [] }
         var codes: [Int: String] = [:]
@@ -271,7 +272,7 @@ struct Workbook {
         return ranges
     }
 
-    /// Counts an entry of a list against ``listBytes``.
+    /// Subtracts the approximate size of a list entry from `room`, and throws if the list exceeds ``listBytes``.
     private static func take(_ texts: String..., from room: inout Int) throws(TableError) {
         room -= texts.reduce(128) { $0 + $1.utf8.count }
         guard room >= 0 else {
@@ -279,7 +280,8 @@ struct Workbook {
         }
     }
 
-    /// The path in the archive of a target, which is relative to the part that names it.
+    /// Resolves a relationship's target to a path in the archive. A relative target is relative to the folder of
+    /// `part`.
     private static func path(_ target: String, from part: String) -> String {
         var names = target.hasPrefix("/") ? [] : Array(part.split(separator: "/").dropLast())
         for name in target.split(separator: "/") where name != "." {

@@ -4,19 +4,21 @@ import Values
 ///
 /// Codes and ids stay text. They are recognised by their heading, a leading zero, or their length.
 package struct CountColumns {
-    /// Phone numbers and most ids are longer.
+    /// The maximum number of digits in a count. Phone numbers and most ids are longer.
     private static let mostDigits: Int = 9
-    /// Counts differ in length. This many numbers that all have one length, of this many digits or more, are codes.
+    /// Real counts vary in length. A column is treated as codes if it has at least `rows` numbers, all of the same
+    /// length, and that length is at least `digits`.
     private static let fixedLength: (rows: Int, digits: Int) = (10, 5)
     private static let codeWords: Set<Substring> = [
         "id", "ids", "uid", "userid", "accountid", "code", "zip", "zipcode", "postcode", "postal", "plz", "fips",
         "phone",
         "telephone", "tel", "mobile", "fax", "pin", "sku",
     ]
-    /// `Member number` is a code, and `Number of posts` is a count.
+    /// Words that indicate a code only at the end of a heading: `Member number` is a code, but `Number of posts` is a
+    /// count.
     private static let lastCodeWords: Set<Substring> = ["no", "nr", "number"]
 
-    /// The columns that have had only counts so far: how many, and their lengths.
+    /// The columns that have contained only counts so far, each with the number of counts and their lengths in digits.
     private var candidates: [Int: (rows: Int, lengths: Set<Int>)] = [:]
 
     /// - Parameter excluded: the columns of accounts and of their ids.

@@ -1,7 +1,7 @@
 import Values
 
 extension TableFormat {
-    /// The format that a file's ending names.
+    /// The format for the file extension of `path`.
     package init?(path: String) { self.init(rawValue: path.formatEnding) }
 
     package var contentType: String {
@@ -14,11 +14,11 @@ extension TableFormat {
     }
 }
 
-/// Writes a table in pieces. Text stays text: no cell becomes a formula, and no id a rounded number.
+/// Writes a table incrementally. Text cells stay text, so that no cell becomes a formula and no id is rounded.
 package final class TableWriter {
     private let format: TableFormat
     private let width: Int
-    /// The header, until the first call takes it.
+    /// The encoded header row, until the first call of ``add(_:looks:)`` returns it.
     private var header: [UInt8] = []
     private let keys: [String]
     private let workbook: WorkbookWriter?
@@ -33,9 +33,10 @@ package final class TableWriter {
         if format == .csv || format == .tsv { header = try add([headings.map { Cell($0) }]) }
     }
 
-    /// The next bytes of the file. A workbook has none before ``finish(_:)``. Short rows are filled up.
+    /// Encodes rows and returns the next bytes of the file. Short rows are padded with empty cells. For a workbook it
+    /// returns no bytes, because ``finish(_:)`` writes the whole file.
     ///
-    /// - Parameter looks: for each row, how the workbook that it came from has shown it.
+    /// - Parameter looks: the formatting that each row had in the workbook that it came from.
     package func add(_ rows: [[Cell]], looks: [RowLook?] = []) throws -> [UInt8] {
         var bytes = header
         header = []
@@ -72,7 +73,8 @@ package final class TableWriter {
 }
 
 extension RowLook {
-    /// The leading zeros of a postcode are only in its format, `00000`.
+    /// Pads numbers with the leading zeros that their format displays. A workbook stores a postcode as a number, and
+    /// keeps its leading zeros only in a format such as `00000`.
     fileprivate func withZeros(_ cells: [Cell]) -> [Cell] {
         cells.enumerated().map { column, cell in
             let format: String = self[column].format
@@ -86,7 +88,7 @@ extension RowLook {
 }
 
 extension String {
-    /// The ending of a path in lower case. `jsonl` is another name for `ndjson`.
+    /// The path's file extension in lower case. `jsonl` is returned as `ndjson`.
     package var formatEnding: String {
         guard let dot = lastIndex(of: ".") else { return "" }
         let ending = self[dot...].dropFirst().lowercased()
@@ -95,9 +97,9 @@ extension String {
 }
 
 extension [String] {
-    /// Names that are not empty and differ from each other. The first use of a name keeps it.
+    /// Makes the names unique and non-empty. The first occurrence of a name is unchanged, and later ones get a number.
     ///
-    /// - Parameter form: names with the same form count as equal.
+    /// - Parameter form: normalises a name. Names with the same normalised form count as equal.
     func madeUnique(reserved: Set<String> = [], form: (String) -> String) -> [String] {
         var taken = reserved.union(map(form))
         var seen = reserved

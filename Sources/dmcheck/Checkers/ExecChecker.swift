@@ -19,8 +19,8 @@ package struct ExecChecker: Checker {
         self.command = command
     }
 
-    /// The command gets its own process group. So termination reaches its children, and Ctrl-C reaches only the
-    /// volunteer, which then terminates the command.
+    /// The command gets its own process group. So a signal to that group also terminates the command's children, and
+    /// Ctrl-C reaches only dmcheck, which then terminates the command.
     private static var platformOptions: PlatformOptions {
         var options = PlatformOptions()
         options.processGroupID = 0
@@ -75,7 +75,8 @@ package struct ExecChecker: Checker {
                     let lines = execution.standardOutput.strings(bufferingPolicy: .maxLineLength(lineBytes))
                     for try await text in lines {
                         let line = CheckerLine(text)
-                        // Parts of lists are limited by `maxConnections` instead.
+                        // Lines that continue a list do not count towards the line limit. `maxConnections` limits them
+                        // instead.
                         if service == nil || line?.continuesList != true { count += 1 }
                         guard count <= longest else {
                             throw CheckerFailure("'\(command)' writes too much: \(count) lines")
