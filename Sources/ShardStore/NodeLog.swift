@@ -54,7 +54,7 @@ package final class NodeLog {
             try connection.execute("PRAGMA journal_size_limit = \(Limits.keptWriteAheadBytes)")
             try connection.execute("PRAGMA synchronous = FULL")
             guard try connection.number("PRAGMA synchronous") == 2 else {
-                throw .refused(file: connection.file, detail: "synchronous=FULL was not taken")
+                throw .refused(file: connection.file, detail: "SQLite did not enable synchronous=FULL")
             }
         }
         try connection.execute("PRAGMA cache_size = -\(Limits.logCacheKiB)")

@@ -180,7 +180,7 @@ package final class ShardFile {
             throw .refused(file: connection.file, detail: "a database in memory cannot be frozen")
         }
         guard !isFrozen, !connection.inTransaction else {
-            throw .refused(file: path, detail: "one snapshot is taken at a time, between two transactions")
+            throw .refused(file: path, detail: "another snapshot or a transaction is in progress")
         }
         let index = try checkpoint()
         isFrozen = true
@@ -208,7 +208,7 @@ package struct FrozenFile: Sendable {
     /// - Complexity: O(size of the file).
     /// - Throws: ``StoreError``. A partial copy is deleted.
     package func copy(into path: String) throws(StoreError) {
-        guard !Disk.exists(path) else { throw .refused(file: path, detail: "a snapshot is written into a new file") }
+        guard !Disk.exists(path) else { throw .refused(file: path, detail: "the snapshot's file already exists") }
         // A copy that fills the disk would also fail the node's next write, which ends the process.
         guard Disk.hasRoom(for: file.size + file.size / 16, beside: path) else { throw .diskFull(file: path) }
         do {

@@ -44,7 +44,7 @@ package enum ShardFolder {
         _ received: String, shard: UInt16, generation: UInt64, in folder: String
     ) throws(StoreError) {
         let place = "\(folder)/\(name(shard: shard, generation: generation))"
-        guard !Disk.exists(place) else { throw .refused(file: place, detail: "a generation is written once") }
+        guard !Disk.exists(place) else { throw .refused(file: place, detail: "this generation already exists") }
         try Disk.sync(received)
         try Disk.move(received, to: place)
     }

@@ -37,7 +37,7 @@ struct HeaderSearch {
         if let wanted = choices.headerRow {
             guard let header = records.firstIndex(where: { $0.line == Int(wanted) }) else {
                 throw TableError(
-                    "row \(TableError.quoted(wanted)) is empty, or not among its first rows; give --header-row "
+                    "row \(TableError.quoted(wanted)) is empty, or too far down for a header; give --header-row "
                         + "(over HTTP: headerRow=) the number of the row with the headings, or none", field: "headerRow"
                 )
             }

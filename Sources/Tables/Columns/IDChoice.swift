@@ -141,7 +141,7 @@ extension ColumnChoice {
 
     /// The reason for not using a column's numbers as ids; `nil` if they can be used.
     private func doubt(about column: Column, _ shape: IDShape, beside own: Column, isPage: Bool) -> String? {
-        let numbered: String = "its numbers look like those of rows"
+        let numbered: String = "its values look like row numbers"
         guard purpose == .dataset else {
             // Programs send lists of users with the headings `screenName` and `accountID`, so those ids are trusted.
             // Rounded ids are reported later, row by row.

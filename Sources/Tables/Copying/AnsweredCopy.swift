@@ -47,12 +47,12 @@ package final class AnsweredCopy {
         ownColumns = layout.filePositions
         switch shape.kind {
         case .json(isLines: false):
-            throw TableError("it is a JSON document, and only CSV, JSON Lines and workbooks can be given back")
+            throw TableError("it is a JSON document, and answers can be added only to CSV, JSON Lines and workbooks")
         case .text, .json(isLines: true):
             let (text, encoding): (ScratchFile, TextEncoding) = try await Self.decode(file, options)
             isUnicode = encoding.name.uppercased().hasPrefix("UTF")
             guard isUnicode || !sets.flatMap(\.columns).contains(where: { $0.column == .bio }) else {
-                throw TableError("\(encoding.name) does not have all letters of names and bios; save it as UTF-8")
+                throw TableError("\(encoding.name) cannot represent all characters of names and bios; save it as UTF-8")
             }
             source = text
             packing = .text(
@@ -170,7 +170,8 @@ package final class AnsweredCopy {
         try await file.pieces { try text.write(Array(encoding.decode($0[...]))) }
         try text.write(Array(encoding.finish()))
         guard !encoding.isUnchanged else { return (text, encoding) }
-        let changed = TableError("some of its letters would change in \(encoding.name); save it as UTF-8")
+        let changed = TableError(
+            "some characters would change if it were written again in \(encoding.name); save it as UTF-8")
         let back = try Converter(to: encoding.name)
         var offset: Int = encoding.mark.count
         func compare(_ bytes: [UInt8]?) throws(TableError) {

@@ -56,7 +56,7 @@ struct SheetEditor: RowEditor {
         placement = try Placement(sets, after: free, header: shape.keys, isExcelTable: tableColumns != nil)
         guard tableColumns == nil || placement.emptied.isEmpty else {
             throw TableError(
-                "its Excel table has answers that are not asked for now; give the same --ask, --from and --details as "
+                "its Excel table has answer columns that this check omits; give the same --ask, --from and --details as "
                     + "before, or delete those columns")
         }
         ranges.end = (placement.end - 1, newLines.last ?? 0)

@@ -59,7 +59,7 @@ struct CSVRecords {
         try collector.begin(plan)
         collector.shape.kind = .text(separator: separator)
         if separator == .space, declared == nil {
-            collector.shape.obstacle = "blanks separate its cells, so none can be empty; save it as CSV"
+            collector.shape.obstacle = "spaces separate its cells, so empty answers cannot be written; save it as CSV"
         }
         var joiner = CSVJoiner(separator: separator, limit: limit, plan: plan, purpose: collector.options.purpose)
         for line in opening where line.number >= plan.firstLine { try joiner.read(line, receive) }

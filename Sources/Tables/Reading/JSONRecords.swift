@@ -230,7 +230,7 @@ struct JSONRecords {
         guard columns.count < TableLimits.columns, keyBytes + key.utf8.count <= TableLimits.headingBytes else {
             if collector.options.purpose == .users { return nil }
             throw .tooLarge(
-                "line \(line) brings too many keys: the limit is \(TableLimits.columns) columns, with "
+                "line \(line) adds too many keys: the limit is \(TableLimits.columns) columns, with "
                     + "\(TableLimits.headingBytes >> 10) KiB for their headings; remove some")
         }
         keyBytes += key.utf8.count

@@ -7,7 +7,8 @@ final class Archive {
     private let archive: OpaquePointer
     private let size: Int
 
-    static let damaged: TableError = TableError("the workbook is damaged or cut off; save it again as .xlsx, or as CSV")
+    static let damaged: TableError = TableError(
+        "the workbook or ZIP archive is damaged or cut off; download it again, or save it again as .xlsx or CSV")
 
     init(_ file: ScratchFile) throws(TableError) {
         // The library closes the descriptor that it is given.

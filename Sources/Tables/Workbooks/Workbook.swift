@@ -123,7 +123,7 @@ struct Workbook {
         if parser.lacksFormulaValues { collector.notes.remedy = Self.computing }
         collector.shape.kind = .workbook(parser.outline)
         if archive.contains("_xmlsignatures/origin.sigs") {
-            collector.shape.obstacle = "it is signed, and the signature would not hold"
+            collector.shape.obstacle = "it is signed, and adding answers would invalidate the signature"
         }
         try await handOut()
         return collector.layout
@@ -140,7 +140,7 @@ struct Workbook {
         let kinds: [(part: String, advice: String)] = [
             ("content.xml", "it is an OpenDocument file, such as .ods; save it as .xlsx or CSV"),
             ("xl/workbook.bin", "it is a binary workbook (.xlsb); save it as .xlsx or CSV"),
-            ("Index/Document.iwa", "it is a file of Numbers; export it as .xlsx or CSV"),
+            ("Index/Document.iwa", "it is an Apple Numbers file; export it as .xlsx or CSV"),
             (
                 "word/document.xml",
                 "it is a Word document; copy the table into a spreadsheet, and save that as .xlsx or CSV"
