@@ -52,7 +52,6 @@ let package = Package(
     ],
     targets: [
         // System libraries, which are only linked.
-        .systemLibrary(name: "CMalloc"),
         .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
@@ -183,8 +182,8 @@ let package = Package(
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Checks", "CMalloc", "Cryptography", "Files", "HTTPServer", "LocalCluster", "Node",
-                "Pages", "ShardStore", "Tables", "Values",
+                "CheckClient", "Checks", "Cryptography", "Files", "HTTPServer", "LocalCluster", "Node", "Pages",
+                "ShardStore", "Tables", "Values",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),

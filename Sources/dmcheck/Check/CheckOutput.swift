@@ -25,6 +25,9 @@ struct CheckOutput: Sendable {
         }
     }
 
+    /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
+    private static let rowsPerWrite: Int = 200
+
     private let command: CheckCommand
     /// The file, as it was read for each column of accounts.
     private let inputs: [CheckInput]
@@ -238,8 +241,9 @@ struct CheckOutput: Sendable {
             for row in rows {
                 let first: AnswerCells = cells(try await answer(0, row), for: row)
                 batch.append((row, try [first] + queues.map { try $0.next() }))
+                if batch.count == Self.rowsPerWrite { try await body(exchange(&batch, with: [])) }
             }
-            try await body(batch)
+            if !batch.isEmpty { try await body(batch) }
         }
     }
 }

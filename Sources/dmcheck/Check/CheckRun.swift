@@ -18,7 +18,7 @@ struct CheckRun: Sendable {
     }
 
     /// Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
-    private static let cacheMiB: Int = 6
+    private static let cacheMiB: Int = 4
 
     private let command: CheckCommand
     private let file: SourceFile

@@ -1,5 +1,4 @@
 import ArgumentParser
-import CMalloc
 import Checks
 import Foundation
 import Node
@@ -149,8 +148,6 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        // A check mostly waits for the platform, so its threads do not compete for the heap.
-        dmcheck_share_one_malloc_arena()
         // Reading a group can take long and cost money, so first make sure that the output can be written.
         for path in [update ?? output, graph] { _ = try OutputFile(path) }
         let table: TableUpdate? = if let update { try await TableUpdate(of: update, by: self) } else { nil }
