@@ -7,7 +7,7 @@ import Tables
 /// It fails if the dataset is replaced or deleted meanwhile. It never skips a row.
 package struct DatasetRows: Sendable {
     /// The range of row numbers that the shards are asked for at a time.
-    private static let widths: ClosedRange<Int> = 16...4000
+    private static let widths: ClosedRange<Int> = 16...2000
 
     private let access: DatasetAccess
     private let record: DatasetRecord
