@@ -6,8 +6,8 @@ enum Limits {
     static let users = 1_000_000
     /// Users stored when instructions are counted. Callgrind slows the node down about fifty times.
     static let countedUsers = 100_000
-    /// The most instructions for each checked user: a tenth above the figure on the Performance page.
-    static let instructionsPerUser = 1.1 * 16_556
+    /// The most instructions for each checked user: 18,212, and the 5 % that checksums may cost.
+    static let instructionsPerUser = 1.05 * 18_212
     /// Concurrent volunteers: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.
