@@ -49,7 +49,7 @@ struct CurrentName: ShardPart {
         !user.marks.isDisjoint(with: [.renamed, .aliases]) || user.name?.isID == true
     }
 
-    /// The last name that was found, if it is not the user's key.
+    /// The screen name that the account was most recently seen with; `nil` if the user is stored under that name.
     func newName(of user: UserRow) throws -> ScreenName? {
         guard mayHaveNewName(user), case let mention = try mention(of: user), mention.at.milliseconds > 0 else {
             return nil

@@ -83,7 +83,7 @@ struct LeaseReader: ShardPart {
         let needsUIDs: Bool = lease.reported || datasets.asksForDetails
         for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
             guard var user = all[position].user else { continue }
-            // The user gave up its name after the grant.
+            // The user has lost its name since the lease was granted. The lease's holder knows it only by that name.
             if !lease.isByID, user.screenName.isID, let name = try buckets.formerName(of: all[position]) {
                 user.screenName = name
             }

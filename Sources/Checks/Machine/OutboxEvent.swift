@@ -32,7 +32,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     /// From the client's home shard to all shards.
     case trustChanged(client: ClientID, TrustStatus)
     case rootChanged(client: ClientID, RootStatus)
-    /// Rows for users that are not in the bucket.
+    /// A client has made `count` errors of one kind under a lease, such as reporting users that were not leased to it.
     case faults(client: ClientID, fault: ClientFault, count: Int, lease: LeaseID, at: Timestamp)
 
     private enum Tag: UInt8, CaseTag {

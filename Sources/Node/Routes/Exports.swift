@@ -101,7 +101,7 @@ extension Endpoints {
 
     private typealias PageReader<Item: Hashable & Sendable> = @Sendable (PageRequest) async throws -> Listing<Item>
 
-    /// Writes all pages of one listing after the other. There is at least one listing.
+    /// Writes the listings in order, each with all of its pages. `listings` must not be empty.
     private func stream<Format: FileFormat>(_ format: Format, _ listings: [PageReader<Format.Item>]) async throws
         -> Answer
     {

@@ -141,7 +141,7 @@ struct ProgressSections {
         case .coolDown:
             return Self.advice(
                 id,
-                "\(who). A volunteer has given accounts back, and a cool-down keeps it from them until \(end). "
+                "\(who). A volunteer has given accounts back. During a cool-down, it cannot take them again until \(end). "
                     + "To go on now, start another volunteer, or vouch for this one if you trust it.",
                 "<a href=\"/dashboard/clients/\(client)\">Show the volunteer</a>")
         case .throttled:

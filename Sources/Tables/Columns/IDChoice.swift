@@ -65,8 +65,8 @@ struct IDShape {
     /// Whether at least 90 % of the long ids could be the result of floating-point rounding. Many real ids also pass
     /// that test, but usually not nearly all in a column.
     var isRounded: Bool { longCount > 0 && (long.count(where: AccountCell.mayBeRounded) + cut) * 10 >= longCount * 9 }
-    /// A stricter test for rounding, for ids without a name to fall back on. It needs many rounded ids, or a
-    /// spreadsheet's trailing zeros.
+    /// A stricter test for rounding, for ids without a name to fall back on. It is true if most long ids end in a
+    /// spreadsheet's zeros, or if the column is rounded and has enough long ids to rule out chance.
     var hasSurelyLostDigits: Bool {
         long.count(where: AccountCell.looksRounded) * 2 > long.count || isRounded && longCount >= Self.convincing
     }

@@ -17,7 +17,7 @@ struct TableUpdate {
         let digest: [UInt8]
         /// Answers after this time come from the group's pages; `nil` if those cannot answer the questions.
         let readAfter: Timestamp?
-        /// Identifies this reading of the group, so that saved work of another reading is not used.
+        /// Identifies this download of the group's members, so that work saved for another download is not resumed.
         let reading: String
         fileprivate let accounts: Int
         fileprivate let accountColumn: Int

@@ -44,7 +44,10 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Flag(help: "Correct stored account ids that differ from the list's, and recheck those users.")
     var replaceIds = false
 
-    @Option(help: ArgumentHelp("Add known answers instead of users to check.", valueName: "verdict"))
+    @Option(
+        help: ArgumentHelp(
+            "Add known answers instead of users to check: one verdict for all rows, or \"verdict\" to read that column.",
+            valueName: "verdict"))
     var known: KnownImport.Source?
 
     @OptionGroup var questions: UsersCommand.Questions

@@ -147,7 +147,8 @@ protocol FileFormat: RawRepresentable<String>, CaseIterable, ExpressibleByArgume
 }
 
 extension FileFormat {
-    /// The format that is given, else the one of the file's ending, else `usual` for standard output.
+    /// Chooses the output format: `given`, or else the format of the file's extension, or `usual` for standard output.
+    /// Throws if `given` contradicts the extension.
     static func chosen(_ given: Self? = nil, for path: String?, option: String, usual: Self) throws -> Self {
         guard let path, path != "-" else { return given ?? usual }
         let ofEnding: Self? = Self(path: path)
