@@ -106,8 +106,9 @@ struct DatasetCalls: ShardPart {
         let user: UserRow? = try users.find(named.screenName)
         named.screenName = row.writtenName ?? named.screenName
         answered.answer = AccountAnswer(user: named, flags: [.notChecked])
+        let questions: [Question] = asOf.flatMap { part.terms?.questions(asOf: $0) } ?? part.questions
         guard let user,
-            var answer = try answers.answer(about: user, to: part.questions, writtenAs: named.screenName, asOf: asOf)
+            var answer = try answers.answer(about: user, to: questions, writtenAs: named.screenName, asOf: asOf)
         else { return answered }
         if answer.flags.contains(.failed), part.terms != nil,
             try !needs.ownCount(of: user, in: part, firstRow: row.number).0.hasAnyFailed

@@ -50,6 +50,10 @@ struct DatasetMarking: ShardPart {
     }
 
     private func adopt(_ row: DatasetRow, lane: Lane, into part: inout DatasetPart) throws {
+        // An upload with a source is a reading of that group. Unlike a file, it must not bring a deleted account back.
+        if part.terms?.group != nil, let member = row.user, try GroupMembers(stores: stores).isDeleted(member) {
+            return try leaveOut(row, of: &part)
+        }
         // The row shares the user of another name, so adding that user does not test the row's own name.
         if context.hasReach, let name = row.writtenName, try graph.isBlocked(UserReference(screenName: name)),
             try !graph.deleted.sparesIDs(graph.key(name))

@@ -144,7 +144,14 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
     /// Since when the dataset, or an earlier version of it, asks the question; `nil` if that is not known.
     package func firstAsked(_ question: Question) -> Timestamp? {
-        timeline?.firstAsked(question) ?? (version == 1 ? asked(question) : nil)
+        // A shard's copy of the timeline lacks the questions that a replacement has added.
+        timeline?.firstAsked(question) ?? (version == 1 || timeline != nil ? asked(question) : nil)
+    }
+
+    /// The questions that the dataset asked at that time, or else its first ones.
+    package func questions(asOf time: Timestamp) -> [Question] {
+        let starts: [Timestamp] = questions.map { firstAsked($0) ?? .never }
+        return zip(questions, starts).filter { $1 <= max(time, starts.min() ?? time) }.map(\.0)
     }
 
     /// Brings the timeline up to date, before and after a change. It needs state version 9.

@@ -134,11 +134,26 @@ final class Datasets {
         noteChange(ofUser: uid)
     }
 
-    /// Erases one batch of the ties that a client has reported. Returns `false` if none were left.
-    func revertSomeTies(of work: ClientWork) throws -> Bool {
-        let uids: [Int64] = try reach.eraseSome(of: work)
-        for uid in uids { noteChange(ofUser: uid) }
-        return !uids.isEmpty
+    /// Erases one batch of the ties and members that a client has reported. Returns `false` if none were left.
+    func revertSomePrivateWork(_ work: ClientWork) throws -> Bool {
+        let reverted: [(uid: Int64, dataset: DatasetID)] = try reach.eraseSome(of: work)
+        for (uid, id) in reverted {
+            noteChange(ofUser: uid)
+            if try reach.isJoiningReverted(of: uid, in: id) { try removeAddedMember(uid, from: id) }
+        }
+        return !reverted.isEmpty
+    }
+
+    /// Removes an account that a reading has added, unless a row of the organiser has turned out to be that account.
+    private func removeAddedMember(_ uid: Int64, from id: DatasetID) throws {
+        let rows: [Int] = try tables.rows(ofUser: uid).filter { $0.dataset == id }.map(\.number)
+        guard let part = unlessDropped(id), rows.allSatisfy({ $0 >= PrivateLeasing.firstAddedRow }) else { return }
+        for number in rows { try tables.deleteRow(number, of: id, uid: uid) }
+        changeProgress(of: id) { $0.rows -= rows.count }
+        for account in try tables.accounts(of: uid) where account.dataset == id {
+            changeProgress(of: id) { $0.count(account.standing, -1) }
+        }
+        try forget(uid, in: part)
     }
 
     // MARK: Counts
@@ -328,16 +343,20 @@ final class Datasets {
         for row in rows {
             let uid: Int64? = try row.user.flatMap { try users.find($0.screenName)?.uid }
             try tables.deleteRow(row.number, of: id, uid: uid)
-            guard let uid else { continue }
-            if part.terms != nil, try tables.contains(uid, in: id) { noteLeaving(uid, part) }
-            try tables.deleteAccounts(of: uid, in: id)
-            try setFigures(AccountFigures(), of: uid, in: id)
-            try eraseUnwantedProfile(of: uid)
-            if part.hasPrivateData { try reach.erase(uid, in: id) }
-            identities.noteChange(of: uid)
+            if let uid { try forget(uid, in: part) }
         }
         if next == nil { save(DatasetPart(id: id, state: .erased)) }
         return DatasetStep(next: next)
+    }
+
+    /// Erases what a dataset keeps about a user, apart from its rows.
+    private func forget(_ uid: Int64, in part: DatasetPart) throws {
+        if part.terms != nil, try tables.contains(uid, in: part.id) { noteLeaving(uid, part) }
+        try tables.deleteAccounts(of: uid, in: part.id)
+        try setFigures(AccountFigures(), of: uid, in: part.id)
+        try eraseUnwantedProfile(of: uid)
+        if part.hasPrivateData { try reach.erase(uid, in: part.id) }
+        identities.noteChange(of: uid)
     }
 
     /// Whether ``step()`` has work to do.

@@ -1,7 +1,8 @@
 import Coding
 
 /// The Bluesky group, such as somebody's followers, that a dataset is kept in sync with. The API calls it the *source*.
-/// A *reading* is one download of its members.
+/// A *reading* is one download of its members. It is identified by the time at which it began, so the pages of a reading
+/// that has failed never count for a later one.
 package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// How a reading has ended. The raw values are stored: never renumber them.
     package enum Ending: UInt8, Sendable, CodedByProxy {
@@ -16,8 +17,9 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     package internal(set) var kind: AccountGroup.Kind?
     /// The version of the terms in which this group was set. Reports about an earlier group are refused.
     private(set) var edition: Int = 0
-    /// The sequence number of the last reading that returned members.
-    private(set) var reading: Int = 0
+    /// The last reading that has ended with members, and the one before it.
+    private(set) var reading = Timestamp(milliseconds: 0)
+    private(set) var previousReading = Timestamp(milliseconds: 0)
     /// When the last reading began, or the group was set.
     package private(set) var readAt = Timestamp(milliseconds: 0)
     package private(set) var ending: Ending?
@@ -30,7 +32,8 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     init(_ kind: AccountGroup.Kind, edition: Int, at now: Timestamp) {
         self.kind = kind
         self.edition = edition
-        reading = edition
+        reading = now
+        previousReading = now
         readAt = now
     }
 
@@ -44,7 +47,9 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         readBy = source
         self.ending = ending
         self.fault = fault
-        if ending != .refused { reading += 1 }
+        guard ending != .refused else { return }
+        previousReading = reading
+        reading = time
     }
 
     /// If the last reading was part of the reverted work, schedules a new one. Until then no member counts as missing.
@@ -63,6 +68,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         group.ending = try coder.field(5, \.ending)
         group.fault = try coder.field(6, \.fault)
         group.readBy = try coder.field(7, \.readBy)
+        group.previousReading = try coder.field(8, \.previousReading)
         return group
     }
 }

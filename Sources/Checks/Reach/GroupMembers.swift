@@ -2,28 +2,35 @@
 ///
 /// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
 /// again, because the platform also leaves out accounts that are gone. If the account still exists, it has left the
-/// group.
+/// group. A list can also end early without an error, so a sender's follower has left only if its ties agree.
 struct GroupMembers: ShardPart {
     let stores: Stores
 
     private var tables: ReachTables { datasets.reach }
 
     /// Marks users as seen in a reading of the group. Returns those that already have a row in the dataset.
-    func see(_ uids: [Int64], in id: DatasetID, reading: Int) throws -> [Int64] {
+    func see(_ uids: [Int64], in id: DatasetID, reading: Timestamp, by client: ClientID) throws -> [Int64] {
         guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
         let members: [Int64] = try uids.filter { try datasets.tables.contains($0, in: id) }
         for uid in members {
-            var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
-            if membership.hasLeft { try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id) }
-            membership.seen = max(membership.seen, reading)
-            membership.hasLeft = false
-            try tables.save(membership, of: uid, in: id)
+            try tables.confirmJoining(of: uid, in: id, by: client)
+            try noteMember(uid, in: id, reading: reading, from: WorkSource(client: client, at: context.now))
         }
         return members
     }
 
+    private func noteMember(_ uid: Int64, in id: DatasetID, reading: Timestamp, from source: WorkSource) throws {
+        var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
+        if membership.hasLeft {
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
+        }
+        membership.seen = max(membership.seen, reading)
+        membership.hasLeft = false
+        try tables.save(membership, of: uid, in: id)
+    }
+
     /// Adds a row for each member that has none. Deleted accounts are skipped.
-    func add(_ rows: [DatasetRow], to id: DatasetID, reading: Int) throws {
+    func add(_ rows: [DatasetRow], to id: DatasetID, reading: Timestamp, by client: ClientID) throws {
         guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
         for var row in rows {
             guard let named = row.user, try !isDeleted(named) else { continue }
@@ -34,7 +41,7 @@ struct GroupMembers: ShardPart {
                     try users.find(UserKeys(stores: stores).user(forRow: named).screenName)
                 }
             if let known, known.account == nil || known.account == named.accountID,
-                try !see([known.uid], in: id, reading: reading).isEmpty
+                try !see([known.uid], in: id, reading: reading, by: client).isEmpty
             {
                 continue
             }
@@ -42,12 +49,13 @@ struct GroupMembers: ShardPart {
             while try datasets.tables.rowUser(row.number, of: id) != nil { row.number += 1 }
             guard let uid = try DatasetMarking(stores: stores).append(row, to: id) else { continue }
             try tables.save(ReachTables.Membership(seen: reading, joined: reading), of: uid, in: id)
-            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id)
+            let source = WorkSource(client: client, at: context.now)
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
         }
     }
 
     /// Whether the member was deleted. If its id was unknown then, only the tombstone of its name shows that.
-    private func isDeleted(_ member: UserReference) throws -> Bool {
+    func isDeleted(_ member: UserReference) throws -> Bool {
         let name: ScreenName = member.screenName
         return try graph.hides(name, member.accountID)
             || users.tombstones.generation(of: name) > 0 && users.find(name) == nil
@@ -70,7 +78,18 @@ struct GroupMembers: ShardPart {
     /// Decides whether an account that is missing from the group has left it, once its check has finished.
     func update(_ user: UserRow, in part: DatasetPart) throws {
         guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
-        guard user.name?.platform == .bluesky, try isMissing(user.uid, from: part), let question = part.questions.first,
+        guard user.name?.platform == .bluesky else { return }
+        let sender: Int? = part.terms?.senders?.position(followedBy: group.kind, on: .bluesky)
+        let isMissing: Bool = try isMissing(user.uid, from: part)
+        guard try isMissing || sender != nil && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
+            return
+        }
+        let keeping = TieKeeping(stores: stores)
+        let ties: ReachTables.StoredTies? = try sender == nil ? nil : keeping.freshTies(of: user, in: part)
+        if let sender, let ties, ties.ties.isFollower(ofSender: sender) {
+            return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
+        }
+        guard isMissing, let question = part.questions.first,
             case let findings = try observations.findings(of: user, on: question), findings.state == .done,
             let last = findings.decision, try !needsCheck(user.uid, after: last, in: part)
         else { return }
@@ -79,6 +98,7 @@ struct GroupMembers: ShardPart {
             ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
         membership.seen = group.reading
         membership.hasLeft = !membership.isAdded && last.row.showsProfile && last.row.verdict != .unknown
+        if membership.hasLeft, sender != nil, ties == nil { return }
         try tables.save(membership, of: user.uid, in: part.id)
         guard membership.hasLeft else { return }
         try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id, source: group.readBy)
@@ -102,6 +122,6 @@ struct GroupMembers: ShardPart {
         }
         if membership.isAdded { return .added }
         if membership.hasLeft { return answer.showsProfile ? .left : nil }
-        return membership.joined.flatMap { $0 >= group.reading ? .new : nil }
+        return membership.joined.flatMap { $0 > group.previousReading ? .new : nil }
     }
 }

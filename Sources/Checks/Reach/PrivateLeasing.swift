@@ -23,7 +23,7 @@ struct CatalogLease: PackedRecord {
 /// from it. Nothing happens at its deadline: the work can simply be leased again, and a late report is refused.
 struct PrivateLeasing: ShardPart {
     /// Rows of new members come after those of any file.
-    private static let firstAddedRow: Int = 1 << 31
+    static let firstAddedRow: Int = 1 << 31
 
     let stores: Stores
 
@@ -156,13 +156,13 @@ struct PrivateLeasing: ShardPart {
         try take(report.ties, for: tasks, in: part.id, from: source)
     }
 
-    /// Renews the lease on a group. The answer has the number of the reading, and the first number for the new rows.
+    /// Renews the lease on a group. The answer has the time at which the reading began, and the first number for the new rows.
     func continueReading(under id: PrivateLeaseID, of client: ClientID, newRows: Int) throws -> ReachAnswer {
         guard var part = datasets.whole(id.dataset), try catalogLease(id, of: client, in: part)?.kind == .members,
-            let place = part.catalogLeases.firstIndex(where: { $0.number == id.number }),
-            let group = try datasets.catalog.record(id.dataset)?.terms?.group
+            let place = part.catalogLeases.firstIndex(where: { $0.number == id.number })
         else { throw CheckRefusal.leaseGone }
-        let answer = ReachAnswer(reading: group.reading + 1, firstRow: Self.firstAddedRow + part.addedRows)
+        let answer = ReachAnswer(
+            reading: part.catalogLeases[place].grantedAt, firstRow: Self.firstAddedRow + part.addedRows)
         part.catalogLeases[place].deadline = deadline
         part.addedRows += newRows
         part.privateWorkAt = context.now

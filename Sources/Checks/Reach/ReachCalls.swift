@@ -16,10 +16,11 @@ struct ReachCalls: ShardPart {
             return ReachAnswer()
         case .continueReading(let lease, let client, let newRows):
             return try leasing.continueReading(under: lease, of: client, newRows: newRows)
-        case .seeMembers(let id, let reading, let uids):
-            return ReachAnswer(members: try members.see(uids, in: id, reading: reading))
-        case .addMembers(let id, let reading, let rows, let uids):
-            try members.add(zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, reading: reading)
+        case .seeMembers(let id, let client, let reading, let uids):
+            return ReachAnswer(members: try members.see(uids, in: id, reading: reading, by: client))
+        case .addMembers(let id, let client, let reading, let rows, let uids):
+            try members.add(
+                zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, reading: reading, by: client)
             return ReachAnswer()
         case .note(let name, let account, let contacted, let text):
             return ReachAnswer(notes: [try note(account, in: name, contacted: contacted, text: text)])
@@ -80,7 +81,7 @@ struct ReachCalls: ShardPart {
                 terms.group?.revert(work)
             }
         }
-        return try datasets.revertSomeTies(of: work)
+        return try datasets.revertSomePrivateWork(work)
     }
 
     private func reviseAllTerms(_ revise: (inout DatasetTerms) -> Void) throws {

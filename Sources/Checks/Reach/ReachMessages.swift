@@ -108,9 +108,9 @@ package enum ReachCommand: Hashable, Sendable, Coded {
     case lease(ClientID)
     case report(PrivateLeaseID, ClientID, PrivateReport)
     /// Notes that a reading of the dataset's group has shown these users. The answer has those that are in the dataset.
-    case seeMembers(DatasetID, reading: Int, uids: [Int64])
+    case seeMembers(DatasetID, ClientID, reading: Timestamp, uids: [Int64])
     /// Adds rows for new members. `uids` has each row's user, or 0 if the node has found none.
-    case addMembers(DatasetID, reading: Int, [DatasetRow], uids: [Int64])
+    case addMembers(DatasetID, ClientID, reading: Timestamp, [DatasetRow], uids: [Int64])
 
     // For the catalog
     /// Renews the lease on a group, and reserves row numbers for `newRows` new rows.
@@ -126,8 +126,10 @@ package enum ReachCommand: Hashable, Sendable, Coded {
         switch self {
         case .lease(let client): writer.put(Tag.lease, client)
         case .report(let lease, let client, let report): writer.put(Tag.report, lease, client, Counted(report))
-        case .seeMembers(let id, let reading, let uids): writer.put(Tag.seeMembers, id, reading, uids)
-        case .addMembers(let id, let reading, let rows, let uids): writer.put(Tag.addMembers, id, reading, rows, uids)
+        case .seeMembers(let id, let client, let reading, let uids):
+            writer.put(Tag.seeMembers, id, client, reading, uids)
+        case .addMembers(let id, let client, let reading, let rows, let uids):
+            writer.put(Tag.addMembers, id, client, reading, rows, uids)
         case .continueReading(let lease, let client, let rows): writer.put(Tag.continueReading, lease, client, rows)
         case .note(let name, let account, let contacted, let text): writer.put(Tag.note, name, account, contacted, text)
         }
@@ -137,9 +139,11 @@ package enum ReachCommand: Hashable, Sendable, Coded {
         switch try reader.take(Tag.self) {
         case .lease: self = try .lease(reader.take())
         case .report: self = try .report(reader.take(), reader.take(), reader.take(Counted<PrivateReport>.self).value)
-        case .seeMembers: self = try .seeMembers(reader.take(), reading: reader.take(), uids: reader.take())
+        case .seeMembers:
+            self = try .seeMembers(reader.take(), reader.take(), reading: reader.take(), uids: reader.take())
         case .addMembers:
-            self = try .addMembers(reader.take(), reading: reader.take(), reader.take(), uids: reader.take())
+            self = try .addMembers(
+                reader.take(), reader.take(), reading: reader.take(), reader.take(), uids: reader.take())
         case .continueReading: self = try .continueReading(reader.take(), reader.take(), newRows: reader.take())
         case .note: self = try .note(reader.take(), reader.take(), contacted: reader.take(), text: reader.take())
         }
@@ -219,8 +223,8 @@ package struct PrivateActivity: Hashable, Sendable, PackedRecord {
 package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     package var offer: PrivateOffer = .notVouched
     package var lease: PrivateLeaseRecord?
-    /// The number of the group's current reading, and the first row number that was reserved for new members.
-    package var reading: Int = 0
+    /// When the group's current reading began, and the first row number that was reserved for new members.
+    package var reading = Timestamp(milliseconds: 0)
     package var firstRow: Int = 0
     package var members: [Int64] = []
     /// `activities` and `notes` are in the order of the query's datasets or accounts.

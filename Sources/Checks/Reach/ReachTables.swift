@@ -51,9 +51,9 @@ struct ReachTables {
     /// An account's membership in the dataset's group. Accounts that no reading has handled yet have none stored.
     struct Membership {
         /// The last reading that has shown the account, or has found out why it is missing.
-        var seen: Int = 0
-        /// The number of the reading that added the account to the dataset.
-        var joined: Int?
+        var seen = Timestamp(milliseconds: 0)
+        /// The reading that added the account to the dataset.
+        var joined: Timestamp?
         var hasLeft: Bool = false
         /// Whether the organiser added the row: it had no id, and was not in the first reading. It is never flagged
         /// `left`.
@@ -83,8 +83,9 @@ struct ReachTables {
             """, uid, old, new)
     }
 
-    /// Erases some of the ties that a client has read, and the changes that rest on them or on its readings of a group. Returns their users.
-    func eraseSome(of work: ClientWork) throws -> [Int64] {
+    /// Erases some of the ties that a client has read, and the changes that rest on them or on its readings of a group.
+    /// Returns their users and datasets.
+    func eraseSome(of work: ClientWork) throws -> [(uid: Int64, dataset: DatasetID)] {
         let from: Int64 = work.from?.milliseconds ?? .min
         let to: Int64 = work.to?.milliseconds ?? .max
         let rows: [(uid: Int64, dataset: DatasetID)] = try sql.all(
@@ -103,11 +104,11 @@ struct ReachTables {
             try sql.run(
                 "DELETE FROM row_events WHERE uid = ? AND dataset = ? AND client = ? AND reported >= ? AND reported < ?",
                 uid, id, work.client, from, to)
-            guard var membership = try membership(of: uid, in: id), membership.hasLeft else { continue }
+            guard var membership = try membership(of: uid, in: id) else { continue }
             membership.hasLeft = try events(of: uid, in: id, fingerprint: nil).last?.kind == .left
             try save(membership, of: uid, in: id)
         }
-        return rows.map(\.uid)
+        return rows
     }
 
     // MARK: Ties
@@ -203,6 +204,21 @@ struct ReachTables {
 
     func eraseMembership(of uid: Int64, in id: DatasetID) throws {
         try sql.run("DELETE FROM group_members WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    /// Keeps the account's events `joined` from being reverted, if another client than this one has reported them.
+    func confirmJoining(of uid: Int64, in id: DatasetID, by client: ClientID) throws {
+        try sql.run(
+            """
+            UPDATE row_events SET client = NULL, reported = NULL
+            WHERE uid = ? AND dataset = ? AND kind = ? AND client != ?
+            """, uid, id, RowEvent.Kind.joined, client)
+    }
+
+    /// Whether a reading has added the account, and that reading was reverted.
+    func isJoiningReverted(of uid: Int64, in id: DatasetID) throws -> Bool {
+        try membership(of: uid, in: id)?.joined != nil
+            && events(of: uid, in: id, fingerprint: nil).first?.kind != .joined
     }
 
     // MARK: Events

@@ -126,6 +126,12 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
 
     package func on(_ platform: Platform) -> [Sender] { all.filter { $0.platform == platform } }
 
+    /// The position in ``Ties`` of the sender whose followers are this group; `nil` for any other group.
+    package func position(followedBy group: AccountGroup.Kind?, on platform: Platform) -> Int? {
+        guard case .followers(let owner) = group else { return nil }
+        return on(platform).firstIndex { [$0.actor, $0.label].contains(owner.lowercased()) }
+    }
+
     /// The senders that are gone, have opted out or were deleted. No ties are read while there are any.
     package var unusable: [Sender] { all.filter { $0.state != .active && $0.state != .notChecked } }
 

@@ -44,6 +44,11 @@ struct TieKeeping: ShardPart {
         return (nil, try tables.hasFailed(user.uid, in: part.id) ? .failed : .notChecked)
     }
 
+    /// The stored ties, if they were read for the dataset's last check.
+    func freshTies(of user: UserRow, in part: DatasetPart) throws -> ReachTables.StoredTies? {
+        try validTies(of: user, in: part).flatMap { isFresh($0, in: part) ? $0 : nil }
+    }
+
     /// Whether the verdict `non_dm` comes from a program that sends no flags, and so cannot say `followingOnly`.
     func hasUnknownSetting(_ user: UserRow) throws -> Bool {
         guard let last = try observations.findings(of: user, on: .dm).decision, last.row.verdict == .nonDM else {

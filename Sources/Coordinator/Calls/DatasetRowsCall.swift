@@ -11,12 +11,14 @@ package struct DatasetRowsCall: OperatorCall {
     let dataset: DatasetID
     private var rows: [DatasetRow]
     /// The reading of the dataset's group that has shown the rows' accounts; `nil` for the rows of an upload.
-    private let reading: Int?
+    private let reading: (begunAt: Timestamp, client: ClientID)?
     /// The commands of each shard that are not sent yet.
     private var unsent: [ShardID: Deque<[DatasetRow]>] = [:]
     private var outstanding: Int = 0
 
-    package init(dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: Int? = nil) {
+    package init(
+        dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: (begunAt: Timestamp, client: ClientID)? = nil
+    ) {
         self.dataset = dataset
         self.reading = reading
         self.rows = rows
@@ -66,7 +68,9 @@ package struct DatasetRowsCall: OperatorCall {
 
     private func command(for rows: [DatasetRow]) -> DatasetCommand {
         let uids: [Int64] = rows.map { $0.knownUser?.uid ?? 0 }
-        if let reading { return .reach(.addMembers(dataset, reading: reading, rows, uids: uids)) }
+        if let reading {
+            return .reach(.addMembers(dataset, reading.client, reading: reading.begunAt, rows, uids: uids))
+        }
         if rows.first?.writtenName != nil {
             return .storeAliases(dataset, rows, writtenNames: rows.compactMap(\.writtenName))
         }

@@ -47,10 +47,11 @@ package struct DatasetRows: Sendable {
         }
         let histories: [AccountHistory] = try await AccountFinder(access: access).histories(
             of: places.map { rows[$0].users }, since: .never, asOf: asOf)
+        let questions: [Question] = asOf.flatMap { record.terms?.questions(asOf: $0) } ?? record.questions
         for (place, history) in zip(places, histories) {
             guard var answer = rows[place].answer else { continue }
-            if asOf != nil { history.setPastState(of: &answer, asking: record.questions) }
-            if record.questions.contains(.dm) { history.setLastChange(of: &answer) }
+            if asOf != nil { history.setPastState(of: &answer, asking: questions) }
+            if questions.contains(.dm) { history.setLastChange(of: &answer) }
             rows[place].answer = answer
         }
     }

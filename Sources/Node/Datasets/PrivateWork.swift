@@ -43,17 +43,17 @@ struct PrivateWork: Sendable {
     /// Takes a page of a group, and renews the lease. Members that the dataset lacks get a row at its end.
     func take(_ members: [NamedAccount], under lease: PrivateLeaseID) async throws {
         try await requireVouching(at: DatasetID.catalog)
-        let reading: Int = try await access.perform(.continueReading(lease, client, newRows: 0)).reading
+        let reading: Timestamp = try await access.perform(.continueReading(lease, client, newRows: 0)).reading
         guard !members.isEmpty else { return }
         let users: [[UserAddress]] = try await access.users(withIDs: members.compactMap(\.accountID))
         let present: Set<UserAddress> = try await access.members(among: users.flatMap(\.self)) { shard, uids in
-            try await access.perform(.seeMembers(lease.dataset, reading: reading, uids: uids), at: shard)
+            try await access.perform(.seeMembers(lease.dataset, client, reading: reading, uids: uids), at: shard)
         }
         let new: [NamedAccount] = zip(members, users).filter { present.isDisjoint(with: $1) }.map(\.0)
         if !new.isEmpty { try await add(new, under: lease, reading: reading) }
     }
 
-    private func add(_ members: [NamedAccount], under lease: PrivateLeaseID, reading: Int) async throws {
+    private func add(_ members: [NamedAccount], under lease: PrivateLeaseID, reading: Timestamp) async throws {
         guard let record = try await access.allRecords().first(where: { $0.id == lease.dataset }),
             let terms = record.terms
         else { throw Refusal.leaseGone }
@@ -67,7 +67,7 @@ struct PrivateWork: Sendable {
             return DatasetRow(number: number, user: member, cells: StoredCells(cells: cells).bytes)
         }
         try await RowOwners(under: terms, replacing: nil, with: access).assign(&rows)
-        try await access.run(DatasetRowsCall(dataset: record.id, rows: rows, asMembersIn: reading))
+        try await access.run(DatasetRowsCall(dataset: record.id, rows: rows, asMembersIn: (reading, client)))
     }
 }
 

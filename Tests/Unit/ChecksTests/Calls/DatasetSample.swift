@@ -66,8 +66,9 @@ enum DatasetSample {
         report.ending = .cutShort
         let client = ClientID(rawValue: 7)
         let commands: [ReachCommand] = [
-            .lease(client), .report(lease, client, report), .seeMembers(id, reading: 2, uids: [1]),
-            .addMembers(id, reading: 2, rows, uids: [0, 4]), .continueReading(lease, client, newRows: 3),
+            .lease(client), .report(lease, client, report), .seeMembers(id, client, reading: Sample.moment, uids: [1]),
+            .addMembers(id, client, reading: Sample.moment, rows, uids: [0, 4]),
+            .continueReading(lease, client, newRows: 3),
             .note(records[0].name, account, contacted: false, text: nil),
         ]
         return commands.map { .reach($0) } + [

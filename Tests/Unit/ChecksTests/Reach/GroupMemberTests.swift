@@ -95,6 +95,83 @@ struct GroupMemberTests {
         #expect(try month(world, ["amy", "ben", "cleo"]) == ["amy", "cleo"])
     }
 
+    @Test("I5: an upload of the group leaves out a deleted account, also under a new name")
+    func deletedInUpload() throws {
+        let world = try world()
+        try world.delete("ben")
+        try world.add(from: nil, group: .followers(of: "did:plc:me"))
+        try world.checkVerdicts()
+        #expect(try world.table() == ["amy", "cleo", "dan"])
+        try world.add(from: nil, group: .followers(of: "did:plc:me"), cells: ["amy.example", "bo.example=did:plc:ben"])
+        #expect(try world.table() == ["amy"])
+    }
+
+    @Test("a sender's follower that the list lacks has left only while its ties agree")
+    func silentEnd() throws {
+        let world = try ReachWorld(["amy": .init(), "ben": .init(), "cleo": .init()])
+        try world.add(group: .followers(of: "did:plc:me"))
+        try world.work()
+        world.accounts["cleo"]?.followsSender = false
+        #expect(try month(world, ["amy"]).allSatisfy { !$0.contains("left") })
+        try world.readTies()
+        #expect(try world.table() == ["amy yes followsYou", "ben yes followsYou", "cleo no notFollowing left"])
+        world.accounts["cleo"]?.followsSender = true
+        _ = try month(world, ["amy"])
+        try world.readTies()
+        #expect(try world.table() == ["amy yes followsYou", "ben yes followsYou", "cleo yes followsYou"])
+        #expect(try world.events().map { $0.filter { $0 == .left || $0 == .joined } } == [[], [], [.left, .joined]])
+    }
+
+    @Test(
+        "a reading that fails after some pages hides neither who has left nor who is new",
+        arguments: [DatasetGroup.Ending.refused, nil])
+    func failedReading(ending: DatasetGroup.Ending?) throws {
+        let world = try world()
+        try world.recheck()
+        try world.readGroup(["dan", "ben"], ending: ending)
+        if ending != nil { try world.recheck() }
+        try world.readGroup(["dan", "amy", "cleo"])
+        try world.checkVerdicts()
+        #expect(try world.table() == ["amy", "ben left", "cleo", "dan new"])
+    }
+
+    @Test("a revert of a reading takes back who has joined or returned by it")
+    func revertedJoining() throws {
+        let world = try world()
+        #expect(try month(world, ["dan", "amy", "cleo"]) == ["amy", "ben left", "cleo", "dan new"])
+        let start = world.shards.now.adding(seconds: 1)
+        world.accounts["eve"] = .init()
+        #expect(try month(world, ["eve", "dan", "amy", "ben", "cleo"]) == ["amy", "ben", "cleo", "dan", "eve new"])
+        try world.revert(world.trusted, from: start)
+        #expect(try world.table() == ["amy", "ben left", "cleo", "dan"])
+        #expect(try world.events() == [[], [.left], [], [.joined]])
+        #expect(try world.rows(in: "dataset_accounts") == 4)
+        #expect(try world.shards.progress(of: world.id).rows == 4)
+        #expect(try world.shards.progress(of: world.id).accounts() == 4)
+    }
+
+    @Test("a revert keeps a member that another volunteer has seen since")
+    func confirmedJoining() throws {
+        let world = try world()
+        world.accounts["eve"] = .init()
+        _ = try month(world, ["eve", "dan", "amy", "ben", "cleo"])
+        try world.recheck()
+        try world.readGroup(["dan", "amy", "ben", "cleo"], as: world.colleague)
+        try world.checkVerdicts()
+        try world.revert(world.trusted)
+        #expect(try world.table() == ["amy", "ben", "cleo", "dan"])
+    }
+
+    @Test("the rows of an earlier time do not wait for a question that was added later")
+    func laterQuestion() throws {
+        let world = try world()
+        let before = world.shards.now
+        try world.change(DatasetChange(questions: [.followers]))
+        #expect(try world.table() == ["amy notChecked", "ben notChecked", "cleo notChecked"])
+        let flags = try world.shards.table(world.id, asOf: before).map(\.answer?.flags)
+        #expect(flags == Array(repeating: [.followingOnly], count: 3))
+    }
+
     @Test("a reading of an earlier group is refused")
     func otherGroup() throws {
         let world = try world()

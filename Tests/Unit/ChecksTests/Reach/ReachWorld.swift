@@ -63,13 +63,17 @@ final class ReachWorld {
     }
 
     /// Adds all accounts as the dataset, or replaces it.
-    func add(from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil, typed: Set<String> = []) throws {
+    func add(
+        from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil, typed: Set<String> = [],
+        cells: [String]? = nil
+    ) throws {
         var change = DatasetChange(questions: [.dm], senders: senders.map(Self.senders))
         change.group = group.map(DatasetGroup.init)
         let old = try? record
         let terms =
             old?.terms?.replaced(by: change, of: old?.id, at: shards.now) ?? DatasetTerms(change, at: shards.now)
-        let cells = accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
+        let cells =
+            cells ?? accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
         var record = try shards.store(cells, replacing: true)
         record.terms = terms
         record.questions = [.dm]
@@ -213,18 +217,27 @@ final class ReachWorld {
     }
 
     /// Reads the group as a volunteer and a node do together.
-    func readGroup(_ members: [String], ending: DatasetGroup.Ending = .whole) throws {
-        let lease = try #require(try lease(trusted))
-        let answer = try perform(.continueReading(lease.id, trusted.id, newRows: members.count))
+    ///
+    /// - Parameter ending: `nil` if the volunteer stops after these members, so that its lease expires.
+    func readGroup(_ members: [String], ending: DatasetGroup.Ending? = .whole, as volunteer: Volunteer? = nil) throws {
+        let reader = volunteer ?? trusted
+        var lease = try #require(try lease(reader))
+        if lease.kind == .senders {
+            try report(findings(for: lease), on: lease, by: reader)
+            lease = try #require(try self.lease(reader))
+        }
+        let answer = try perform(.continueReading(lease.id, reader.id, newRows: members.count))
         for (number, member) in zip(answer.firstRow..., members) {
             let user = try UserReference(screenName: name("\(member).example"), accountID: Self.id(member))
             let row = DatasetRow(number: number, user: user, cells: [])
             try perform(
-                .addMembers(id, reading: answer.reading, [row], uids: [0]), at: shards.shard(of: user.screenName))
+                .addMembers(id, reader.id, reading: answer.reading, [row], uids: [0]),
+                at: shards.shard(of: user.screenName))
         }
+        guard let ending else { return shards.advance(seconds: 120) }
         shards.advance(seconds: 1)
         var end = PrivateReport()
         end.ending = ending
-        try report(end, on: lease, by: trusted)
+        try report(end, on: lease, by: reader)
     }
 }
