@@ -46,13 +46,17 @@ extension DatasetAccess {
     }
 
     private func obstacles() async throws -> Obstacles {
-        try await Obstacles(reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()))
+        try await Obstacles(
+            reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()),
+            hasOwnVolunteer: environment.hasOwnVolunteer)
     }
 }
 
 /// What can keep the accounts of a dataset waiting.
 private struct Obstacles {
     let reasons: WaitingReasons
+    /// Whether this node runs with `--work`, which checks accounts on Bluesky.
+    let hasOwnVolunteer: Bool
 
     private var registry: Registry { reasons.registry }
 
@@ -86,9 +90,12 @@ private struct Obstacles {
             if count > 0, !reasons.totals.isAllInCoolDown(idle),
                 let service = idle.first.flatMap({ registry.service($0) })
             {
+                let waiting: String = WaitingReasons.accounts(count, on: platform)
                 sentences.append(
-                    "\(WaitingReasons.accounts(count, on: platform)) for a volunteer, and none is checking them now. "
-                        + reasons.remedy(for: service, accounts: count))
+                    hasOwnVolunteer && platform == .bluesky
+                        ? "\(waiting) for this node, which takes them in a moment if it can reach Bluesky."
+                        : "\(waiting) for a volunteer, and none is checking them now. "
+                            + reasons.remedy(for: service, accounts: count))
             }
         }
         let undecided: Int = progress.accounts(where: \.needsSecondClient)

@@ -13,6 +13,8 @@ struct PrivateProgress {
     let terms: DatasetTerms
     let activity: PrivateActivity
     let now: Timestamp
+    /// Whether this node runs with `--work`.
+    let hasOwnVolunteer: Bool
 
     private var recheck: Timestamp? { terms.lastRecheck(at: now) }
 
@@ -58,11 +60,13 @@ struct PrivateProgress {
         let isAttended: Bool =
             activity.isReadingGroup || activity.lastAt.map { now < $0.adding(seconds: Self.presenceSeconds) } == true
         if !work.isEmpty, !isAttended {
-            note(
-                .noVouchedVolunteer, accounts: withoutTies,
-                "Only a volunteer that you vouch for may \(work.joined(separator: " and ")), and none is running. Run "
+            let tasks: String = work.joined(separator: " and ")
+            let text: String =
+                hasOwnVolunteer
+                ? "This node will \(tasks) in a moment, if it can reach Bluesky."
+                : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
                     + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
-            )
+            note(.noVouchedVolunteer, accounts: withoutTies, text)
         }
         return waits
     }
@@ -87,7 +91,8 @@ extension DatasetAccess {
         }
         return records.map { record in
             guard let terms = record.terms, let activity = activities[record.id] else { return nil }
-            return PrivateProgress(terms: terms, activity: activity, now: environment.now())
+            return PrivateProgress(
+                terms: terms, activity: activity, now: environment.now(), hasOwnVolunteer: environment.hasOwnVolunteer)
         }
     }
 }

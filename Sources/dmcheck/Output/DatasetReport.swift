@@ -36,12 +36,12 @@ extension Dataset {
                     + "--replace --id-column none.")
         }
         if waiting == 0 { advice.append("For the answers, run \"dmcheck dataset export \(name) -o answers.csv\".") }
-        let lead: [String] =
-            byCanWrite.map {
-                [
-                    "You can write to \($0.yes) of \(Wording.count($0.yes + $0.no, "account"))\(waiting > 0 ? " so far" : "")"
-                ]
-            } ?? []
+        var lead: [String] = []
+        if let counts = byCanWrite, case let known = counts.yes + counts.no, known > 0 || waiting == 0 {
+            lead = [
+                "You can write to \(counts.yes) of \(Wording.count(known, "account"))\(waiting > 0 ? " so far" : "")"
+            ]
+        }
         return (lead + [TextTable.facts(facts)] + advice.map { $0.shown() }).joined(separator: "\n")
     }
 

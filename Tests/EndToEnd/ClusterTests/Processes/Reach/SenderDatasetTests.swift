@@ -108,6 +108,23 @@ extension RealNodes {
             }
         }
 
+        @Test("a node with --work does not ask for a volunteer, and shows no count before the first answer")
+        func ownVolunteer() async throws {
+            try await RandomWorld.with(seed: 13, accounts: 20) { world in
+                let port = try Ports.freeBase(for: 1) + 10
+                let node = try world.start(
+                    "start --work --data ~/node --http 127.0.0.1:\(port) --peer 127.0.0.1:\(port + 1)")
+                defer { node.signal(SIGKILL) }
+                try await eventually(within: .seconds(60), "the node serves") {
+                    try await world.start("dataset list --data ~/node").ended().status == 0
+                }
+                try await world.steer("/fail?text=getProfiles")
+                let added = try await world.start("dataset add @friend.example --from me.example --data ~/node").ended()
+                #expect(added.output.hasPrefix("dataset"), "\(added.errorOutput)")
+                #expect(!added.output.contains("dmcheck work"))
+            }
+        }
+
         @Test("each recheck reads the group again, and notes stay with their accounts, also in a backup")
         func months() async throws {
             try await Desk.with(seed: 12) { desk in
