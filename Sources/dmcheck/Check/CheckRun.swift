@@ -32,6 +32,12 @@ struct CheckRun: Sendable {
     /// Whether the rows come from a group's pages, and not from the owner's file.
     private var isOfPages: Bool { file.group != nil && merged == nil }
 
+    /// In an update of a sender's followers, the position of that sender.
+    private var followedSender: Int? {
+        guard merged != nil, case .group(let group) = file.origin else { return nil }
+        return senders?.position(followedBy: group.kind, on: group.platform)
+    }
+
     init(_ command: CheckCommand, of file: SourceFile, merged: TableUpdate.Merged?, senders: Senders?) throws {
         self.command = command
         self.file = file
@@ -201,7 +207,9 @@ struct CheckRun: Sendable {
             let dataset: Dataset? = try await stored.access.summaries(of: [stored.main]).first
             summaries.append(CheckSummary(command, of: file, layout: column.input.layout, dataset: dataset))
             answers.append(
-                RowAnswers(command, from: stored, keeping: column.answers, after: ending, isGroup: isOfPages))
+                RowAnswers(
+                    command, from: stored, keeping: column.answers, after: ending, isGroup: isOfPages,
+                    followedSender: followedSender))
         }
         // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
         if let graph {

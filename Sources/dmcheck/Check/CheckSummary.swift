@@ -147,8 +147,12 @@ struct CheckSummary: Encodable, Sendable {
         } else if !isBrief || graph != nil {
             Terminal.printError(asJSON ? try line : text)
         }
+        let fileWithNewRows: String? = byFlag[AnswerFlag.new.rawValue] == nil ? nil : updated?.shellWord
+        let groupFault: String? = group?.fault.map { fault in
+            fileWithNewRows.map { "\(fault); another --update would clear the flag new, so copy \($0) first" } ?? fault
+        }
         guard !isAnswered else {
-            if let fault = group?.fault { throw CommandFailure(fault) }
+            if let groupFault { throw CommandFailure(groupFault) }
             return
         }
         let missing: [String] = [
@@ -160,8 +164,9 @@ struct CheckSummary: Encodable, Sendable {
         if notRenewed > 0 {
             reasons.insert("\(notRenewed) of these rows keep their earlier answer and its date", at: 0)
         }
-        if let fault = group?.fault { reasons.append(fault) }
-        if let file = updated?.shellWord, byFlag[AnswerFlag.new.rawValue] != nil {
+        if let groupFault {
+            reasons.append(groupFault)
+        } else if let file = fileWithNewRows {
             reasons.append("another --update would clear the flag new; to keep it, give \"\(file) -o \(file)\" instead")
         }
         if total(\.uncheckedWithID) > 0, isOfFile {

@@ -9,6 +9,8 @@ struct RowAnswers {
     private let ending: CheckCrew.Ending
     private let senders: Senders?
     private let isGroup: Bool
+    /// In an update of a sender's followers, the position of that sender.
+    private let followedSender: Int?
     private let column: Int
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
@@ -16,12 +18,13 @@ struct RowAnswers {
     init(
         _ command: CheckCommand, from datasets: CheckDatasets, keeping answers: KeptAnswers,
         after ending: CheckCrew.Ending,
-        isGroup: Bool
+        isGroup: Bool, followedSender: Int?
     ) {
         self.command = command
         self.answers = answers
         self.ending = ending
         self.isGroup = isGroup
+        self.followedSender = followedSender
         senders = datasets.main.terms?.senders
         column = datasets.main.accountColumn
         stored = CheckDatasets.Rows(of: datasets)
@@ -55,6 +58,10 @@ struct RowAnswers {
             answered = GroupDownload.completed(answered, by: row, asksDM: command.source.questions.contains(.dm))
         }
         keepMembership(of: row, in: &answered, isLookedUp: lookedUp?.answer?.checkedAt != nil)
+        // A list can end early without an error, so a sender's follower has left only if its ties agree.
+        if let followedSender, (lookedUp ?? kept)?.ties?.isFollower(ofSender: followedSender) != false {
+            answered.answer?.flags.remove(.left)
+        }
         if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept) }
         answered.answer?.flags.remove(.doubtful)
         if row.isDoubtful { answered.answer?.flags.insert(.doubtful) }

@@ -74,9 +74,12 @@ struct TableUpdate {
         guard case .group(let address) = group.origin else { preconditionFailure("--update is only for groups") }
         let roster = try GroupRoster(in: folder)
         var readAt: Timestamp?
-        let pages = try await CheckInput(group.source, scratchFolder: folder) { rows in
-            readAt = readAt ?? rows.lazy.compactMap { $0.earlier.flatMap { Timestamp($0.checkedAt) } }.first
-            for row in rows { try roster.add(row) }
+        var pages: CheckInput?
+        if group.group?.members != 0 {
+            pages = try await CheckInput(group.source, scratchFolder: folder) { rows in
+                readAt = readAt ?? rows.lazy.compactMap { $0.earlier.flatMap { Timestamp($0.checkedAt) } }.first
+                for row in rows { try roster.add(row) }
+            }
         }
         var rows: Int = 0
         var members: Int = 0
@@ -94,7 +97,7 @@ struct TableUpdate {
         let merging = MergedRows(
             roster: roster, platform: address.platform, isWhole: group.group?.fault == nil,
             usesPages: canUsePages(on: address.platform),
-            pageHeadings: pages.layout.headings, layout: input.layout)
+            pageHeadings: pages?.layout.headings ?? [], layout: input.layout)
         let path: String = group.source.file + ".merged"
         let output: CheckOutput = try await outputOfCopy()
         try await OutputFile(path, isPrivate: true).write { write in
@@ -106,7 +109,7 @@ struct TableUpdate {
         return Merged(
             path: path, digest: input.digest,
             readAfter: merging.usesPages ? readAt.map { Timestamp(milliseconds: $0.milliseconds - 1) } : nil,
-            reading: pages.digest.map(String.init).joined(separator: " "),
+            reading: (pages?.digest ?? []).map(String.init).joined(separator: " "),
             accounts: input.accounts + roster.withoutRow, accountColumn: input.layout.accountColumn)
     }
 

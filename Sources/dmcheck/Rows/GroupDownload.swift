@@ -39,9 +39,10 @@ struct GroupDownload: Sendable {
     /// X also charges for reading the token's own account: once for the verdicts, and once to confirm a sender.
     private var ownAccountReads: Int { (withAnswers ? 1 : 0) + (senders == nil ? 0 : 1) }
 
+    /// - Parameter mayBeEmpty: accepts a complete group without members.
     /// - Returns: also what is left of `--limit`, if there is one and the platform charges.
     /// - Throws: if no member was read, or the platform has failed before any answer was paid for.
-    func run() async throws -> (report: GroupReport, limit: Int?) {
+    func run(mayBeEmpty: Bool) async throws -> (report: GroupReport, limit: Int?) {
         let pages = try GroupPages(at: path)
         if pages.wasDamaged { tell("the saved pages in \(path) are damaged, so the group is read from its beginning") }
         let groups: any GroupSource = try connect(having: pages)
@@ -54,9 +55,12 @@ struct GroupDownload: Sendable {
         }
         do {
             let report: GroupReport = try await self.report(of: &reading, into: pages)
-            if report.members == 0, !report.isAtLimit, let fault = report.fault { throw GroupRefusal(fault) }
             if report.members == 0 {
-                throw CommandFailure("--limit is reached before the first member; give a higher one")
+                if report.isAtLimit {
+                    throw CommandFailure("--limit is reached before the first member; give a higher one")
+                }
+                if let fault = report.fault { throw GroupRefusal(fault) }
+                guard mayBeEmpty else { throw GroupRefusal(report.reasonForNoRows) }
             }
             await groups.close()
             return (report, source.limit == nil ? nil : reading.allowance.map { max(0, $0) })

@@ -57,12 +57,14 @@ struct GroupReport: Encodable, Sendable {
             return "the group is not whole: --limit is reached after \(read); the same command reads the next ones"
         }
         if let refusal { return "the group is cut short after \(read): \(refusal)" }
-        if isCutShort {
-            return
-                "the group is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
-        }
-        guard members == 0 else { return nil }
-        return hidden > 0
+        guard isCutShort else { return nil }
+        return
+            "the group is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
+    }
+
+    /// Why a complete group gives no rows.
+    var reasonForNoRows: String {
+        hidden > 0
             ? "the group has no member that can be shown: all its \(hidden) members have opted out"
             : "the group has no members"
     }

@@ -19,7 +19,8 @@ struct SourceFile: Sendable {
     /// - Parameters:
     ///   - withAnswers: whether to keep what a group's pages tell about its members.
     ///   - isFresh: forgets what earlier runs have read.
-    ///   - isForUpdate: does not take the pages that an ordinary check has left, which may be days old.
+    ///   - isForUpdate: does not take the pages that an ordinary check has left, which may be days old, and accepts
+    ///     an empty group.
     ///   - senders: a group's pages on X tell whom the sender there can write to.
     init(
         _ source: DatasetSource, withAnswers: Bool, senders: Senders? = nil, isFresh: Bool = false,
@@ -55,7 +56,7 @@ struct SourceFile: Sendable {
         case .group(let group):
             let download = GroupDownload(
                 of: group, source, into: kept, at: path, withAnswers: withAnswers, senders: senders, isQuiet: isQuiet)
-            let (report, limit): (GroupReport, Int?) = try await download.run()
+            let (report, limit): (GroupReport, Int?) = try await download.run(mayBeEmpty: isForUpdate)
             self.group = report
             if let limit { self.source.limit = limit }
             self.source.idColumn = AnswerColumn.accountID.rawValue

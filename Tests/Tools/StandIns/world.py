@@ -11,6 +11,7 @@ Tests steer it by these calls:
     POST /month            lets a month pass: accounts come, go, and change their names, settings, follows and blocks
     POST /set?actor=A&...  sets handle, setting, status or is_hidden of an account; follows=B and unfollows=B
     POST /fail?text=T      requests whose address has the text T get status 500 from now on; without a text, none do
+    POST /end?after=N      lists end without an error after N accounts; without N, they are whole again
     POST /hang?after=N     of the next requests for ties, those after the first N get no answer; without N, all do again
 """
 
@@ -84,7 +85,7 @@ class World:
             for one in self.block_lists
         ]
         self.members = AccountList(self.me, "members", CURATELIST, set())
-        self.people = []
+        self.people, self.list_end = [], None
         for _ in range(count):
             self.add_person()
 
@@ -247,6 +248,7 @@ class World:
         return {"relationships": [entry(text) for text in others]}
 
     def page(self, key, accounts, query, item=lambda view: view):
+        accounts = accounts[: self.list_end]
         start, limit = int(query.get("cursor", ["0"])[0]), int(query.get("limit", ["50"])[0])
         more = {"cursor": str(start + limit)} if start + limit < len(accounts) else {}
         return {key: [item(self.view(one)) for one in accounts[start : start + limit]]} | more
@@ -308,6 +310,8 @@ class Server(ThreadingHTTPServer):
             self.world.change(query)
         elif path == "/fail":
             self.failing = query.get("text", [None])[0]
+        elif path == "/end":
+            self.world.list_end = int(query["after"][0]) if "after" in query else None
         elif path == "/hang":
             self.ties_left = int(query["after"][0]) if "after" in query else None
         return {}

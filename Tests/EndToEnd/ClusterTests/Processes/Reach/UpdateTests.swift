@@ -96,6 +96,45 @@ extension RealNodes {
             }
         }
 
+        @Test("when the list of the sender's followers ends a little early, only those who do not follow have left")
+        func silentEnd() async throws {
+            try await RandomWorld.with(seed: 6, accounts: 100) { world in
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                try await world.steer("/set?actor=friend.example&unfollows=me.example")
+                try await world.steer("/end?after=\(Self.followers(in: world).count - 1)")
+                try await world.run("check --from me.example --update ~/mine.ndjson")
+                #expect(Self.ids(Self.rows(of: "mine.ndjson", in: world), flagged: "left") == ["did:plc:friend"])
+            }
+        }
+
+        @Test("an update that is cut short adds its new members, and warns that the next one clears their flag")
+        func cutShort() async throws {
+            try await RandomWorld.with(seed: 6, accounts: 100) { world in
+                try await world.steer("/set?actor=friend.example&unfollows=me.example")
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                try await world.steer("/set?actor=friend.example&follows=me.example")
+                try await world.steer("/end?after=30")
+                let said = try await world.run("check --from me.example --update ~/mine.ndjson", status: 1).said
+                #expect(said.contains("another --update would clear the flag new, so copy"))
+                let rows = Self.rows(of: "mine.ndjson", in: world)
+                #expect(Self.ids(rows, flagged: "new") == ["did:plc:friend"])
+                #expect(Self.ids(rows, flagged: "left").isEmpty)
+            }
+        }
+
+        @Test("with --force, everybody has left a group that is whole and empty")
+        func empty() async throws {
+            try await RandomWorld.with(seed: 6, accounts: 0) { world in
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                try await world.steer("/set?actor=friend.example&unfollows=me.example")
+                #expect(try await world.run("check --from me.example", status: 1).said.contains("has no members"))
+                let update = "check --from me.example --update ~/mine.ndjson"
+                #expect(try await world.run(update, status: 1).said.contains("--force"))
+                try await world.run("\(update) --force")
+                #expect(Self.ids(Self.rows(of: "mine.ndjson", in: world), flagged: "left") == ["did:plc:friend"])
+            }
+        }
+
         @Test("what would lose or mix answers is refused, and the table stays")
         func refused() async throws {
             try await RandomWorld.with(seed: 5, accounts: 100) { world in
