@@ -240,7 +240,11 @@ def backups_do_not_happen(cluster: Cluster, book: Runbook) -> None:
 
 def disk_is_full(cluster: Cluster, _: Runbook) -> None:
     def has_exited() -> bool:
-        dmcheck("users", "add", "-", input="screenName\n" + "".join(f"u{os.urandom(6).hex()}\n" for _ in range(500)))
+        names = "screenName\n" + "".join(f"u{os.urandom(6).hex()}\n" for _ in range(500))
+        added = dmcheck("users", "add", "-", input=names, check=False)
+        # If the node that exits leads a shard, the import is cut off, and must say so.
+        if added.returncode and "safe to repeat" not in added.stderr:
+            fail(f"an import failed in another way: {added.stderr}")
         return cluster.processes["c"].poll() == 1
 
     run("cp", "--sparse=never", "/dev/zero", "c-disk/filler", check=False)
