@@ -56,8 +56,11 @@ struct PeerRefusalTests {
             let raw = try await RawPeer.open(port: one.port, try stranger.appearance(in: cluster))
             try? await raw.send([0, 0, 0, 1, 42])
             #expect(try await raw.closed().isEmpty)
+            // TLS sends its alert before it reports the error, so the stranger may see the close before it is counted.
+            let refusals = "handshakes_refused_total{\(stranger.reason)}"
+            await one.wait(forCount: refusals)
+            #expect(one.count(refusals) == 1)
             #expect(recorder.events.isEmpty)
-            #expect(one.count("handshakes_refused_total{\(stranger.reason)}") == 1)
         }
     }
 
@@ -205,6 +208,7 @@ struct PeerRefusalTests {
             await one.recorder.wait(for: .frame([8], PeerCluster.node(2)))
             try await forged.forge([23, 3, 3, 0, 32] + [UInt8](repeating: 1, count: 32))
             _ = try await forged.closed()
+            await one.wait(forCount: "frames_refused_total{forged}")
             #expect(one.count("frames_refused_total{forged}") == 1)
 
             let cut = try await RawPeer.open(port: one.port, .init(certificate: certificate))
