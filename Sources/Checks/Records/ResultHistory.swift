@@ -20,6 +20,8 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
 
     /// A bin doubles its width when it is this many widths old.
     private static let widthsUntilMerge = 16
+    /// A longer time without results is a break, and not a wait for X's rate limit.
+    private static let breakSeconds: Double = 1200
     /// Far in the future, and small enough for arithmetic in milliseconds.
     private static let lastSecond = 1 << 40
     /// More than the time until ``lastSecond`` can fill.
@@ -62,12 +64,10 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
         }
     }
 
-    /// The latest stretch of work: at most `limit` results, none before `start` or before a pause of `pause` seconds.
+    /// The latest stretch of work: at most `limit` results, none before `start` or before a break.
     ///
     /// - Returns: about how many they are, and the seconds since the first of them.
-    package func latest(_ limit: Double, from start: Timestamp, pause: Int, now: Timestamp) -> (
-        results: Double, seconds: Double
-    ) {
+    package func latest(_ limit: Double, from start: Timestamp, now: Timestamp) -> (results: Double, seconds: Double) {
         let end = Double(now.milliseconds) / 1000
         var (results, first): (Double, Double) = (0, end)
         for bin in bins.reversed() where results < limit && bin.results > 0 {
@@ -75,18 +75,16 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
             let binEnd: Double = Double(bin.start) + width
             let share: Double = min(
                 1, (binEnd - Double(start.milliseconds) / 1000) / width, (limit - results) / Double(bin.results))
-            guard share > 0, results == 0 || first - binEnd < Double(pause) else { break }
+            guard share > 0, first - binEnd < Self.breakSeconds else { break }
             (results, first) = (results + share * Double(bin.results), binEnd - share * width)
         }
         return (results, max(1, end - first))
     }
 
-    /// The mean rate in the `window` seconds before `now`. Idle time at the start of the window does not count.
+    /// The mean rate of the latest stretch of work within the `window` seconds before `now`.
     package func resultsPerSecond(window: Int, now: Timestamp) -> Double {
-        let recent = bins.drop { Self.time($0.start) < now.adding(seconds: -window) }
-        guard let first = recent.first else { return 0 }
-        let seconds = Double(now.milliseconds) / 1000 - Double(first.start)
-        return Double(recent.reduce(0) { $0 + $1.results }) / max(1, seconds)
+        let (results, seconds): (Double, Double) = latest(.infinity, from: now.adding(seconds: -window), now: now)
+        return results / seconds
     }
 
     private mutating func merge(_ others: [Bin]) {

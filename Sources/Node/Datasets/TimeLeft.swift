@@ -17,8 +17,6 @@ struct TimeLeft {
 
     /// Fewer lists say nothing about the others.
     private static let tellingLists: Int = 3
-    /// A longer time without results is a break, and not a wait for X's rate limit.
-    private static let pauseSeconds: Int = 1200
 
     private var parts: [Part] = []
 
@@ -60,7 +58,7 @@ struct TimeLeft {
     func seconds(in history: ResultHistory, from start: Timestamp, resultsPerAnswer: Int?, now: Timestamp) -> Double? {
         let answers: Double = parts.reduce(0) { $0 + $1.done }
         let (results, seconds): (Double, Double) = history.latest(
-            resultsPerAnswer.map { Double($0) * answers } ?? .infinity, from: start, pause: Self.pauseSeconds, now: now)
+            resultsPerAnswer.map { Double($0) * answers } ?? .infinity, from: start, now: now)
         // After a break, the results are those of the questions that are still open, as far as they have any.
         var (unexplained, done): (Double, Double) = (results, 0)
         for group in [parts.filter { $0.waiting > 0 }, parts.filter { $0.waiting == 0 }] {

@@ -45,6 +45,15 @@ struct ResultHistoryTests {
         #expect(history.resultsPerSecond(window: 3600, now: start.adding(seconds: 3601)) == 0)
     }
 
+    @Test("the rate is zero during a break, such as a laptop's sleep, and starts anew after it")
+    func rateAfterBreak() {
+        var history = ResultHistory()
+        for second in 0..<60 { history.record(10, at: start.adding(seconds: second)) }
+        #expect(history.resultsPerSecond(window: 3600, now: start.adding(seconds: 3000)) == 0)
+        for second in 3000..<3010 { history.record(10, at: start.adding(seconds: second)) }
+        #expect(history.resultsPerSecond(window: 3600, now: start.adding(seconds: 3010)) == 10)
+    }
+
     @Test("a shard records its reports from state version 2 on, and has them after it is opened again")
     func stored() throws {
         let folder = NSTemporaryDirectory() + "history-" + UUID().uuidString
