@@ -93,7 +93,7 @@ private struct Obstacles {
                 let waiting: String = WaitingReasons.accounts(count, on: platform)
                 sentences.append(
                     hasOwnVolunteer && platform == .bluesky
-                        ? "\(waiting) for this node, which takes them in a moment if it can reach Bluesky."
+                        ? "\(waiting) for this node. If that lasts, it cannot reach Bluesky: see its log."
                         : "\(waiting) for a volunteer, and none is checking them now. "
                             + reasons.remedy(for: service, accounts: count))
             }

@@ -63,7 +63,7 @@ struct PrivateProgress {
             let tasks: String = work.joined(separator: " and ")
             let text: String =
                 hasOwnVolunteer
-                ? "This node will \(tasks) in a moment, if it can reach Bluesky."
+                ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
                 : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
                     + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
             note(.noVouchedVolunteer, accounts: withoutTies, text)

@@ -158,7 +158,7 @@ struct ProgressSections {
                 dmcheck work --checker x --checker-token-file x.token --limit \(String(wait.accounts))</pre>\(StartForm.termsOfX)</div>
                 """
         case .noVolunteer where setup.hasOwnVolunteer:
-            return Self.advice(id, "\(who). This computer takes them in a moment, if it can reach Bluesky.")
+            return Self.advice(id, "\(who) for this computer. If that lasts, it cannot reach Bluesky.")
         case .noVolunteer: return Self.advice(id, "\(who), and nobody is checking them now.", inThisTab)
         case .paused:
             let resume: HTML = .button(
@@ -171,7 +171,8 @@ struct ProgressSections {
                 platform == .bluesky ? inThisTab : "")
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
         case .noVouchedVolunteer where setup.hasOwnVolunteer:
-            return Self.advice(id, "This computer reads \(privateWork) in a moment, if it can reach Bluesky.")
+            return Self.advice(
+                id, "This computer has yet to read \(privateWork). If that lasts, it cannot reach Bluesky.")
         case .noVouchedVolunteer:
             return Self.advice(
                 id, "Only this tab, or a volunteer that you vouch for, may read \(privateWork). None is at work now.",
