@@ -2,7 +2,8 @@
 ///
 /// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
 /// again, because the platform also leaves out accounts that are gone. If the account still exists, it has left the
-/// group. A list can also end early without an error, so a sender's follower has left only if its ties agree.
+/// group. A list can also end early without an error, so an account has left a sender's followers or follows only if
+/// its ties agree.
 struct GroupMembers: ShardPart {
     let stores: Stores
 
@@ -78,15 +79,15 @@ struct GroupMembers: ShardPart {
     /// Decides whether an account that is missing from the group has left it, once its check has finished.
     func update(_ user: UserRow, in part: DatasetPart) throws {
         guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
-        guard user.name?.platform == .bluesky else { return }
-        let sender: Int? = part.terms?.senders?.position(followedBy: group.kind, on: .bluesky)
+        guard user.name?.platform == .bluesky, let kind = group.kind else { return }
+        let sender: Int? = part.terms?.senders?.position(ofOwnerOf: kind, on: .bluesky)
         let isMissing: Bool = try isMissing(user.uid, from: part)
         guard try isMissing || sender != nil && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
             return
         }
         let keeping = TieKeeping(stores: stores)
         let ties: ReachTables.StoredTies? = try sender == nil ? nil : keeping.freshTies(of: user, in: part)
-        if let sender, let ties, ties.ties.isFollower(ofSender: sender) {
+        if let sender, let ties, ties.ties.isMember(of: kind, ownerAt: sender) {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
         guard isMissing, let question = part.questions.first,

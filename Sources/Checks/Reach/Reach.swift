@@ -22,9 +22,11 @@ package struct Ties: Hashable, Sendable, PackedRecord {
     /// The ties with the owner of a token on X, from the result's field `ties`.
     package init(reported bits: Int) { self.init(followsSenders: bits & 1, followedBySenders: bits >> 1 & 1) }
 
-    /// Whether the account is among the followers of the sender at this position. A block hides the follow.
-    package func isFollower(ofSender position: Int) -> Bool {
-        followsSenders.has(bit: position) && !blocks.has(bit: position)
+    /// Whether the account is among the followers or the follows of the sender at this position. A block hides the
+    /// follow.
+    package func isMember(of group: AccountGroup.Kind, ownerAt position: Int) -> Bool {
+        let follows: Int = if case .followers = group { followsSenders } else { followedBySenders }
+        return follows.has(bit: position) && !blocks.has(bit: position)
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -126,9 +126,9 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
 
     package func on(_ platform: Platform) -> [Sender] { all.filter { $0.platform == platform } }
 
-    /// The position in ``Ties`` of the sender whose followers are this group; `nil` for any other group.
-    package func position(followedBy group: AccountGroup.Kind?, on platform: Platform) -> Int? {
-        guard case .followers(let owner) = group else { return nil }
+    /// The position in ``Ties`` of the sender whose followers or follows are this group; `nil` for any other group.
+    package func position(ofOwnerOf group: AccountGroup.Kind, on platform: Platform) -> Int? {
+        guard let owner = group.ownerOfFollows else { return nil }
         return on(platform).firstIndex { [$0.actor, $0.label].contains(owner.lowercased()) }
     }
 

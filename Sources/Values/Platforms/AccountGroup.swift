@@ -17,6 +17,14 @@ package struct AccountGroup: Hashable, Sendable {
             case .shortLink: nil
             }
         }
+
+        /// The account whose followers or follows these are; `nil` for a list or a pack.
+        package var ownerOfFollows: String? {
+            switch self {
+            case .followers(let owner), .followings(let owner): owner
+            case .list, .pack, .shortLink: nil
+            }
+        }
     }
 
     package let platform: Platform

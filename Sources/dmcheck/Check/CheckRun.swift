@@ -32,12 +32,6 @@ struct CheckRun: Sendable {
     /// Whether the rows come from a group's pages, and not from the owner's file.
     private var isOfPages: Bool { file.group != nil && merged == nil }
 
-    /// In an update of a sender's followers, the position of that sender.
-    private var followedSender: Int? {
-        guard merged != nil, case .group(let group) = file.origin else { return nil }
-        return senders?.position(followedBy: group.kind, on: group.platform)
-    }
-
     init(_ command: CheckCommand, of file: SourceFile, merged: TableUpdate.Merged?, senders: Senders?) throws {
         self.command = command
         self.file = file
@@ -209,7 +203,7 @@ struct CheckRun: Sendable {
             answers.append(
                 RowAnswers(
                     command, from: stored, keeping: column.answers, after: ending, isGroup: isOfPages,
-                    followedSender: followedSender))
+                    isGroupTable: column.input.layout.isOfGroup, departures: merged?.departures))
         }
         // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
         if let graph {

@@ -4,10 +4,16 @@ import Checks
 import Foundation
 import Node
 
+import enum Values.CommonLimits
 import enum Values.Platform
 
 /// Looks up the senders of a check. That comes before any other look-up, because all answers depend on them.
 struct CheckSenders {
+    /// The accounts whose ties are read together: ten requests.
+    private static let tiesAtOnce: Int = 10 * CommonLimits.tiesPerRequest
+    /// How often in a row those are asked for again after a failure, a second apart.
+    private static let tieRetries: Int = 3
+
     let source: DatasetSource
     let isQuiet: Bool
 
@@ -34,6 +40,39 @@ struct CheckSenders {
             throw CommandFailure("nothing was checked, because \(unusable.fault); give --from another account")
         }
         return Senders(senders, checkedAt: Timestamp(Date()))
+    }
+
+    /// Reads the ties on Bluesky with one account that is not a sender. Accounts for which that fails are left out.
+    func readTies(of accounts: [AccountID], with owner: String, each: (AccountID, Ties) -> Void) async throws {
+        let checker: any Checker = Platform.bluesky.checker(
+            api: try connection(to: .bluesky), tokenFile: nil, requestsPerSecond: try addresses.rate(of: .bluesky))
+        guard let reader = (checker as? BlueskyChecker).map({ BlueskyTies($0) }) else {
+            preconditionFailure("Bluesky's checker is a BlueskyChecker")
+        }
+        var rest: ArraySlice<AccountID> = accounts[...]
+        var failures: Int = 0
+        try await ask(checker, on: .bluesky) {
+            while !rest.isEmpty {
+                var request = PrivateLease()
+                request.senders = [owner]
+                request.accounts = rest.prefix(Self.tiesAtOnce).map(\.text)
+                let (results, failure): (PrivateResults, PlatformFailure?) = await reader.read(request)
+                if let failure {
+                    guard case .temporary = failure, failures < Self.tieRetries else { throw failure }
+                    failures += 1
+                    try await Task.sleep(for: .seconds(1))
+                    continue
+                }
+                for found in results.ties ?? [] {
+                    let ties = Ties(
+                        followsSenders: found.follows.count, followedBySenders: found.followedBy.count,
+                        blocks: found.blocked.count)
+                    if let account = AccountID(found.accountID) { each(account, ties) }
+                }
+                failures = 0
+                rest = rest.dropFirst(Self.tiesAtOnce)
+            }
+        }
     }
 
     private func findOnBluesky(_ senders: [Sender]) async throws -> [FoundSender] {

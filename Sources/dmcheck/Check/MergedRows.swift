@@ -21,9 +21,7 @@ struct MergedRows {
         let before: Set<AnswerFlag> = row.earlierFlags
         var answered: AnswerRow = member.flatMap { pageAnswer($0, for: row) } ?? Self.unchanged(row, about: user)
         answered.answer?.flags.subtract(AnswerFlag.membership)
-        // A row that the owner has typed in has neither an id among its answers nor a flag.
-        let wasAnswered: Bool = row.earlier?.checkedAt.isEmpty == false || !before.isEmpty
-        let mayHaveBeenMember: Bool = wasAnswered && user.accountID?.platform == platform
+        let mayHaveBeenMember: Bool = !row.isTypedIn && user.accountID?.platform == platform
         if before.contains(.added) || member == nil && !mayHaveBeenMember {
             answered.answer?.flags.insert(.added)
         } else if member == nil, isWhole || before.contains(.left) {
@@ -70,5 +68,20 @@ struct MergedRows {
             ownCells: row.cells, answer: answer, earlier: row.earlier, profile: KeptAnswers.profile(of: row))
         answered.reach = KeptAnswers.reach(of: row) ?? Reach()
         return answered
+    }
+}
+
+extension TableRow {
+    /// Whether the owner has typed this row into an answer table, or corrected it, so that no check has seen its account.
+    var isTypedIn: Bool { earlier?.checkedAt.isEmpty != false && (earlierFlags.isEmpty || user?.accountID == nil) }
+}
+
+extension TableLayout {
+    /// Whether this is an answer table with the columns that a check gives to a group.
+    var isOfGroup: Bool {
+        !shape.answerColumns.isEmpty && headings[accountColumn] == SourceFile.accountHeading
+            && [AnswerColumn.displayName, .bio].allSatisfy {
+                headings.contains($0.rawValue) || shape.answerColumns.contains($0)
+            }
     }
 }

@@ -9,8 +9,10 @@ struct RowAnswers {
     private let ending: CheckCrew.Ending
     private let senders: Senders?
     private let isGroup: Bool
-    /// In an update of a sender's followers, the position of that sender.
-    private let followedSender: Int?
+    /// Whether the file is the earlier answer table of a group.
+    private let isGroupTable: Bool
+    /// Set in an update.
+    private let departures: Departures?
     private let column: Int
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
@@ -18,13 +20,14 @@ struct RowAnswers {
     init(
         _ command: CheckCommand, from datasets: CheckDatasets, keeping answers: KeptAnswers,
         after ending: CheckCrew.Ending,
-        isGroup: Bool, followedSender: Int?
+        isGroup: Bool, isGroupTable: Bool, departures: Departures?
     ) {
         self.command = command
         self.answers = answers
         self.ending = ending
         self.isGroup = isGroup
-        self.followedSender = followedSender
+        self.isGroupTable = isGroupTable
+        self.departures = departures
         senders = datasets.main.terms?.senders
         column = datasets.main.accountColumn
         stored = CheckDatasets.Rows(of: datasets)
@@ -58,8 +61,7 @@ struct RowAnswers {
             answered = GroupDownload.completed(answered, by: row, asksDM: command.source.questions.contains(.dm))
         }
         keepMembership(of: row, in: &answered, isLookedUp: lookedUp?.answer?.checkedAt != nil)
-        // A list can end early without an error, so a sender's follower has left only if its ties agree.
-        if let followedSender, (lookedUp ?? kept)?.ties?.isFollower(ofSender: followedSender) != false {
+        if departures?.confirm(row.user?.accountID, ties: (lookedUp ?? kept)?.ties) == false {
             answered.answer?.flags.remove(.left)
         }
         if let senders { addReach(from: senders, to: &answered, of: row, stored: lookedUp ?? kept) }
@@ -70,11 +72,13 @@ struct RowAnswers {
         return answered
     }
 
-    /// Keeps the row's membership flags, which only a reading of the group changes. The exception is `left`: it is
-    /// removed from an account that is gone or has opted out, and from one that an update could not look up.
+    /// Keeps the row's membership flags. `left` is removed from an account that is gone or has opted out, and from one
+    /// that an update could not look up.
     private func keepMembership(of row: TableRow, in answered: inout AnswerRow, isLookedUp: Bool) {
         guard var answer = answered.answer else { return }
         answer.flags.formUnion(row.earlierFlags.intersection(AnswerFlag.membership))
+        // Once a typed row has its answer, a later update could not tell it from a member that has left.
+        if isGroupTable, !isGroup, command.update == nil, row.isTypedIn { answer.flags.insert(.added) }
         if !answer.showsProfile || !isLookedUp && command.update != nil { answer.flags.remove(.left) }
         answered.answer = answer
     }

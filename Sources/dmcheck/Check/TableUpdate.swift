@@ -5,6 +5,7 @@ import Foundation
 import Node
 import Tables
 
+import struct Values.AccountGroup
 import enum Values.Platform
 
 /// `check --update`: merges a group that was just read into a copy of an earlier answer table. An ordinary check of that
@@ -19,6 +20,7 @@ struct TableUpdate {
         let readAfter: Timestamp?
         /// Identifies this download of the group's members, so that work saved for another download is not resumed.
         let reading: String
+        let departures: Departures
         fileprivate let accounts: Int
         fileprivate let accountColumn: Int
 
@@ -70,7 +72,7 @@ struct TableUpdate {
     private var askOfTable: String { questionsOfTable.map(\.rawValue).joined(separator: ",") }
 
     /// - Throws: if the table is probably that of another group.
-    func merge(_ group: SourceFile) async throws -> Merged {
+    func merge(_ group: SourceFile, senders: Senders?) async throws -> Merged {
         guard case .group(let address) = group.origin else { preconditionFailure("--update is only for groups") }
         let roster = try GroupRoster(in: folder)
         var readAt: Timestamp?
@@ -84,19 +86,29 @@ struct TableUpdate {
         var rows: Int = 0
         var members: Int = 0
         var lastLine: Int = 0
+        var missing: [AccountID] = []
         try await input.forEachBatch { next in
             rows += next.count
             lastLine = next.last?.line ?? lastLine
-            members += try next.compactMap(\.user).count(where: roster.markRow)
+            for user in next.compactMap(\.user) {
+                if try roster.markRow(of: user) {
+                    members += 1
+                } else if let id = user.accountID, id.platform == .bluesky {
+                    missing.append(id)
+                }
+            }
         }
         guard command.force || members * 10 >= input.accounts && roster.withoutRow <= rows else {
             throw CommandFailure(
                 "\(name) is probably the table of another group: \(members) of its \(input.accounts) accounts are in "
                     + "this one, and \(roster.withoutRow) would be added. It is unchanged; --force updates it")
         }
+        let isWhole: Bool = group.group?.fault == nil
+        let departures = try await Departures(
+            from: group.group?.address.flatMap(AccountGroup.init(address:)) ?? address, missing: isWhole ? missing : [],
+            senders: senders, asking: CheckSenders(of: command.source, isQuiet: command.json))
         let merging = MergedRows(
-            roster: roster, platform: address.platform, isWhole: group.group?.fault == nil,
-            usesPages: canUsePages(on: address.platform),
+            roster: roster, platform: address.platform, isWhole: isWhole, usesPages: canUsePages(on: address.platform),
             pageHeadings: pages?.layout.headings ?? [], layout: input.layout)
         let path: String = group.source.file + ".merged"
         let output: CheckOutput = try await outputOfCopy()
@@ -109,7 +121,7 @@ struct TableUpdate {
         return Merged(
             path: path, digest: input.digest,
             readAfter: merging.usesPages ? readAt.map { Timestamp(milliseconds: $0.milliseconds - 1) } : nil,
-            reading: (pages?.digest ?? []).map(String.init).joined(separator: " "),
+            reading: (pages?.digest ?? []).map(String.init).joined(separator: " "), departures: departures,
             accounts: input.accounts + roster.withoutRow, accountColumn: input.layout.accountColumn)
     }
 

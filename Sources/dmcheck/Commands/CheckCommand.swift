@@ -166,7 +166,7 @@ struct CheckCommand: AsyncParsableCommand {
         }
         var command: CheckCommand = table?.command ?? self
         if table == nil { command.source = file.source } else { command.source.limit = file.source.limit }
-        merged = try await table?.merge(file)
+        merged = try await table?.merge(file, senders: senders)
         summary = try await CheckRun(command, of: file, merged: merged, senders: senders).run()
         try summary?.show(asJSON: json, onStandardOutput: command.output != nil && command.output != "-")
     }

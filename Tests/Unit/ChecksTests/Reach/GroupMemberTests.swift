@@ -122,6 +122,18 @@ struct GroupMemberTests {
         #expect(try world.events().map { $0.filter { $0 == .left || $0 == .joined } } == [[], [], [.left, .joined]])
     }
 
+    @Test("an account that the list of a sender's follows lacks has left only if the sender no longer follows it")
+    func silentEndOfFollows() throws {
+        let followed = ReachWorld.Account(isFollowedBySender: true)
+        let world = try ReachWorld(["amy": followed, "ben": followed, "cleo": followed])
+        try world.add(group: .followings(of: "did:plc:me"))
+        try world.work()
+        world.accounts["cleo"]?.isFollowedBySender = false
+        _ = try month(world, ["amy"])
+        try world.readTies()
+        #expect(try world.table() == ["amy yes followsYou", "ben yes followsYou", "cleo yes followsYou left"])
+    }
+
     @Test(
         "a reading that fails after some pages hides neither who has left nor who is new",
         arguments: [DatasetGroup.Ending.refused, nil])

@@ -10,6 +10,7 @@ final class ReachWorld {
     struct Account {
         var setting = "following"
         var followsSender = true
+        var isFollowedBySender = false
         var isGone = false
         var isOptedOut = false
     }
@@ -192,7 +193,8 @@ final class ReachWorld {
             let account = try #require(accounts[Self.account(of: id.text)])
             let setting = lease.unknownSettings.contains(id) ? account.setting == "following" : nil
             let ties = Ties(
-                followsSenders: account.followsSender ? 1 : 0, followedBySenders: 0, acceptsFollowed: setting)
+                followsSenders: account.followsSender ? 1 : 0, followedBySenders: account.isFollowedBySender ? 1 : 0,
+                acceptsFollowed: setting)
             return PrivateReport.AccountTies(account: id, ties: Self.account(of: id.text) == failing ? nil : ties)
         }
         return report

@@ -96,13 +96,30 @@ extension RealNodes {
             }
         }
 
-        @Test("when the list of the sender's followers ends a little early, only those who do not follow have left")
-        func silentEnd() async throws {
-            try await RandomWorld.with(seed: 6, accounts: 100) { world in
+        @Test("a typed row that a plain check has answered is added, and not left")
+        func typedAndChecked() async throws {
+            try await RandomWorld.with(seed: 6, accounts: 10) { world in
+                try await world.steer("/set?actor=friend.example&unfollows=me.example")
                 try await world.run("check --from me.example -o ~/mine.ndjson")
+                try (Files.lines(world.path("mine.ndjson")) + [#"{"account":"friend.example"}"#])
+                    .joined(separator: "\n").write(toFile: world.path("mine.ndjson"), atomically: true, encoding: .utf8)
+                try await world.run("check ~/mine.ndjson --from me.example -o ~/mine.ndjson")
+                try await world.run("check --from me.example --update ~/mine.ndjson")
+                let rows = Self.rows(of: "mine.ndjson", in: world)
+                #expect(Self.ids(rows, flagged: "added") == ["did:plc:friend"])
+                #expect(Self.ids(rows, flagged: "left").isEmpty)
+            }
+        }
+
+        @Test(
+            "when a list of followers ends a little early, only those who do not follow have left",
+            arguments: ["--from me.example", "https://bsky.app/profile/me.example/followers"])
+        func silentEnd(group: String) async throws {
+            try await RandomWorld.with(seed: 6, accounts: 100) { world in
+                try await world.run("check \(group) -o ~/mine.ndjson")
                 try await world.steer("/set?actor=friend.example&unfollows=me.example")
                 try await world.steer("/end?after=\(Self.followers(in: world).count - 1)")
-                try await world.run("check --from me.example --update ~/mine.ndjson")
+                try await world.run("check \(group) --update ~/mine.ndjson")
                 #expect(Self.ids(Self.rows(of: "mine.ndjson", in: world), flagged: "left") == ["did:plc:friend"])
             }
         }
