@@ -33,8 +33,8 @@ package enum AccountCell {
             $0.hasPrefix("@") && isName(String($0.dropFirst())) ? text(naming: String($0.dropFirst())) : $0
         }
         let rows: [Record] = texts.map { Record(line: 0, cells: [Cell($0)]) }
-        let form = ColumnForm(
-            rows[...], column: 0, heading: Heading(""), mayHaveHeading: false, origin: .objects, purpose: .dataset)
+        let table = ColumnChoice(headings: nil, indices: [0], rows: rows[...], origin: .objects, purpose: .dataset)
+        let form = ColumnForm(of: 0, in: table, hasHeader: true, headerRow: nil)
         let allFit: Bool = rows.allSatisfy { row in
             ScreenName(typed: row[0]).map { form.fit(of: $0, in: row) == .fits } ?? true
         }

@@ -92,19 +92,14 @@ enum CellShape: Hashable {
 /// Counts how often each ``CellShape`` occurs in the sampled cells of a column.
 struct ColumnShape {
     private var counts: [CellShape: Int] = [:]
-    /// Cells that are not empty.
-    private(set) var filled: Int = 0
 
     init(_ records: ArraySlice<Record>, column: Int) {
-        for record in records where column < record.cells.count {
-            let shape = CellShape(record.account(at: column))
-            counts[shape, default: 0] += 1
-            if shape != .empty { filled += 1 }
-        }
+        for record in records { counts[CellShape(record.account(at: column)), default: 0] += 1 }
     }
 
     subscript(shapes: CellShape...) -> Int { shapes.reduce(0) { $0 + counts[$1, default: 0] } }
 
+    var filled: Int { counts.values.reduce(0, +) - self[.empty] }
     var names: Int { self[.marked, .address, .domain, .plain, .word] }
     var isMostlyNames: Bool { names > 0 && names * 2 >= filled }
     /// Whether the cells alone show that the column holds accounts.

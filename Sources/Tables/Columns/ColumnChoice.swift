@@ -105,9 +105,7 @@ struct ColumnChoice {
             try refuseOtherNetwork(in: weak)
             return weak
         }
-        if purpose == .users,
-            let ids = filled.first(where: holdsIDs)
-                ?? (filled.count == 1 && filled[0].shape.isNumbers ? filled[0] : nil)
+        if purpose == .users, let ids = filled.first(where: { holdsIDs($0) || filled.count == 1 && $0.shape.isNumbers })
         {
             var error = TableError.idsOnly("in column \(label(ids))")
             error.remedy = remedy(insteadOf: ids.index)
@@ -178,7 +176,6 @@ struct ColumnChoice {
         {
             // This is a plain list without a header. Some of its names may consist only of digits.
             if !hasHeader { return only.shape.names > 0 ? only : nil }
-
             // Any word can be an account name, so words are weak evidence. They are enough in a list with one heading.
             // In a wider table or in JSON objects, the column must also contain a domain name.
             let isList = origin != .objects && columns.count { !$0.text.isEmpty } <= 1
@@ -203,11 +200,8 @@ struct ColumnChoice {
 
     /// Returns the only candidate. If there are several, they must name the same account in every row, or this throws.
     private func one(of rivals: [Column]) throws(TableError) -> Column? {
-        guard
-            let best = rivals.max(by: {
-                ($0.shape.names, $0.isAddresses ? 0 : 1) < ($1.shape.names, $1.isAddresses ? 0 : 1)
-            })
-        else { return nil }
+        func rank(_ column: Column) -> (Int, Int) { (column.shape.names, column.isAddresses ? 0 : 1) }
+        guard let best = rivals.max(by: { rank($0) < rank($1) }) else { return nil }
         if let other = rivals.first(where: { !isRepeated($0, in: best) }) { throw twoColumns(best, other) }
         return best
     }
@@ -224,21 +218,15 @@ struct ColumnChoice {
     /// Throws if another column has accounts of a different platform. The user must then choose, even if one heading is
     /// a better match.
     private func refuseOtherPlatform(than best: Column) throws(TableError) {
-        guard let platform = best.heading.platform ?? platformByCells(of: best) else { return }
+        // As in earlier releases, a list of users reads a column such as `username` whatever the others contain.
+        let found: Set<Platform> = purpose == .dataset && best.heading.folded != "screenname" ? platforms(in: best) : []
+        guard let platform = best.heading.platform ?? (found.count == 1 ? found.first : nil) else { return }
         let other = columns.first { column in
             column.heading.platform != nil && column.heading.platform != platform
                 && (isHeadedAsAccounts(column) || column.shape.isCertain
                     || column.shape.filled == 0 && column.meaning >= .account && best.heading.platform != nil)
         }
         if let other { throw twoColumns(best, other) }
-    }
-
-    /// Infers the platform from the cells, for a heading such as `username` that names no platform. Returns `nil` for a
-    /// list of users: as in earlier releases, such a column is read there whatever the other columns contain.
-    private func platformByCells(of column: Column) -> Platform? {
-        guard purpose == .dataset, column.heading.folded != "screenname" else { return nil }
-        let found: Set<Platform> = platforms(in: column)
-        return found.count == 1 ? found.first : nil
     }
 
     /// Whether another column may hold other accounts of the same platform.

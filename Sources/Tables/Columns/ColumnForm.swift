@@ -12,14 +12,15 @@ struct ColumnForm {
         case lacksDomain
     }
 
-    /// How a valid name is written, ordered from the strongest evidence of an account to the weakest. The last three
-    /// styles are called "bare" names.
-    private enum Style {
+    /// How a valid name is written, from the strongest evidence of an account to the weakest.
+    private enum Style: Comparable {
         /// A link, or `@name`.
         case marked
         case handle
         /// A name with an underscore, such as `old_gate`. Ordinary words and Bluesky handles have no underscores.
         case underscored
+        /// `BBCNews`, `jack99`
+        case mixed
         case word
         /// `Journalists`, `PRESS`, `NGOs`
         case capitalised
@@ -34,12 +35,16 @@ struct ColumnForm {
             } else {
                 let isMixedCase: Bool =
                     bytes.dropFirst().contains(where: \.isUppercase) && bytes.dropLast().contains(where: \.isLowercase)
-                self = bytes.first?.isUppercase == true && !isMixedCase ? .capitalised : .word
+                let isCapitalised: Bool = bytes.first?.isUppercase == true && !isMixedCase
+                self = isCapitalised ? .capitalised : bytes.allSatisfy(\.isLowercase) ? .word : .mixed
             }
         }
 
-        var isBare: Bool { self != .marked && self != .handle }
+        var isBare: Bool { self >= .underscored }
     }
+
+    /// One of the first rows. Without a name, it has the style of a word.
+    private typealias Sample = (row: Record, name: ScreenName?, style: Style)
 
     /// The part of the file that a row is in. An empty row may be followed by a title or by an unrelated table. That
     /// part ends at the next row that looks like an account.
@@ -52,11 +57,15 @@ struct ColumnForm {
         "protected", "suspended", "tba", "tbc", "tbd", "todo", "true", "unbekannt", "undefined", "unknown", "xxx",
         "yes",
     ]
-    /// One kind of cell clearly outnumbers another if it is this many times as frequent.
-    private static let clearRatio: Int = 3
+    /// How many times as frequent one kind of cell must be to clearly outnumber another, and to make that one rare.
+    private static let clearRatio: Int = 3, rareRatio: Int = 6
     /// A name with an underscore, such as `not_found`, must occur in this many rows to be treated as a possible remark.
     private static let manyRepeats: Int = 5
-    private static let longestAbbreviation: Int = 3
+    private static let longestAbbreviation: Int = 3, mostHeadingRows: Int = 3
+    /// Endings that are common in words for groups of people, and rare in names.
+    private static let groupEndings: [String] = [
+        "bers", "chers", "ders", "ess", "ians", "ics", "ies", "ions", "ists", "mps", "ngos", "nts", "rters", "tors",
+    ]
 
     /// The platform that the heading names. An `X` in a heading can mean other things, as in `handle_x`, so it is
     /// ignored if most cells are Bluesky handles.
@@ -69,113 +78,125 @@ struct ColumnForm {
     private let isFromProgram: Bool
     /// `false` for JSON objects, which have no title rows between them.
     private let mayHaveTitles: Bool
-    /// The line numbers of the rows that end a group of several rows and are followed by an empty row. Such a row is
-    /// not a title.
+    /// The line numbers of the rows that end a group of several rows. Such a row is not a title.
     private let groupEnds: Set<Int>
-    private let hasRareGaps: Bool
-    private let hasWideRows: Bool
-    /// The columns that have a capitalised word above the first empty row. In any other column, such a word indicates
-    /// the header of a new table.
-    private let wordColumns: Set<Int>
+    private let hasRareGaps: Bool, hasWideRows: Bool
+    private var pattern = RowPattern()
     /// The number of links, `@names` and handles in the column, and how many of them are on Bluesky.
     private var strong: Int = 0, handles: Int = 0
     /// The names in those cells. They are also accepted where another row writes them as bare names.
     private var confirmed: Set<ScreenName> = []
     /// The number of different bare names in each style.
     private var underscored: Int = 0, words: Int = 0, capitalised: Int = 0
-    /// Whether any name is written like `BBCNews` or `Old_Gate`. Then a capital letter is not unusual.
-    private var hasMixedCase: Bool = false
-    /// How many rows have each bare name, and the median of those counts.
+    /// Whether a capital letter sets titles apart from names.
+    private var areTitlesCapitalised: Bool = false
+    /// How many rows have each bare name that is repeated, and the median of that count over all bare names.
     private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
-    /// Whether cells with hyperlinks mostly display labels, such as `Profile` or a person's name, and not account
-    /// names.
+    /// Whether cells with hyperlinks mostly display labels, such as `Profile` or a person's name, and not accounts.
     private var hasLabels: Bool = false
     /// The names in the first rows that might be headings. They are also doubtful in any later row that repeats them.
     private var possibleHeadings: [ScreenName?] = []
     private var section: Section = .top
 
-    /// - Parameter mayHaveHeading: no header was found, or only a title, and the user has not named the header's row.
-    init(
-        _ rows: ArraySlice<Record>, column: Int, heading: Heading, mayHaveHeading: Bool, origin: ColumnPlan.Origin,
-        purpose: ReadingOptions.Purpose
-    ) {
+    /// - Parameter headerRow: see ``ReadingChoices/headerRow``.
+    init(of column: Int, in table: ColumnChoice, hasHeader: Bool, headerRow: String?) {
+        let rows: ArraySlice<Record> = table.rows
+        let heading: Heading = table.columns.first { $0.index == column }?.heading ?? Heading("")
         self.column = column
         firstLine = rows.first?.line ?? 0
-        isDataset = purpose == .dataset
-        isFromProgram = purpose == .users && heading.folded == "screenname"
-        mayHaveTitles = origin != .objects
-        groupEnds = Set(
-            zip(rows.dropFirst(), rows.dropFirst(2)).filter { !$0.followsGap && $1.followsGap }.map(\.0.line))
+        isDataset = table.purpose == .dataset
+        isFromProgram = table.purpose == .users && heading.folded == "screenname"
+        mayHaveTitles = table.origin != .objects
+        let ends: [Bool] = rows.dropFirst(2).map(\.followsGap) + [rows.endIndex < TableLimits.sampleRows]
+        groupEnds = Set(zip(rows.dropFirst(), ends).filter { !$0.followsGap && $1 }.map(\.0.line))
         hasRareGaps = rows.count(where: \.followsGap) * 2 < rows.count
         hasWideRows = rows.count { $0.filled > 1 } * 3 >= rows.count * 2
-        let firstBlock: ArraySlice<Record> = rows.prefix(TableLimits.titleRows).prefix {
-            !$0.followsGap || $0.line == rows.first?.line
+        let samples: [Sample] = rows.map { row in
+            let name: ScreenName? = AccountCell.account(in: row.account(at: column))
+            return (row, name, name.map { Style(row.account(at: column), $0) } ?? .word)
         }
-        wordColumns = Set(firstBlock.flatMap { row in row.cells.indices.filter { CellShape(row[$0]) == .word } })
-        let names: [ScreenName?] = rows.map { AccountCell.account(in: $0.account(at: column)) }
-        let hasTitles: Bool = countStyles(of: rows, names)
-        let isMostlyX: Bool = handles * 2 <= names.count { $0 != nil }
-        platform = heading.platform == .x && !isMostlyX ? nil : heading.platform
-        let known: Set<ScreenName?> = Set(names).subtracting([nil])
-        hasLabels =
-            zip(rows, names).count { $1 != nil && known.contains(ScreenName(typed: $0[column])) } * 2 < known.count
-        findPossibleHeadings(in: rows, names, mayHaveHeading: mayHaveHeading, hasTitles: hasTitles)
+        // A header of a single cell may be only a title, if it has several words or an empty row below it.
+        let headings: [String] = table.columns.map(\.text).filter { !$0.isEmpty }
+        let mayBeTitle: Bool =
+            mayHaveTitles && headings.count == 1 && heading.meaning != .screenName
+            && (headings[0].withoutBlanks.contains(" ") || rows.first?.followsGap == true)
+        learn(samples, in: table, under: (!hasHeader || mayBeTitle) && headerRow == nil ? nil : heading)
+        areTitlesCapitalised = mayHaveTitles && capitalsMarkTitles(in: samples, headerRow: headerRow)
+        let named: [Sample] = samples.filter { $0.name != nil }
+        platform = heading.platform == .x && handles * 2 > named.count ? nil : heading.platform
+        let known: Set<ScreenName?> = Set(named.map(\.name))
+        hasLabels = named.count { known.contains(ScreenName(typed: $0.row[column])) } * 2 < known.count
     }
 
-    private mutating func findPossibleHeadings(
-        in rows: ArraySlice<Record>, _ names: [ScreenName?], mayHaveHeading: Bool, hasTitles: Bool
-    ) {
-        // Detect additional header rows: they have no number or date in the columns where every later row has one.
-        let body: ArraySlice<Record> = rows.dropFirst(min(2, max(rows.count - 2, 1)))
-        let numeric: [Int] = (body.first?.cells.indices ?? 0..<0).filter { index in
-            body.count > 1 && body.allSatisfy { CellShape($0[index]).isNumeric }
+    /// Learns what the rows usually look like, and which words at the top are unlike them.
+    ///
+    /// - Parameter heading: `nil` if the column's heading may be among the rows.
+    private mutating func learn(_ samples: [Sample], in table: ColumnChoice, under heading: Heading?) {
+        let top: ArraySlice<Sample> = samples.prefix(Self.mostHeadingRows).prefix { row, name, style in
+            let isWord: Bool = style >= .word || style == .underscored && heading == nil && row.line == firstLine
+            return name == nil || Heading.isGenerated(row[column]) || isWord && !row[column].contains(where: \.isNumber)
         }
-        possibleHeadings = zip(rows, names).prefix { row, _ in
-            let shapes: [CellShape] = numeric.map { CellShape(row[$0]) }
-            let hasText: Bool = shapes.contains { $0 != .empty } || numeric.first == 0
-            return hasText && !shapes.contains(where: \.isNumeric)
-        }.map(\.1)
-        // If a title such as `Twitter accounts` was taken for the header, the real heading is among the first data
-        // rows.
-        possibleHeadings += names.prefix(mayHaveTitles ? 2 : 0).filter { name in
-            name.map { $0.folded.utf8.allSatisfy(\.isLetter) && Heading($0.folded).isExact } ?? false
+        // Titles are capitalised, and a second table comes below an empty row. Neither shows what is usual.
+        let skipped: Int = min(top.count, max(samples.count - 2, 1))
+        let body: [Sample] = samples.dropFirst(skipped).filter { $0.name != nil }
+        let gap: Int = body.dropFirst().first { $0.row.followsGap && hasRareGaps }?.row.line ?? .max
+        let weakest: Style = samples.count { $0.style == .capitalised } * 2 > samples.count ? .capitalised : .word
+        let usual: [Record] = body.filter { $0.style < .word || $0.style <= weakest && $0.row.line < gap }.map(\.row)
+        pattern.learn(usual, in: table.columns.filter { $0.index != column })
+        countStyles(of: samples)
+        for (index, (row, name, style)) in top.enumerated() {
+            let isNext: Bool = index == possibleHeadings.count
+            let isLikely: Bool = isNext && (heading?.isExact != true || style == .capitalised)
+            let isUnlike: Bool = pattern.isUnlike(row, least: !mayHaveTitles ? .max : isLikely ? 1 : 2)
+            let isAboveGap: Bool = hasRareGaps && samples.dropFirst(index + 1).first?.row.followsGap == true
+            let isRare: Bool = body.count { $2 == style } * Self.rareRatio + skipped < body.count(where: \.style.isBare)
+            let isSetApart: Bool = heading == nil && style >= .word && (isAboveGap && row.filled == 1 || isRare)
+            // The words above a header are notes.
+            let isHeader: Bool =
+                heading == nil && isUnlike || name != nil && mayHaveTitles && Heading(row[column]).isExact
+            if isHeader || isNext && (name == nil || isUnlike || isSetApart) {
+                possibleHeadings = top[...index].map(\.name)
+            }
         }
-        guard let first = rows.first, let name = names[0], mayHaveHeading || hasTitles else { return }
-        let isOnlyWord: Bool =
-            words == 1 && underscored >= Self.clearRatio || name.folded.isDigits || name.folded.utf8.count == 1
-        if Style(first[column], name) == .capitalised ? areCapitalsRare : mayHaveHeading && isOnlyWord {
-            possibleHeadings.append(name)
-        }
+        guard let (_, name, style) = samples.first, let text = name?.folded else { return }
+        let hasTitles: Bool = hasRareGaps && samples.contains { $0.followsGap && $0.filled == 1 && $2 == .capitalised }
+        let isSymbol: Bool = heading == nil && (text.isDigits || text.utf8.count == 1)
+        let isTitle: Bool = areCapitalsRare && (heading == nil || hasTitles)
+        if style == .capitalised ? isTitle : isSymbol { possibleHeadings.append(name) }
     }
 
-    /// Counts the names of each style. Returns whether the column seems to have titles: a capitalised word that is
-    /// alone in its row, below an empty row. Such words are not counted.
-    private mutating func countStyles(of rows: ArraySlice<Record>, _ names: [ScreenName?]) -> Bool {
-        var hasTitles: Bool = false
-        for (row, name) in zip(rows, names) {
+    /// Whether capitalised words stand out among lower-case names, or divide the list into groups from its first row.
+    private func capitalsMarkTitles(in all: [Sample], headerRow: String?) -> Bool {
+        let starts: [Int] = all.indices.filter { all[$0].style == .capitalised || all[$0].row[column].contains(" ") }
+        let hasGaps: Bool = all.indices.contains { $0 != 1 && all[$0].row.followsGap }
+        let isDivided: Bool = starts.first == 0 && !hasGaps && headerRow != ReadingChoices.noColumn
+        // Among names like `BBCNews`, the words must all be in one case, and each must have two rows or more below it.
+        let isAlike: Bool = Set(starts.map { all[$0].row[column].contains(where: \.isLowercase) }).count == 1
+        return all.contains { $2.isBare && $2 < .word && $0[column].utf8.contains(where: \.isUppercase) }
+            ? isDivided && isAlike && zip(starts, starts.dropFirst() + [all.count]).allSatisfy { $1 - $0 > 2 }
+            : isDivided && areCapitalsRare || underscored + words >= max(Self.clearRatio, 2 * capitalised)
+    }
+
+    /// Counts the names of each style, without the words that may be titles or in another table.
+    private mutating func countStyles(of samples: [Sample]) {
+        for (row, name, style) in samples {
             advance(to: row)
             guard let name else { continue }
-            let style = Style(row.account(at: column), name)
-            if style.isBare, style != .capitalised, row[column].utf8.contains(where: \.isUppercase) {
-                hasMixedCase = true
-            }
             if !style.isBare {
                 confirmed.insert(name)
                 strong += 1
                 if name.platform.definition.namesResemble == .domains { handles += 1 }
-            } else if section == .belowGap || section == .otherTable {
-                hasTitles = hasTitles || style == .capitalised && row.filled == 1
-            } else if !Self.fillers.contains(name.folded) {
+            } else if section == .top || section == .list, !Self.fillers.contains(name.folded) {
                 repeats[name, default: 0] += 1
                 guard repeats[name] == 1 else { continue }
                 if style == .underscored { underscored += 1 }
-                if style == .word { words += 1 }
+                if style == .mixed || style == .word { words += 1 }
                 if style == .capitalised { capitalised += 1 }
             }
         }
         if repeats.count > 1 { usualRepeats = repeats.values.sorted()[(repeats.count - 1) / 2] }
+        repeats = repeats.filter { $0.value > 1 }
         section = .top
-        return hasTitles
     }
 
     /// Whether the column consists mainly of links, `@names` or handles, and not of bare names. A capitalised word has
@@ -184,6 +205,7 @@ struct ColumnForm {
         let lead: Int = 2 * (strong - underscored - words) - capitalised
         return lead > 0 || lead == 0 && strong > 1
     }
+    private var bare: Int { underscored + words + capitalised }
     private var areCapitalsRare: Bool { capitalised <= strong + underscored + words }
 
     /// Updates the current section. Call it for every row, in file order, before ``fit(of:in:wasDoubtful:)``.
@@ -196,20 +218,12 @@ struct ColumnForm {
         guard section != .list else { return }
         let text: String = row.account(at: column)
         let style: Style? = AccountCell.account(in: text).map { Style(text, $0) }
-        if section == .belowGap, row.filled > 1, style?.isBare != false, beginsTable(row) {
+        let mayBeHeader: Bool = section == .belowGap && row.filled > 1 && style?.isBare != false
+        if mayBeHeader, Heading(text).isAboutOthers || style ?? .word >= .word && pattern.isHeader(row) {
             section = .otherTable
-        } else if let style, style != .capitalised, !text.isDigits, section != .otherTable || style != .word {
+        } else if let style, style != .capitalised, !text.isDigits, section != .otherTable || style < .mixed {
             section = .list
         }
-    }
-
-    private func beginsTable(_ row: Record) -> Bool {
-        let shapes: [CellShape] = row.cells.map { CellShape($0.text) }
-        let hasNewHeading: Bool = shapes.indices.contains {
-            $0 != column && shapes[$0] == .word && !wordColumns.contains($0)
-        }
-        return Heading(row[column]).isAboutOthers
-            || hasNewHeading && !shapes.contains { $0.isNumeric || $0.certainty > 0 }
     }
 
     /// The text to read a cell's account from. If the column displays account names, the visible text takes precedence
@@ -260,24 +274,24 @@ struct ColumnForm {
         if isStrong, style != .underscored || strong >= Self.clearRatio * underscored {
             return fit(ofWeaker: name, style)
         }
+        guard section != .otherTable, !possibleHeadings.contains(name) else { return .doubtful }
         let count: Int = repeats[name, default: 0]
         let isRepeated: Bool = count >= Self.clearRatio * usualRepeats
         guard style != .underscored else { return isRepeated && count >= Self.manyRepeats ? .doubtful : .fits }
         let mayBeShortHandle: Bool =
-            handles > 1 && handles * Self.clearRatio >= repeats.count && name.folded.utf8.allSatisfy(\.isLetter)
-        let isOutsideList: Bool = section == .otherTable || possibleHeadings.contains(name)
-        return isRepeated || mayBeTitle(name, style, in: row) || mayBeShortHandle || isOutsideList ? .doubtful : .fits
+            handles > 1 && handles * Self.clearRatio >= bare && name.folded.utf8.allSatisfy(\.isLetter)
+        return isRepeated || mayBeTitle(name, style, in: row) || mayBeShortHandle ? .doubtful : .fits
     }
 
     /// Whether a word among bare names may be the title of the rows below it.
     private func mayBeTitle(_ name: ScreenName, _ style: Style, in row: Record) -> Bool {
         guard section != .belowGap else { return row.filled == 1 || areCapitalsRare }
-        guard style == .capitalised, row.filled == 1 else { return false }
-        if hasWideRows, areCapitalsRare { return true }
-        // In a plain list, only spelling distinguishes a title from a name. A capitalised word may be a title if it is
-        // a plural, or if the other names are in lower case.
-        let isListInLowerCase: Bool = areCapitalsRare && !hasMixedCase && underscored + words > Self.clearRatio
-        return mayHaveTitles && !groupEnds.contains(row.line) && (name.folded.hasSuffix("s") || isListInLowerCase)
+        guard style == .capitalised else { return style == .word && row.followsGap && pattern.isUnlike(row, least: 2) }
+        let isNameUnlike: Bool = areTitlesCapitalised && bare > Self.clearRatio
+        if row.filled > 1 { return mayHaveTitles && areCapitalsRare && pattern.isUnlike(row, orHalf: isNameUnlike) }
+        let isGroup: Bool = name.folded.hasSuffix("s") && Self.groupEndings.contains(where: name.folded.hasSuffix)
+        let isSpeltAsTitle: Bool = areTitlesCapitalised || isGroup
+        return hasWideRows && areCapitalsRare || mayHaveTitles && isSpeltAsTitle && !groupEnds.contains(row.line)
     }
 
     /// Judges a bare name among links, `@names` or handles.
@@ -288,12 +302,12 @@ struct ColumnForm {
             return .doubtful
         }
         guard handles * 2 <= strong else { return .lacksDomain }
-        guard !possibleHeadings.contains(name) else { return .invalid }
+        guard style == .underscored || !possibleHeadings.contains(name) else { return .invalid }
         // An imported user cannot be flagged as doubtful, so a list of users rejects a possible title in any row.
         let isTitle: Bool = style == .capitalised && (section == .top || !isDataset)
         let isRemark: Bool =
             name.folded.utf8.allSatisfy(\.isLetter)
-            && (name.folded.utf8.count <= Self.longestAbbreviation || repeats[name, default: 0] > 1)
-        return (isTitle || isRemark) && strong > repeats.count ? .invalid : .doubtful
+            && (name.folded.utf8.count <= Self.longestAbbreviation || repeats[name] != nil)
+        return (isTitle || isRemark) && strong > bare ? .invalid : .doubtful
     }
 }

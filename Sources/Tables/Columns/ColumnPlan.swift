@@ -22,9 +22,8 @@ struct ColumnPlan {
     let remedy: Remedy?
     /// Set if the names are nested inside JSON values.
     let nested: NestedColumn?
-    /// Whether the column of accounts contains ids instead of names, and whether a spreadsheet has rounded those ids.
+    /// Whether the column of accounts contains ids instead of names.
     let hasOnlyIDs: Bool
-    let areOnlyIDsRounded: Bool
     private(set) var ids = IDColumn()
     let added: AddedColumns?
     let answerPrefix: AnswerPrefix
@@ -39,9 +38,7 @@ struct ColumnPlan {
     /// them differ from `currentName`, which is too many to be manual corrections.
     let hasLabels: Bool
     private(set) var headerRow: Record?
-    private(set) var hasTitles: Bool = false
-    /// See ``FileShape/headerOffset``.
-    private(set) var headerOffset: Int = 0
+    private(set) var found = HeaderSearch.Finding(header: nil, body: 0)
 
     /// The heading of the id column that is used.
     var idHeading: String? {
@@ -67,8 +64,7 @@ struct ColumnPlan {
         try self.init(
             header: header, rows: sample[found.body...], origin: origin, line: sample[found.header ?? 0].line, options)
         headerRow = found.header.map { sample[$0] }
-        hasTitles = (found.header ?? found.body) > 0
-        headerOffset = found.offset
+        self.found = found
     }
 
     /// Finds the columns from the first JSON objects.
@@ -104,15 +100,7 @@ struct ColumnPlan {
         self.count = count
         self.nested = nested
         names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
-        // A header of a single cell may be only a title, if it has several words or an empty row below it.
-        let headings: [String] = header?.filter { !$0.isEmpty } ?? []
-        let mayBeTitle: Bool =
-            headings.count == 1 && Heading(headings[0]).meaning != .screenName
-            && (headings[0].contains(" ") || rows.first?.followsGap == true)
-        form = ColumnForm(
-            rows, column: names, heading: Heading(header?[names] ?? ""),
-            mayHaveHeading: (header == nil || mayBeTitle && origin != .objects) && choices.headerRow == nil,
-            origin: origin, purpose: options.purpose)
+        form = ColumnForm(of: names, in: choice, hasHeader: header != nil, headerRow: choices.headerRow)
         remedy = choice.remedy(insteadOf: names)
         let (added, prefix) = sets.answers(
             ofColumn: names, platform: form.platform, path: nested == nil ? nil : choices.column)
@@ -125,7 +113,7 @@ struct ColumnPlan {
         hasLabels = added?.areLabels(in: names, of: rows) ?? false
         firstLine = rows.first?.line ?? .max
         hasOnlyIDs = choice.hasIDs(inColumn: names)
-        areOnlyIDsRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
+        ids.isRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
         let isSettled: Bool = hasOnlyIDs || nested?.hasIDs == true || added?.usesIDs == true && choices.idColumn != nil
         if !isSettled { ids = try choice.ids(beside: names, choices, isPage: isPage) }
         if let added, added.usesIDs, added.areIDsRounded {
@@ -181,16 +169,11 @@ struct AddedColumns {
         }
         let hasVerdict: Bool = positions[.verdict] != nil
         take([.changedAt, .previousVerdict], after: .checkedAt, before: .flags) { _, _ in hasVerdict }
-        // The detail columns count as dmcheck's only if all of them are present, after the column of flags. Otherwise,
-        // columns with such headings are the owner's.
-        let details: [Int] = AnswerColumn.details.compactMap(position).filter { $0 > positions[.flags] ?? 0 }
-        if details.count == AnswerColumn.details.count {
-            for (column, found) in zip(AnswerColumn.details, details) { positions[column] = found }
-        }
-        // The columns about senders also count as dmcheck's only if all of them are present.
-        let reach: [Int] = AnswerColumn.reach.compactMap(position)
-        if reach.count == AnswerColumn.reach.count {
-            for (column, found) in zip(AnswerColumn.reach, reach) { positions[column] = found }
+        // The details, and the columns about senders, count as dmcheck's only if all of them are present, and the
+        // details only after the column of flags. Otherwise, columns with such headings are the owner's.
+        for (group, start) in [(AnswerColumn.details, positions[.flags] ?? 0), (AnswerColumn.reach, -1)] {
+            let found: [Int] = group.compactMap(position).filter { $0 > start }
+            if found.count == group.count { positions.merge(zip(group, found)) { $1 } }
         }
         self.positions = positions
         all = Set(positions.values)

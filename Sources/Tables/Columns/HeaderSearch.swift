@@ -128,11 +128,8 @@ struct HeaderSearch {
             best = Candidate(position: position, column: column, meaning: heading.meaning)
         }
         // A single cell such as `Twitter accounts` above a wider table is a title, unless its column contains accounts.
-        if let best, isAlone, width > 1, best.column == 0, best.meaning != .screenName,
-            ColumnShape(records[(position + 1)...], column: 0).isProse
-        {
-            return nil
-        }
+        let mayBeTitle: Bool = isAlone && width > 1 && best?.column == 0 && best?.meaning != .screenName
+        if mayBeTitle, ColumnShape(records[(position + 1)...], column: 0).isProse { return nil }
         return hasAccount && (position > 0 || best?.meaning != .screenName) ? nil : best
     }
 
@@ -246,31 +243,19 @@ struct HeaderSearch {
         let hasNumber = shapes.contains(where: \.isNumeric)
         // Without headings, pandas numbers the columns from 0.
         let texts: [String] = record.cells.map(\.text).filter { !$0.isEmpty }
-        if !texts.isEmpty, texts == texts.indices.map({ String($0) }),
-            texts.count > 1 || record[0].isEmpty || width == 1 && below.first?[0] != "1"
-        {
-            return true
-        }
+        let isCounting: Bool = !texts.isEmpty && texts == texts.indices.map { String($0) }
+        if isCounting, texts.count > 1 || record[0].isEmpty || width == 1 && below.first?[0] != "1" { return true }
         return shapes.indices.contains { column in
             let shape: CellShape = shapes[column]
             let text: String = record[column]
             guard shape.isName || shape == .other, !containsAccount(text) else { return false }
-            if !hasNumber, Heading.isGenerated(text),
-                !below.contains(where: {
-                    $0[column].utf8.last?.isDigit == true
-                        && Heading($0[column]).folded.count == Heading(text).folded.count
-                        && $0[column].count == text.count
-                })
-            {
-                return true
+            let (rest, heading): (ColumnShape, Heading) = (ColumnShape(below, column: column), Heading(text))
+            // A generated or a common heading is a value if a later cell is spelt like it.
+            let isNumbered: Bool = text.utf8.contains(where: \.isDigit)
+            let hasLike: Bool = below.lazy.map { $0[column] }.contains {
+                isNumbered ? $0.utf8.map(\.isLetter) == text.utf8.map(\.isLetter) : $0 == text
             }
-            let rest = ColumnShape(below, column: column)
-            let heading = Heading(text)
-            if !hasNumber, heading.isCommon, !text.utf8.contains(where: \.isDigit),
-                !below.contains(where: { $0[column] == text })
-            {
-                return true
-            }
+            if !hasNumber, !hasLike, isNumbered ? Heading.isGenerated(text) : heading.isCommon { return true }
             if rest.isNumbers { return width > 1 && !hasNumber }
             if rest.isCertainIDs { return true }
             if shape == .other {

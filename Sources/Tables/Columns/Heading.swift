@@ -2,7 +2,7 @@ import Values
 
 /// What a heading says about its column. Only the ASCII letters of the heading are compared, ignoring case.
 struct Heading {
-    enum Meaning: Int, Comparable {
+    enum Meaning: Comparable {
         case none
         /// `id`: usually the number of a row.
         case bareID
@@ -19,8 +19,6 @@ struct Heading {
         case account
         /// `screenName`, `handle` and the others of ``Heading/screenNames``.
         case screenName
-
-        static func < (lhs: Self, rhs: Self) -> Bool { lhs.rawValue < rhs.rawValue }
     }
 
     /// The heading's ASCII letters in lower case, without any other characters.

@@ -117,14 +117,11 @@ extension ColumnChoice {
             }
             return found
         }
-        if found.remarks.isEmpty, let bare = columns.first(where: { $0.meaning == .bareID }) {
-            let shape = IDShape(rows, column: bare.index)
-            if shape.fits(platforms(in: own)), !shape.isSmall, !shape.isCounting {
-                found.remarks = [
-                    "if column \(label(bare)) has the ids of the accounts, and not of posts, give --id-column \(bare.index + 1)"
-                ]
-            }
-        }
+        guard found.remarks.isEmpty, let bare = columns.first(where: { $0.meaning == .bareID }) else { return found }
+        let shape = IDShape(rows, column: bare.index)
+        guard shape.fits(platforms(in: own)), !shape.isSmall, !shape.isCounting else { return found }
+        let option: String = "--id-column \(bare.index + 1)"
+        found.remarks = ["if column \(label(bare)) has the ids of the accounts, and not of posts, give \(option)"]
         return found
     }
 

@@ -19,11 +19,8 @@ struct NestedColumn {
         self.column = column
         let path: [String] = keys(wanted)
         self.path = path
-        if let id = choices.idColumn {
-            idPaths = id.hasPrefix(header[column] + ".") ? [keys(id)] : []
-        } else {
-            idPaths = ["did", "id_str"].map { path.dropLast() + [$0] }
-        }
+        let wantedID: [[String]]? = choices.idColumn.map { $0.hasPrefix(header[column] + ".") ? [keys($0)] : [] }
+        idPaths = wantedID ?? ["did", "id_str"].map { path.dropLast() + [$0] }
     }
 
     var hasIDs: Bool { !idPaths.isEmpty }

@@ -80,8 +80,7 @@ extension ColumnChoice {
                 let (name, text): (String, String) = (row[column.index].lowercased(), row[other.index].lowercased())
                 guard hasHeader else { return text.dropFirst().contains("@") && !text.contains(" ") }
                 return !name.isEmpty
-                    && (text.hasSuffix("/@" + name) || other.text == "acct" && text == name
-                        || other.text == "acct" && text.hasPrefix(name + "@"))
+                    && (text.hasSuffix("/@" + name) || other.text == "acct" && (text + "@").hasPrefix(name + "@"))
             }
             return matches * 2 > column.shape.filled
         }

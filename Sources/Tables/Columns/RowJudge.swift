@@ -126,13 +126,8 @@ struct RowJudge {
         let wasDoubtful: Bool = row.earlier?.flags.contains(AnswerFlag.doubtful.rawValue) == true
         guard let user = row.user, user.accountID == nil || wasDoubtful else { return }
         let fit: ColumnForm.Fit = form.fit(of: user.screenName, in: record, wasDoubtful: wasDoubtful)
-        switch fit {
-        case .fits: break
-        case .doubtful: row.isDoubtful = true
-        case .invalid, .lacksDomain:
-            row.invalidate(record[plan.names])
-            if fit == .lacksDomain { hasNameWithoutDomain = true }
-        }
+        if fit == .doubtful { row.isDoubtful = true } else if fit != .fits { row.invalidate(record[plan.names]) }
+        if fit == .lacksDomain { hasNameWithoutDomain = true }
     }
 
     /// - Parameter extra: how many more cells the record has than the header.
@@ -167,11 +162,10 @@ struct RowJudge {
             return invalid(.invalidScreenName, text)
         }
         let place: Int? = filled(plan.ids.index, or: otherIDs, in: record)
-        guard !isMoved, let cell = place.map({ record.cells[$0] }) ?? record.nestedID else {
-            return .success(NamedAccount(screenName: name))
-        }
+        let byName: Result<NamedAccount, InvalidRow> = .success(NamedAccount(screenName: name))
+        guard !isMoved, let cell = place.map({ record.cells[$0] }) ?? record.nestedID else { return byName }
         let isStrict: Bool = !isLenient && (plan.ids.isStrict || place != plan.ids.index)
-        guard cell.isValue else { return isStrict ? malformed : .success(NamedAccount(screenName: name)) }
+        guard cell.isValue else { return isStrict ? malformed : byName }
         var id = AccountCell.Identifier(cell.text, on: name.platform)
         if case .known(let known) = id,
             mayBeRounded(cell) && AccountCell.looksRounded(known)
@@ -179,18 +173,16 @@ struct RowJudge {
         {
             id = .invalid(.roundedAccountID)
         }
-        switch id {
-        case .known(let id): return .success(NamedAccount(screenName: name, accountID: id))
-        case .invalid(let reason) where isStrict: return invalid(reason, cell.text)
-        case .none, .invalid: return .success(NamedAccount(screenName: name))
-        }
+        if isStrict, case .invalid(let reason) = id { return invalid(reason, cell.text) }
+        guard case .known(let known) = id else { return byName }
+        return .success(NamedAccount(screenName: name, accountID: known))
     }
 
     /// The id in an account cell that contains an id instead of a name.
     private func id(in cell: Cell, written text: String) -> AccountID? {
         if let certain = AccountCell.certainID(in: text) { return certain }
         guard plan.hasOnlyIDs, case .known(let id) = AccountCell.Identifier(text) else { return nil }
-        return hasLostDigits(id, in: cell, isColumnRounded: plan.areOnlyIDsRounded) ? nil : id
+        return hasLostDigits(id, in: cell) ? nil : id
     }
 
     /// The id of a row whose name is missing or is Bluesky's placeholder for an invalid handle; `nil` if the id is not
@@ -207,14 +199,14 @@ struct RowJudge {
             case .known(let id) = AccountCell.Identifier(cell.text), form.platform ?? id.platform == id.platform,
             cell.kind != .number || !AccountCell.looksRounded(id)
         else { return nil }
-        return hasLostDigits(id, in: cell, isColumnRounded: plan.ids.isRounded) ? nil : id
+        return hasLostDigits(id, in: cell) ? nil : id
     }
 
     /// Whether an id may have been rounded, for a row that has no name to fall back on. A numeric cell in a workbook
     /// never stores a long id reliably.
-    private func hasLostDigits(_ id: AccountID, in cell: Cell, isColumnRounded: Bool) -> Bool {
+    private func hasLostDigits(_ id: AccountID, in cell: Cell) -> Bool {
         plan.origin == .workbook && cell.kind == .number
-            ? id.text.utf8.count > AccountCell.exactDigits : isColumnRounded && AccountCell.mayBeRounded(id)
+            ? id.text.utf8.count > AccountCell.exactDigits : plan.ids.isRounded && AccountCell.mayBeRounded(id)
     }
 
     /// Whether trailing zeros in a long id are treated as a sign of rounding. A list of users keeps such an id from a

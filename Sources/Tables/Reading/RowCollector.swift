@@ -52,13 +52,13 @@ final class RowCollector {
         notes.idColumn = plan.idHeading
         notes.remarks = plan.ids.remarks
         notes.remedy = plan.remedy
-        if plan.headerOffset > 0 {
+        if plan.found.offset > 0 {
             notes.hints.append("the header is one cell shorter than the rows, so the first column has no heading")
         }
         shape.header = plan.headerRow.map { ($0.line, $0.span) }
-        shape.headerOffset = plan.headerOffset
-        shape.hasExtras = plan.hasTitles
-        shape.width = (plan.headerRow?.cells.count ?? 0) + plan.headerOffset
+        shape.headerOffset = plan.found.offset
+        shape.hasExtras = (plan.found.header ?? plan.found.body) > 0
+        shape.width = (plan.headerRow?.cells.count ?? 0) + plan.found.offset
         shape.added = plan.added?.positions ?? [:]
         shape.keys = plan.header ?? []
         shape.answerPrefix = plan.answerPrefix

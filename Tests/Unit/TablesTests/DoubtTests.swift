@@ -72,6 +72,66 @@ struct DoubtTests {
         #expect(Self.accounts(try await Table(text)) == accounts)
     }
 
+    /// Rows are separated by `|`. Only the words that end in `?` are doubtful.
+    private static func expectDoubts(in marked: String, column: String? = nil) async throws {
+        let table = try await Table(marked.replacing("|", with: "\n").replacing("?", with: ""), column: column)
+        let words: [Substring] = marked.lowercased().split { "|,".contains($0) }.filter { $0.hasSuffix("?") }
+        let doubtful: [String] = table.rows.filter(\.isDoubtful).map { ($0.user?.screenName.folded ?? "") + "?" }
+        #expect(doubtful == words.map(String.init) && table.rows.allSatisfy { $0.user != nil })
+    }
+
+    @Test(
+        "a note above the table is doubtful, and so is the header below it",
+        arguments: [
+            "draft?|twitter?|oldgate|wetstone", "Confidential?|Draft?|Twitter?|a_1|BBCNews|Oprah",
+            "confidential?||oldgate|wetstone|drywell", "Draft?|Kennung?|a_1|b_2|BBCNews",
+            "updated?,2026-03-01|a_1,Ann Oak|oldgate,Bo Elm", "updated?,2026-03-01|kennung?,anzahl|a_1,5|oldgate,7",
+            "draft?,,|a_1,Ann Oak,5|oldgate,Bo Elm,6", "Twitter,Name,n|note?,keep sorted,|a_1,Ann Oak,5|b_2,Bo Elm,6",
+            "Date,Twitter|date,q1?|2026-03-01,a_1|2026-03-02,b_2",
+        ])
+    func note(marked: String) async throws { try await Self.expectDoubts(in: marked) }
+
+    @Test(
+        "an unknown heading in lower case is doubtful if its row is unlike the others",
+        arguments: [
+            "kennung?|a_1|b_2", "kennung?|OldGate|BBCNews|Reuters|WetStone", "kennung?,ort|oldgate,Rome|wetstone,Oslo",
+            "kennung?,seite|oldgate,https://a.example/1|wetstone,https://b.example/2",
+            "nick_name?,home_town|oldgate,New York|wet_stone,Oslo", "nick?,seit|oldgate,3 May 2020|a_1,5 May 2021",
+            "Note,do not share|kennung?,ort|a_1,Rome|b_2,Oslo|oldgate,Bern",
+        ])
+    func heading(marked: String) async throws { try await Self.expectDoubts(in: marked, column: "1") }
+
+    @Test(
+        "a title is doubtful if its other cells are unlike their columns",
+        arguments: [
+            "Media?,see below,", "Media?,Name,n", "Media?,Media,Media", "Media?,---,---", "Media?,2 accounts,",
+            "Media?,,13", "Media?,Papers and radio,", "|media?,see below,", "Reuters,Reuters,8", "oldgate,,",
+        ])
+    func filledTitle(row: String) async throws {
+        try await Self.expectDoubts(in: "Twitter,Name,n|a_1,Ann Oak,5|b_2,Bo Elm,6|\(row)|c_3,Cy Ash,7")
+    }
+
+    @Test(
+        "in a plain list, capitalised words are doubtful if they divide it from the top, or stand out",
+        arguments: [
+            "Media?|a_1|b_2", "Media?|a_1|Sport?|b_2", "Media?|BBCNews|Old_Gate|Sport?|WetStone|b_2",
+            "a_1|b_2|Media?|c_3", "a_1|BBCNews|Journalists?|c_3|Press?|WetStone|Members?|d_4",
+        ])
+    func plainTitle(marked: String) async throws { try await Self.expectDoubts(in: "Twitter|" + marked) }
+
+    @Test(
+        "an honest list has no doubtful row",
+        arguments: [
+            "Twitter|a_1|Reuters|b_2", "Twitter|a_1|BBCNews|Reuters|nytimes|Forbes|b_2", "Twitter|a_1|b_2|c_3|Reuters",
+            "Twitter|Reuters|BBCWorld|nytimes|AP|CNN|guardian", "Twitter|Reuters|Forbes|Oxfam|Starbucks",
+            "Twitter|nytimes|Reuters|CNN|guardian|wired|Forbes|verge", "nytimes|BBCNews|Reuters|a_1|guardian",
+            "Name,Twitter|danah boyd,zephoria|Ann Oak,a_1|Reuters,Reuters|Bo Elm,b_2|Cy Ash,c_3",
+            "Twitter,n|a_1,5|oldgate,hidden|Reuters,n/a|b_2,6|c_3,1.2M|d_4,", "oldgate,5|wetstone,6|Reuters,7",
+            " Twitter |oldgate|a_1|b_2",
+            "Twitter|NASA|BBCNews|a_1|Oxfam|b_2|c_3", "Twitter,Notes|oldgate,call first|a_1,|Reuters,Big|b_2,|c_3,",
+        ])
+    func honest(marked: String) async throws { try await Self.expectDoubts(in: marked) }
+
     @Test("a list of users has no flags: it refuses titles, and reports other doubts")
     func users() async throws {
         let table = try await Table("Twitter\n@a_1\n@b_2\nScientists\n@c_3\nnytimes", .users)
