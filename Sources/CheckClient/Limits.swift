@@ -129,8 +129,9 @@ package enum Limits {
     static let unreportedResults = 200
     /// The limits on unreported work for a free platform: verdicts that are being looked up or reported, and users in lists.
     static let verdictsUnderWay: Int = 750, unreportedEntries: Int = 3000
-    /// A volunteer takes the next lease when it holds less work than this: enough for the cluster's answer to arrive.
-    static let secondsAhead: Double = 3
+    /// A volunteer takes the next lease when it holds less work than this. The pages of a list follow each other, so a
+    /// long list that is discovered late delays the end of the whole job.
+    static let secondsAhead: Double = 9
     /// A volunteer asks for leases of about this much work. With more, other volunteers would be idle at the end of a
     /// job.
     static let secondsPerLease: Double = 30
