@@ -48,7 +48,7 @@ package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy 
 }
 
 extension Set<AnswerFlag> {
-    package var inOrder: [AnswerFlag] { isEmpty ? [] : AnswerFlag.allCases.filter(contains) }
+    package var inOrder: [AnswerFlag] { count < 2 ? Array(self) : AnswerFlag.allCases.filter(contains) }
 
     /// The words, separated by spaces.
     package var text: String { inOrder.map(\.rawValue).joined(separator: " ") }

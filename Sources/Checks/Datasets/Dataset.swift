@@ -153,7 +153,12 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
     package init(merging pages: [AnsweredPage]) {
         let end: Int? = pages.compactMap(\.next).min()
         next = end
-        rows = pages.flatMap(\.rows).filter { $0.number < end ?? .max }.sorted { $0.number < $1.number }
+        // Rows are costly to move, so only their places are sorted.
+        let places: [(number: Int, page: Int, row: Int)] = pages.indices.flatMap { page in
+            pages[page].rows.indices.map { (pages[page].rows[$0].number, page, $0) }
+        }
+        rows = places.filter { $0.number < end ?? .max }.sorted { $0.number < $1.number }
+            .map { pages[$0.page].rows[$0.row] }
     }
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {

@@ -11,7 +11,7 @@ actor AnswerCopy {
         var only: RowFilter.Answers?
         var flags: Set<AnswerFlag> = []
         var changedSince: Timestamp?
-        /// The text to search for, in lower case.
+        /// The text to search for. Letter case does not count.
         var text: String?
     }
 
@@ -26,7 +26,7 @@ actor AnswerCopy {
     private static let choicesPerColumn: Int = 50
     private static let longestChoice: Int = 200
     private static let rowsAtOnce: Int = 1000
-    /// The added columns in which a search looks.
+    /// The added columns in which a search looks, besides the note.
     private static let searched: Set<AnswerColumn> = [.currentName, .displayName, .bio]
 
     let table: AnswerTable
@@ -35,6 +35,8 @@ actor AnswerCopy {
     private let sql: StatementCache
     private let searchedColumns: [Int]
     private(set) var count: Int = 0
+    /// How many of the first rows have their text in the table `searched`.
+    private var searchableRows: Int = 0
     private(set) var flags: [String: Int] = [:]
     /// The values of each own column; `nil` once they are too many.
     private var values: [Set<String>?]
@@ -46,12 +48,14 @@ actor AnswerCopy {
         searchedColumns =
             record.headings.indices
             + zip(record.headings.count..., table.addedHeadings).filter { Self.searched.contains($1.column) }.map(\.0)
+            + (record.hasNotes ? [table.headings.count - 1] : [])
         values = record.headings.indices.map { $0 == record.accountColumn ? nil : [] }
         sql = try .scratch(
             in: folder,
             tables: """
                 CREATE TABLE answers(number INTEGER PRIMARY KEY, verdict INTEGER, flags INTEGER, changed INTEGER,
-                    account TEXT, look BLOB, cells BLOB, words TEXT, canWrite INTEGER);
+                    account TEXT, look BLOB, cells BLOB, canWrite INTEGER);
+                CREATE TABLE searched(number INTEGER PRIMARY KEY, words BLOB);
                 """)
     }
 
@@ -65,12 +69,10 @@ actor AnswerCopy {
             }
             for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
             try sql.run(
-                "INSERT INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?)", count, Int(row.answer?.verdict?.rawValue ?? 0),
+                "INSERT INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?)", count, Int(row.answer?.verdict?.rawValue ?? 0),
                 Self.mask(of: row.flags), row.lastChange.at?.milliseconds,
                 row.answer.map { ($0.currentName ?? $0.user.screenName.withoutVariant).folded }, row.look?.encoded(),
-                JoinedCells(cells).bytes,
-                (searchedColumns.map { cells[$0].text } + [row.note.text]).joined(separator: "\n").lowercased(),
-                row.reach.canWrite)
+                JoinedCells(cells).bytes, row.reach.canWrite)
             count += 1
         }
     }
@@ -92,20 +94,35 @@ actor AnswerCopy {
     }
 
     private func rows(from first: Int, _ conditions: Conditions) throws -> [Row] {
+        if conditions.text != nil { try makeSearchable(before: first + Self.rowsAtOnce) }
         let verdicts: Int = conditions.only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? -1
         let hidesDoubtful: Bool = conditions.only != nil && !conditions.flags.contains(.doubtful)
         return try sql.all(
             """
             SELECT number, verdict, cells, canWrite FROM answers WHERE number >= ?1 AND number < ?2
                 AND ((1 << verdict) & ?3 OR ?7 AND canWrite) AND flags & ?8 = 0
-                AND flags & ?4 = ?4 AND (?5 IS NULL OR changed >= ?5) AND (?6 IS NULL OR instr(words, ?6))
+                AND flags & ?4 = ?4 AND (?5 IS NULL OR changed >= ?5)
+                AND (?6 IS NULL OR (SELECT instr(words, ?6) FROM searched WHERE searched.number = answers.number))
             """, first, first + Self.rowsAtOnce, verdicts, Self.mask(of: conditions.flags),
-            conditions.changedSince?.milliseconds, conditions.text, conditions.only?.canWrite == true,
+            conditions.changedSince?.milliseconds, conditions.text?.lowercasedUTF8, conditions.only?.canWrite == true,
             Self.mask(of: hidesDoubtful ? [.doubtful] : [])
         ) {
             try Row(
                 number: $0[0], verdict: Values.Verdict(rawValue: UInt8($0[1] as Int)), canWrite: $0[3],
                 cells: JoinedCells(bytes: $0[2]))
+        }
+    }
+
+    /// Stores the rows' text in lower case. That is left to the first search, because most copies are never searched.
+    private func makeSearchable(before end: Int) throws {
+        let rows: [[UInt8]] = try sql.all(
+            "SELECT cells FROM answers WHERE number >= ? AND number < ? ORDER BY number", searchableRows, end
+        ) { try $0[0] }
+        for bytes in rows {
+            let cells: [Cell] = JoinedCells(bytes: bytes).all
+            let words: String = searchedColumns.map { cells[$0].text }.joined(separator: "\n")
+            try sql.run("INSERT INTO searched VALUES(?, ?)", searchableRows, words.lowercasedUTF8)
+            searchableRows += 1
         }
     }
 
@@ -119,6 +136,22 @@ actor AnswerCopy {
 
     private static func mask(of flags: Set<AnswerFlag>) -> Int {
         flags.reduce(0) { $0 | 1 << (AnswerFlag.allCases.firstIndex(of: $1) ?? 0) }
+    }
+}
+
+extension String {
+    /// The bytes of `lowercased()`. That method is several times slower, because it looks up ASCII letters too.
+    var lowercasedUTF8: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(utf8.count)
+        for scalar in unicodeScalars {
+            guard scalar.isASCII else {
+                bytes += scalar.properties.lowercaseMapping.utf8
+                continue
+            }
+            bytes.append(UInt8(scalar.value) | (("A"..."Z").contains(scalar) ? 0x20 : 0))
+        }
+        return bytes
     }
 }
 

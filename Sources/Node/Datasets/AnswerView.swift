@@ -80,8 +80,8 @@ private enum SortKey {
             return [0] + withUnsafeBytes(of: (bits.bigEndian, rest.bigEndian)) { $0.map { $0 ^ flip } }
         }
         let isASCII: Bool = text.utf8.allSatisfy { $0 < 0x80 }
-        let plain: String = (isASCII ? text : withoutAccents(text)).lowercased()
-        return [1] + plain.utf8.prefix(textBytes).map { $0 ^ flip } + [flip]
+        let plain: [UInt8] = (isASCII ? text : withoutAccents(text)).lowercasedUTF8
+        return [1] + plain.prefix(textBytes).map { $0 ^ flip } + [flip]
     }
 
     private static func withoutAccents(_ text: String) -> String {

@@ -66,7 +66,7 @@ extension AnswerCopy.Conditions {
     fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
         let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         self.init(only: filter.only, changedSince: operation.changedSince)
-        text = operation.q.flatMap { $0.isEmpty ? nil : $0.lowercased() }
+        text = operation.q.flatMap { $0.isEmpty ? nil : $0 }
         for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
             guard let flag = AnswerFlag(rawValue: String(word)) else {
                 throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")

@@ -31,6 +31,25 @@ struct ViewTests {
         try await view(query, office)["rows"].array.map { $0["cells"][number] }
     }
 
+    @Test("a search ignores letter case, and finds cells and notes in all rows, also the second time")
+    func search() async throws {
+        try await TestNode.run { node in
+            var sky = Sky(count: 1)
+            let office: Office = try await Office(node)
+            let rows = ["h1.example,Oslo"] + (2...2500).map { "n/a,\($0 % 1000 == 1 ? "ΑΘΗΝΑ [Z@]" : "Bern"),\($0)" }
+            try await office.add("people?column=handle", rows, header: "handle,town,number")
+            try await office.work(in: &sky)
+            try await office.call(.PUT, "datasets/people/notes/did:plc:person0", ["note": "Met in Zürich"])
+            for _ in 1...2 {
+                #expect(try await column(2, "q=%CE%B1%CE%B8%CE%97", office) == ["1001", "2001"])
+                #expect(try await column(2, "q=%5Bz@%5D", office) == ["1001", "2001"])
+                #expect(try await column(2, "q=%7Bz", office) == [])
+                #expect(try await column(0, "q=Z%C3%9CRICH", office) == ["h1.example"])
+                #expect(try await view("q=BERN", office)["matching"] == 2497)
+            }
+        }
+    }
+
     @Test("rows are sorted, filtered and counted, and a file has the same rows")
     func table() async throws {
         try await run { office, sky in
