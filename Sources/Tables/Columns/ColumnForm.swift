@@ -62,10 +62,6 @@ struct ColumnForm {
     /// A name with an underscore, such as `not_found`, must occur in this many rows to be treated as a possible remark.
     private static let manyRepeats: Int = 5
     private static let longestAbbreviation: Int = 3, mostHeadingRows: Int = 3
-    /// Endings that are common in words for groups of people, and rare in names.
-    private static let groupEndings: [String] = [
-        "bers", "chers", "ders", "ess", "ians", "ics", "ies", "ions", "ists", "mps", "ngos", "nts", "rters", "tors",
-    ]
 
     /// The platform that the heading names. An `X` in a heading can mean other things, as in `handle_x`, so it is
     /// ignored if most cells are Bluesky handles.
@@ -289,8 +285,8 @@ struct ColumnForm {
         guard style == .capitalised else { return style == .word && row.followsGap && pattern.isUnlike(row, least: 2) }
         let isNameUnlike: Bool = areTitlesCapitalised && bare > Self.clearRatio
         if row.filled > 1 { return mayHaveTitles && areCapitalsRare && pattern.isUnlike(row, orHalf: isNameUnlike) }
-        let isGroup: Bool = name.folded.hasSuffix("s") && Self.groupEndings.contains(where: name.folded.hasSuffix)
-        let isSpeltAsTitle: Bool = areTitlesCapitalised || isGroup
+        // Nothing tells the plural `Writers` from the name `Reuters`. A needless doubt is better than a stranger's verdict.
+        let isSpeltAsTitle: Bool = areTitlesCapitalised || name.folded.hasSuffix("s")
         return hasWideRows && areCapitalsRare || mayHaveTitles && isSpeltAsTitle && !groupEnds.contains(row.line)
     }
 

@@ -116,15 +116,16 @@ struct DoubtTests {
         arguments: [
             "Media?|a_1|b_2", "Media?|a_1|Sport?|b_2", "Media?|BBCNews|Old_Gate|Sport?|WetStone|b_2",
             "a_1|b_2|Media?|c_3", "a_1|BBCNews|Journalists?|c_3|Press?|WetStone|Members?|d_4",
+            "a_1|BBCNews|Writers?|Oprah|c_3|Sports?|WetStone|Reuters?|d_4",
         ])
     func plainTitle(marked: String) async throws { try await Self.expectDoubts(in: "Twitter|" + marked) }
 
     @Test(
         "an honest list has no doubtful row",
         arguments: [
-            "Twitter|a_1|Reuters|b_2", "Twitter|a_1|BBCNews|Reuters|nytimes|Forbes|b_2", "Twitter|a_1|b_2|c_3|Reuters",
-            "Twitter|Reuters|BBCWorld|nytimes|AP|CNN|guardian", "Twitter|Reuters|Forbes|Oxfam|Starbucks",
-            "Twitter|nytimes|Reuters|CNN|guardian|wired|Forbes|verge", "nytimes|BBCNews|Reuters|a_1|guardian",
+            "Twitter|a_1|Oxfam|b_2", "Twitter|a_1|BBCNews|Oxfam|nytimes|Nature|b_2", "Twitter|a_1|b_2|c_3|Reuters",
+            "Twitter|Oxfam|BBCWorld|nytimes|AP|CNN|guardian", "Twitter|Nature|Vogue|Oxfam|Starbucks",
+            "Twitter|nytimes|Oxfam|CNN|guardian|wired|Nature|verge", "nytimes|BBCNews|Oxfam|a_1|guardian",
             "Name,Twitter|danah boyd,zephoria|Ann Oak,a_1|Reuters,Reuters|Bo Elm,b_2|Cy Ash,c_3",
             "Twitter,n|a_1,5|oldgate,hidden|Reuters,n/a|b_2,6|c_3,1.2M|d_4,", "oldgate,5|wetstone,6|Reuters,7",
             " Twitter |oldgate|a_1|b_2",
