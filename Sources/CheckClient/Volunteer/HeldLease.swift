@@ -15,6 +15,8 @@ struct HeldLease: Sendable {
     struct Row: Sendable {
         let result: CheckResult
         let since: Double
+        /// Whether the saved work has this part of a list.
+        var isSaved: Bool = false
     }
 
     let id: String

@@ -332,7 +332,10 @@ extension Volunteer {
             guard !lease.rows.isEmpty || release else { continue }
             leases[place].reporting = Array(lease.rows.prefix(count))
             leases[place].rows.removeFirst(count)
-            if lease.hasLists, concurrentPlatform != nil { isWorkSaved = false }
+            // One save serves all waiting rows. A save for each report would slow a volunteer more, the more it is behind.
+            if lease.hasLists, concurrentPlatform != nil, !leases[place].reporting.allSatisfy(\.isSaved) {
+                isWorkSaved = false
+            }
             leases[place].report.begin()
             call(.report(lease: lease.id, Report(results: leases[place].reportedResults, release: release)))
         }

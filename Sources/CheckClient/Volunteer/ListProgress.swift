@@ -150,6 +150,11 @@ extension HeldLease {
 
     var savedLists: SavedLists { SavedLists(progress: lists, rows: (reporting + rows).map(\.result)) }
 
+    mutating func markRowsSaved() {
+        for place in reporting.indices { reporting[place].isSaved = true }
+        for place in rows.indices { rows[place].isSaved = true }
+    }
+
     mutating func restore(_ saved: SavedLists, now: Double) {
         let names = Set(waiting.map(\.screenName))
         let finished = Set(saved.rows.filter(\.isFinal).map(\.screenName))

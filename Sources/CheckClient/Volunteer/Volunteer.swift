@@ -185,6 +185,7 @@ package struct Volunteer: Sendable {
         defer { effects = [] }
         guard !isWorkSaved else { return effects }
         isWorkSaved = true
+        for place in leases.indices where leases[place].hasLists { leases[place].markRowsSaved() }
         // Save the state before any look-up starts.
         return [.save(savedWork(now: now))] + effects
     }
