@@ -115,6 +115,21 @@ struct ShortListTests {
         #expect(after.counts.last == "400/40")
     }
 
+    @Test("pages that wait to be reported are saved once, and a restart repeats them unchanged")
+    func backlog() async throws {
+        let checker = BlueskyChecker(api: Followers(count: 1500, readings: [Array(0..<1500)]))
+        var before = ListWorld("owner.example", on: .bluesky)
+        try await before.work(checker, runs: 11, delivering: false)
+        let saves = before.world.saves
+        before.deliver()
+        #expect(before.parts == Array(0..<10) && before.world.saves == saves + 1)
+
+        var after = ListWorld("owner.example", on: .bluesky, saved: before.world.saved)
+        try await after.work(checker)
+        #expect(Array(after.rows.prefix(9)) == Array(before.rows.dropFirst()))
+        #expect(after.parts == Array(1..<15) && after.outcomes == [.listed])
+    }
+
     @Test("a list that an older program has begun is finished, with the counts that are known")
     func olderSavedWork() async throws {
         let text: String = """

@@ -19,6 +19,7 @@ struct VolunteerWorld {
     var notices: [VolunteerNotice] = []
     /// What the next start would find.
     var saved = SavedWork()
+    var saves = 0
     var wakeAt: Double?
     var outcome: VolunteerOutcome?
 
@@ -48,7 +49,9 @@ struct VolunteerWorld {
                 running.insert(lease)
                 listJobs[lease] = job
             case .abandon(let lease): abandoned.append(lease)
-            case .save(let work): saved = work
+            case .save(let work):
+                saved = work
+                saves += 1
             case .wake(let moment): wakeAt = moment
             case .say(let notice): notices.append(notice)
             case .finished(let end): outcome = end
