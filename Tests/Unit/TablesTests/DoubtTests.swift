@@ -94,7 +94,7 @@ struct DoubtTests {
     @Test(
         "an unknown heading in lower case is doubtful if its row is unlike the others",
         arguments: [
-            "kennung?|a_1|b_2", "kennung?|OldGate|BBCNews|Reuters|WetStone", "kennung?,ort|oldgate,Rome|wetstone,Oslo",
+            "kennung?|a_1|b_2", "kennung?|OldGate|BBCNews|Oxfam|WetStone", "kennung?,ort|oldgate,Rome|wetstone,Oslo",
             "kennung?,seite|oldgate,https://a.example/1|wetstone,https://b.example/2",
             "nick_name?,home_town|oldgate,New York|wet_stone,Oslo", "nick?,seit|oldgate,3 May 2020|a_1,5 May 2021",
             "Note,do not share|kennung?,ort|a_1,Rome|b_2,Oslo|oldgate,Bern",
