@@ -91,18 +91,20 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(name: "TrustRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
+        .target(name: "AnswerRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
         .target(
-            name: "Checks",
-            dependencies: ["Coding", "Cryptography", "HashRing", "SeededRandom", "ShardStore", "TrustRules", "Values"],
+            name: "ShardMessages",
+            dependencies: ["AnswerRules", "Coding", "Cryptography", "HashRing", "TrustRules", "Values"],
             swiftSettings: strict
         ),
+        .target(name: "Shard", dependencies: ["SeededRandom", "ShardMessages", "ShardStore"], swiftSettings: strict),
         .target(
             name: "Tables", dependencies: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"],
             swiftSettings: strict),
         .target(
             name: "Coordinator",
             dependencies: [
-                "Checks", "Coding", "Consensus", "HashRing", "Membership", "Wire",
+                "Coding", "Consensus", "HashRing", "Membership", "ShardMessages", "Wire",
                 .product(name: "DequeModule", package: "swift-collections"),
             ],
             swiftSettings: strict
@@ -145,11 +147,19 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
+            name: "Datasets", dependencies: ["API", "Coordinator", "HTTPServer", "Pages", "ShardStore", "Tables"],
+            swiftSettings: strict),
+        .target(
+            name: "Routes",
+            dependencies: [
+                "Datasets", "HTTPServer", "Pages", "PeerNetwork", .product(name: "Metrics", package: "swift-metrics"),
+            ],
+            swiftSettings: strict
+        ),
+        .target(
             name: "Node",
             dependencies: [
-                "API", "Checks", "Coding", "Consensus", "Coordinator", "Cryptography", "Files", "HashRing",
-                "HTTPServer", "Membership", "Networking", "Pages", "PeerNetwork",
-                "ShardStore", "Tables", "Values", "Wire",
+                "Coordinator", "Datasets", "PeerNetwork", "Routes", "Shard", "ShardStore",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
@@ -172,18 +182,22 @@ let package = Package(
         .target(
             name: "ClusterSimulation",
             dependencies: [
-                "Checks", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults",
+                "Shard", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults",
                 "ShardStore",
             ],
             path: "Tests/Simulation/ClusterSimulation",
             swiftSettings: strict
         ),
         .target(name: "LocalCluster", swiftSettings: strict),
+        .target(
+            name: "CommandIO",
+            dependencies: ["CheckClient", "Files", "Tables", .product(name: "Logging", package: "swift-log")],
+            swiftSettings: strict),
+        .target(name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
         .executableTarget(
             name: "dmcheck",
             dependencies: [
-                "CheckClient", "Checks", "Cryptography", "Files", "HTTPServer", "LocalCluster", "Node", "Pages",
-                "ShardStore", "Tables", "Values",
+                "CheckClient", "CommandIO", "LocalCheck", "LocalCluster", "Node",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "Logging", package: "swift-log"),
@@ -205,7 +219,7 @@ let package = Package(
             swiftSettings: strict
         ),
         .target(
-            name: "PlantedFaults", dependencies: ["Checks", "Consensus", "Coordinator", "HashRing", "ShardStore"],
+            name: "PlantedFaults", dependencies: ["Consensus", "Coordinator", "HashRing", "Shard", "ShardStore"],
             path: "Tests/Simulation/PlantedFaults", swiftSettings: strict),
         // Compiled as another package would compile it: it sees only public names.
         .target(
@@ -262,7 +276,7 @@ let package = Package(
         .testTarget(
             name: "CoordinatorTests",
             dependencies: [
-                "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
+                "Shard", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
                 "SeededRandom",
             ], path: "Tests/Unit/CoordinatorTests",
             swiftSettings: unoptimized
@@ -270,7 +284,7 @@ let package = Package(
         .testTarget(
             name: "ClusterSimulationTests",
             dependencies: [
-                "Checks", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
+                "Shard", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
             ], path: "Tests/Simulation/ClusterSimulationTests",
             swiftSettings: unoptimized),
         .testTarget(
@@ -284,9 +298,12 @@ let package = Package(
             name: "TrustRulesTests", dependencies: ["Coding", "TrustRules", "Values"],
             path: "Tests/Unit/TrustRulesTests", swiftSettings: unoptimized),
         .testTarget(
-            name: "ChecksTests",
-            dependencies: ["Checks", "Coding", "HashRing", "SeededRandom", "ShardStore", "TrustRules"],
-            path: "Tests/Unit/ChecksTests",
+            name: "AnswerRulesTests", dependencies: ["AnswerRules"], path: "Tests/Unit/AnswerRulesTests",
+            swiftSettings: unoptimized),
+        .testTarget(
+            name: "ShardTests",
+            dependencies: ["Shard", "Coding", "HashRing", "SeededRandom", "ShardStore", "TrustRules"],
+            path: "Tests/Unit/ShardTests",
             swiftSettings: unoptimized),
         .testTarget(
             name: "TablesTests", dependencies: ["Files", "Packing", "SeededRandom", "Tables", "Values"],
@@ -302,7 +319,7 @@ let package = Package(
         .testTarget(
             name: "NodeTests",
             dependencies: [
-                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "HTTPServer", "Networking",
+                "API", "Shard", "Coding", "Coordinator", "Cryptography", "HashRing", "HTTPServer", "Networking",
                 "CheckClient", "Node", "Pages", "PeerNetwork", "SeededRandom", "Values",
                 "ShardStore", "Tables",
                 .product(name: "Logging", package: "swift-log"),
@@ -322,13 +339,13 @@ let package = Package(
             swiftSettings: unoptimized
         ),
         .testTarget(
-            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Checks", "Node"],
+            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Shard", "Node"],
             path: "Tests/Unit/dmcheckTests", swiftSettings: unoptimized
         ),
         .target(
             name: "FuzzedDecoders",
             dependencies: [
-                "API", "Checks", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
+                "API", "Shard", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
                 "Files", "Packing", "PeerNetwork", "Tables", "Values", "Wire",
                 .product(name: "Logging", package: "swift-log"),
                 nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
@@ -337,7 +354,7 @@ let package = Package(
             swiftSettings: strict
         ),
         .testTarget(
-            name: "FuzzerTests", dependencies: ["Checks", "FuzzedDecoders", "HashRing", "Node"],
+            name: "FuzzerTests", dependencies: ["Shard", "FuzzedDecoders", "HashRing", "Node"],
             path: "Tests/Unit/FuzzerTests",
             swiftSettings: unoptimized),
         .target(
@@ -353,7 +370,7 @@ let package = Package(
         .testTarget(
             name: "ClusterTests",
             dependencies: [
-                "Checks", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "SeededRandom",
+                "Shard", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "SeededRandom",
                 "Packing", "ShardStore", "TestSupport",
                 nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
@@ -364,7 +381,7 @@ let package = Package(
         .testTarget(
             name: "ChaosTests",
             dependencies: [
-                "Checks", "dmcheck", "LocalCluster", "SeededRandom", "ShardStore", "TestSupport",
+                "Shard", "dmcheck", "LocalCluster", "SeededRandom", "ShardStore", "TestSupport",
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 nio("NIOCore"), nio("NIOHTTP1"), tls,
             ], path: "Tests/EndToEnd/ChaosTests",

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The decision logic of a node: a synchronous state machine that takes inputs with the time and returns effects.
 ///

@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
 import Membership
+import ShardMessages
 
 /// The two clocks, read once for each input by the runtime.
 package struct Moment: Hashable, Sendable {

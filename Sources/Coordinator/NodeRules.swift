@@ -1,10 +1,10 @@
-import Checks
 import Consensus
+import ShardMessages
 
 /// The rules of a node that a test cannot break through its inputs and effects. The extension below defines them.
 ///
 /// They form a protocol so that a test can replace one rule with a wrong one and show that the mistake is detected.
-package protocol NodeRules: RaftRules, ShardRules {
+package protocol NodeRules: RaftRules {
     func outcome(beforeCommitOf command: Command) -> Outcome?
     func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome

@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
 import Membership
+import ShardMessages
 
 /// The parts of a node, and the inputs and timers that drive them.
 ///

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Identifies an operation on this node. Never reused.
 struct OperationID: Hashable, Comparable, Sendable {

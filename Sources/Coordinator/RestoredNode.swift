@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The state that a node loads from disk at startup.
 package struct RestoredNode: Sendable {

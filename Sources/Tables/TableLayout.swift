@@ -10,7 +10,7 @@ package struct TableLayout: Sendable {
     package var notes = ReadingNotes()
     package var shape = FileShape()
 
-    init(headings: [String], accountColumn: Int) {
+    package init(headings: [String], accountColumn: Int) {
         self.headings = headings
         self.accountColumn = accountColumn
     }

@@ -5,6 +5,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
     case accountID, currentName, verdict, canWrite, why, via, followsYou, youFollow, followings, followers
     case checkedAt, changedAt, previousVerdict, flags
     case displayName, bio, followersCount, followingsCount, postsCount, createdAt
+    case joinedAt, leftAt
 
     /// The condition under which a table has a column.
     package enum Condition: Hashable, Sendable {
@@ -12,6 +13,8 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case asked(Question)
         case senders
         case details
+        /// The table is kept in line with a group.
+        case group
     }
 
     /// The prefix for an added column whose heading the owner's file already uses.
@@ -27,6 +30,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case .followings: .asked(.followings)
         case .followers: .asked(.followers)
         case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: .details
+        case .joinedAt, .leftAt: .group
         }
     }
 }
@@ -43,6 +47,10 @@ package enum AnswerFlag: String, Hashable, Sendable, CaseIterable, CodedByProxy 
     case followingOnly, conditional, unconfirmed, disputed, optedOut, listSkipped, listShort, demo
     /// The row's membership in the table's group. `added` is a row that the owner has typed in.
     case new, left, added
+    /// The account is ticked in another dataset.
+    case contactedElsewhere
+    /// The account must never be written to.
+    case doNotContact
 
     package static let membership: Set<AnswerFlag> = [.new, .left, .added]
 }

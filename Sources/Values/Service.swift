@@ -100,3 +100,21 @@ extension [ServiceName] {
 
     package init(wire: String) { self = wire.split(separator: " ").compactMap { ServiceName(String($0)) } }
 }
+
+extension Service.Schema {
+    /// The first ``StateVersion`` with this kind of result.
+    package var stateVersion: UInt32 {
+        switch self {
+        case .verdict: 1
+        case .users: StateVersion.relationsAndTrust
+        }
+    }
+
+    /// The possible outcomes. One that carries data, such as `listed`, must belong to one schema alone.
+    package var verdicts: [Verdict] {
+        switch self {
+        case .verdict: [.dm, .nonDM, .unknown, .nonexistent, .protected, .suspended]
+        case .users: [.listed, .skipped, .unknown, .nonexistent, .protected, .suspended]
+        }
+    }
+}

@@ -19,6 +19,9 @@ package struct BlueskyGroups: GroupSource {
         self.links = links
     }
 
+    /// A reader of ties whose requests keep to one pace with those for the pages.
+    package func makeTieReader() -> BlueskyTies { BlueskyTies(checker) }
+
     package func close() async {
         await checker.close()
         await links.close()
@@ -28,9 +31,11 @@ package struct BlueskyGroups: GroupSource {
         switch group {
         case .followers(let actor):
             let owner: ActorProfile = try await owner(actor)
-            return found(
+            var followers: FoundGroup = found(
                 .followers(id: owner.did), "followers of \(owner.name ?? owner.did)", owner.followersCount,
                 as: .followers(of: owner.did))
+            followers.ownerFollows = owner.followsCount
+            return followers
         case .followings(let actor):
             let owner: ActorProfile = try await owner(actor)
             return found(

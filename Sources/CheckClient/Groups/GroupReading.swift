@@ -47,6 +47,7 @@ package struct GroupReading {
 
     private let source: any GroupSource
     private let terms: PlatformTerms
+    private let isPatient: Bool
     private let clock: PersistentChecker.Stopwatch
     private let onWait: @Sendable (Double) -> Void
     /// The accounts that may still be paid for.
@@ -58,16 +59,23 @@ package struct GroupReading {
 
     /// - Parameters:
     ///   - limit: counts only on a platform that charges.
+    ///   - isPatient: whether failed requests are repeated.
     ///   - onWait: is told the seconds of each wait for a rate limit.
     package init(
-        from source: any GroupSource, terms: PlatformTerms, limit: Int?,
+        from source: any GroupSource, terms: PlatformTerms, limit: Int?, isPatient: Bool = true,
         clock: PersistentChecker.Stopwatch = PersistentChecker.Stopwatch(), onWait: @escaping @Sendable (Double) -> Void
     ) {
         self.source = source
         self.terms = terms
+        self.isPatient = isPatient
         self.clock = clock
         self.onWait = onWait
         allowance = terms.centsPerUser > 0 ? limit : nil
+    }
+
+    /// The form in which ``seen`` has an account.
+    package static func hash(ofID id: String) -> UInt64 {
+        SHA256.hash(Array(id.utf8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 
     package mutating func begin(_ group: AccountGroup.Kind) async throws -> GroupProgress {
@@ -92,7 +100,7 @@ package struct GroupReading {
         allowance = allowance.map { max(0, $0 - page.members.count) }
         var step: Step = ([], [])
         for member in page.members {
-            let checksum: UInt64 = SHA256.hash(Array(member.id.utf8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+            let checksum: UInt64 = Self.hash(ofID: member.id)
             guard seen.insert(checksum).inserted else { continue }
             step.checksums.append(checksum)
             if member.hasOptedOut { progress.hidden += 1 } else { step.members.append(member) }
@@ -120,7 +128,7 @@ package struct GroupReading {
         while true {
             try Task.checkCancellation()
             let asked: Int = max(1, min(size, (allowance ?? .max) - pendingLookups))
-            do { return try await request(asked) } catch let failure as PlatformFailure {
+            do { return try await request(asked) } catch let failure as PlatformFailure where isPatient {
                 try Task.checkCancellation()
                 if failure.mayBeCharged, terms.centsPerUser > 0 {
                     allowance = allowance.map { $0 - asked }

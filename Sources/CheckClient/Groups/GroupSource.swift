@@ -34,6 +34,8 @@ package struct FoundGroup: Codable, Hashable, Sendable {
     package let pageSize: Int
     /// On Bluesky, its address with the id of its owner.
     package var address: String?
+    /// For followers on Bluesky: how many accounts their owner follows.
+    package var ownerFollows: Int?
 
     package init(source: Source, title: String, size: Int?, lookups: Int, pageSize: Int) {
         (self.source, self.title, self.size, self.lookups, self.pageSize) = (source, title, size, lookups, pageSize)

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// The account that a name or `id:ID` means.
 package struct AccountLocation: Hashable, Sendable {

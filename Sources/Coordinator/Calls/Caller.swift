@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 
 /// The identity that a bearer token claims, not yet verified.
 package enum Caller: Hashable, Sendable {

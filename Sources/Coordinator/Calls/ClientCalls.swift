@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// A record that a call has made or changed.
 package struct Upserted<Record: Sendable>: Sendable {

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Builds the cluster view from the members' reports.
 ///

@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// The cluster as this node sees it.
 package struct ClusterView: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Something that a caller asks of a node, in domain types. It carries the type of its answer.
 ///

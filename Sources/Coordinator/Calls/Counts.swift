@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Sums the counts of a service over all shards.
 package struct CountsCall: OperatorCall {

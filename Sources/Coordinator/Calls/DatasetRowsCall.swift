@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// Stores rows of a dataset, each in its account's shard. It splits them into commands that fit a log entry, and keeps
 /// a few in flight for each shard.

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Starts a durable job over all users in every shard. It answers with the number of affected users when the jobs end
 /// or ``Limits/jobWait`` has passed. The jobs continue after the answer.

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Shows, renews or gives back one of the caller's leases.
 package struct LeaseCall<Answer: Sendable>: CoordinatorCall {

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Executes a ``LeaseOrder`` (see the Protocols page).
 ///

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// A client's request for leases.
 package struct LeaseOrder: Hashable, CoordinatorCall {

@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// A request for one page of a listing over all shards. `cursor` comes from the previous page and is opaque.
 package struct PageRequest: Hashable, Sendable {

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 /// A node that wants to become a member.
 package struct JoiningNode: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Asks the shards of some names and ids which users may answer to each. The answer has their order.
 package struct NamedUsersCall: OperatorCall {

@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// Why a request was refused; each maps to one problem of the interface.
 package enum Refusal: Error, Hashable, Sendable {
@@ -77,7 +77,7 @@ extension Refusal {
         case .datasetExists:
             self = .conflict("a dataset of that name exists; give --replace (replace=true), or another name")
         case .tooManyDatasets:
-            self = .conflict("there are already \(Checks.Limits.datasets) datasets and uploads; delete one first")
+            self = .conflict("there are already \(ShardMessages.Limits.datasets) datasets and uploads; delete one first")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .registeredAgain, .notConfigured:

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Changes the registry. A change of services or settings is applied by every shard before the caller is answered, so
 /// it is then in force everywhere.

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Reports results under one of the caller's leases.
 package struct ReportCall: CoordinatorCall {

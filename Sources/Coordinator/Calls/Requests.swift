@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The requests that have arrived and are not answered yet.
 struct Requests: Sendable {

@@ -1,6 +1,6 @@
-import Checks
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// An operator's call with many users, at most ``CommonLimits/usersPerRequest``. A ``RowFanOut`` executes it.
 protocol RowsCall: CoordinatorCall {

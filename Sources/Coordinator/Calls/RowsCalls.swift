@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 
 /// Adds users, and marks them if asked. A longer import comes as several calls.
 package struct AddUsersCall: RowsCall {

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // Whether the node takes a request, and how it stops taking them.
 

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 // Calls that send a single command or query. Most endpoints need only these.
 //

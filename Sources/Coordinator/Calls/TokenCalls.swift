@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 
 /// A new secret. It is returned only once, after the registry has committed its digest.
 package struct IssuedToken<Secret: Sendable>: Sendable {

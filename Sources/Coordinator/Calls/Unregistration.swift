@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Unregisters the caller, or anyone for an operator.
 package struct UnregisterCall: CoordinatorCall {

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Reads a user. If the cluster has lists, it adds the newest relations from all shards.
 package struct UserCall: OperatorCall {

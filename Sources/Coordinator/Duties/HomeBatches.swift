@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Commands for home shards that no request waits for. They are delayed, so that they share a disk write.
 struct HomeBatches: Sendable {

@@ -1,6 +1,6 @@
-import Checks
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// The source and target of a channel. Events are ordered within a pair.
 struct OutboxPair: Hashable, Sendable {

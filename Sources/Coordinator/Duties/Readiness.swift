@@ -1,6 +1,6 @@
-import Checks
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// Hints about the grantable work of each shard, and the long polls that wait for work.
 ///

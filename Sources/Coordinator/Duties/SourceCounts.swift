@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// An update of a network's usage, sent to the leader that counts it.
 package struct SourceTally: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 // The commands and calls that the duties cause. A part says what is due, and these steps send it to its shard.
 

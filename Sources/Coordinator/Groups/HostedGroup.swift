@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isOnlyVoter``
 /// depends on the number of voters.

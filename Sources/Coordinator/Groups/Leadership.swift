@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // Handles gaining and losing the leadership of a group.
 

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 // Commands and queries from operations to shards and the registry. Each result or failure arrives as a reply.
 

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 // How a node finds that one of its replicas differs from the others, and how a damaged replica is replaced.
 //

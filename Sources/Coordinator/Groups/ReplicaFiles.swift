@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // A replica's log and file: how they are created, opened and deleted.
 

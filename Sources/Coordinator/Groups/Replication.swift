@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 // Handles a Raft group's output: writes, messages, committed entries, reads and snapshots.
 

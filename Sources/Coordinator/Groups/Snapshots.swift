@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Snapshots in transit. They are sent one at a time, so that they do not slow down the node's other work.
 struct Snapshots: Sendable {

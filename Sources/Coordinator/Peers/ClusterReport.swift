@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 extension ClusterView {
     /// Combines the members' reports. Includes the digests of the shards in `digested`.

@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import HashRing
 import Membership
+import ShardMessages
 
 /// This node's state in the membership protocol: the liveness and addresses of members.
 struct Gossip: Sendable {

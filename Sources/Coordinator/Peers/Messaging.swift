@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // Handles the messages and links of other nodes, and sends this node's announcements.
 

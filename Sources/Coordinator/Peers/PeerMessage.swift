@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
 import Membership
+import ShardMessages
 import Wire
 
 /// A message between nodes. It may be lost when the link breaks, but a link never duplicates or reorders messages.

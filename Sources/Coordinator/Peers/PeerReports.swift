@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 import Wire
 
 /// The groups that a node leads. Sent to all peers about once a second and after changes.

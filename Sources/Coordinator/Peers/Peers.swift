@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import HashRing
 import Membership
+import ShardMessages
 
 /// The other nodes: their links, addresses and health, and the messages that are queued for them.
 struct Peers: Sendable {

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The rebalancing state of a group's leader.
 struct Rebalancing: Sendable {

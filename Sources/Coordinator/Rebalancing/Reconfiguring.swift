@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // Applies changes of the registry, and moves a leader's group to the nodes that the ring names.
 

@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 extension Registry {
     /// The field of a member's key.

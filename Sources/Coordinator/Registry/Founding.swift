@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 extension Registry {
     /// The registry of a new cluster: one member, the built-in services, a paused sample service, and the first

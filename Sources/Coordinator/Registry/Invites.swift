@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 extension Registry {
     /// A right to register while enrollment is by invite; only the digest of its text is kept.

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 import Wire
 
 extension Registry {

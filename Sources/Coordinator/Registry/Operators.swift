@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// A change to the set of operators. It contains only a hash of the secret, so it can be stored until it is committed.
 package enum OperatorChange: Hashable, Sendable {

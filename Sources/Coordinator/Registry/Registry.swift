@@ -1,6 +1,6 @@
-import Checks
 import Coding
 import HashRing
+import ShardMessages
 
 /// The state of group 0: members, replicas, services, settings, operators, invites, join tokens and secrets.
 ///
@@ -170,7 +170,7 @@ package struct Registry: Hashable, Sendable {
 
     private var hasRoomForService: Bool {
         let counted: Int = services.count { $0.state != .revoked || stateVersion < StateVersion.longHistories }
-        return counted < Limits.services && services.count < Checks.Limits.servicesEver
+        return counted < Limits.services && services.count < ShardMessages.Limits.servicesEver
     }
 
     private mutating func put(_ name: ServiceName, _ change: ServiceChange) -> RegistryOutcome {

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Group 0's state as this node's replica has applied it, and the operations that wait for it to advance.
 struct RegistryReplica: Sendable {

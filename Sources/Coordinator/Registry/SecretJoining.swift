@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Joining by the cluster secret. The node that takes the request has checked the proof. The registry knows only digests.
 extension Registry {

@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 /// A partial update of a service. Omitted settings keep their values, or get the defaults in a new service.
 package struct ServiceChange: Hashable, Sendable, NumberedRecord {

@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 /// A service as the registry stores it. Each setting is stored with its name, so a new one needs no change here.
 struct StoredService: NumberedRecord {

@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 extension Registry {
     /// A sign-in link that was opened, or a session that was ended. Those in force are stored nowhere.

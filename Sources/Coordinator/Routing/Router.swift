@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The last known leader of each group, and this node's pending calls to other nodes. Leaders are hints: a node that
 /// does not lead rejects the call.

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 // Where a group's commands and queries go, and what happens to calls when that changes.
 

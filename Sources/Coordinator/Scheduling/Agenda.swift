@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import DequeModule
 import HashRing
+import ShardMessages
 
 /// The time, and everything that is to happen next: effects, timers, events for operations and groups to flush.
 ///

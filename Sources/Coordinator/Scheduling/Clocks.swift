@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 /// Compares this node's wall clock with the clocks of its peers.
 ///

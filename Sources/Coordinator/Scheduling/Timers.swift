@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// The coordinator's timers.
 enum TimedWork: Sendable {

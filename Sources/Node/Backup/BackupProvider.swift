@@ -5,20 +5,18 @@ import HashRing
 import NIOCore
 import NIOPosix
 import PeerNetwork
+import Routes
 import ShardStore
 import Synchronization
 
 /// Provides the parts of a backup from a running node: its registry and snapshots of the shards that it leads.
-struct BackupProvider: Sendable {
+struct BackupProvider: BackupSource {
     let host: CoordinatorHost
     let appliers: [ShardID: ShardApplier]
     let folder: DataFolder
     let network: ClusterNetwork
     let clock: any NodeClock
     private let held = HeldSnapshots()
-
-    /// Timeout for copying a shard; enough for ten gigabytes on a slow disk.
-    static let longestCopySeconds = 600
 
     /// File name prefix of a snapshot. The file is unlinked as soon as it is open.
     private static let prefix = "backup-"
@@ -30,7 +28,6 @@ struct BackupProvider: Sendable {
         }
     }
 
-    /// The registry image for a backup; `nil` if the node has no registry yet.
     func registry() throws -> (cluster: String, shards: Int, image: [UInt8])? {
         guard let registry = network.registry, registry.shardCount > 0 else { return nil }
         return (registry.cluster, registry.shardCount, registry.imageForBackup())
@@ -53,14 +50,12 @@ struct BackupProvider: Sendable {
         return snapshot
     }
 
-    /// Keeps a snapshot open for reading in pieces, and returns its name.
     func hold(_ snapshot: BackupSnapshot) -> String {
         let name: String = Base64URL.encode([UInt8].secret(count: 16))
         held.hold(snapshot, name, clock)
         return name
     }
 
-    /// Reads a piece of a snapshot; `nil` for an unknown name. Reading the last byte releases the snapshot.
     func piece(of name: String, at offset: Int) async throws -> ByteBuffer? {
         guard let snapshot = held.use(name) else { return nil }
         let piece = try await snapshot.read(at: offset)
@@ -108,33 +103,5 @@ final class HeldSnapshots: Sendable {
             defer { held[name]?.wasRead = false }
             return held[name]?.wasRead ?? false
         }
-    }
-}
-
-/// An open, unlinked copy of a shard's file. Its disk space is freed with the last reference.
-final class BackupSnapshot: Sendable {
-    /// Size of a piece. It is well below the frame limit of a peer link.
-    static let pieceBytes = 1 << 20
-
-    let bytes: Int
-    /// SHA-256 of its contents, hex.
-    let sha256: String
-    private let file: DiskFile
-
-    fileprivate init(_ path: String) async throws {
-        let file = try await DiskFile.reading(path)
-        var hash = SHA256()
-        var count = 0
-        while case let piece = try await file.read(Self.pieceBytes), piece.readableBytes > 0 {
-            count += piece.readableBytes
-            piece.withUnsafeReadableBytes { hash.update($0) }
-        }
-        self.file = file
-        bytes = count
-        sha256 = hash.finalize().hex
-    }
-
-    func read(at offset: Int) async throws -> ByteBuffer {
-        try await file.read(Self.pieceBytes, at: min(offset, bytes))
     }
 }

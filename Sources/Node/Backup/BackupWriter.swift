@@ -1,10 +1,10 @@
 import API
-import Checks
 import Coding
 import Coordinator
 import Cryptography
 import Files
 import Foundation
+import ShardMessages
 
 /// Writes a backup to `NAME.part`, and renames it to `NAME` once it is complete, synced and verified. The file has mode
 /// `0600` because it contains all users and verdicts, the placement key and the tombstone key.

@@ -1,9 +1,9 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import Foundation
 import HashRing
+import Shard
 import ShardStore
 import Wire
 

@@ -1,5 +1,4 @@
 import API
-import Checks
 import Coding
 import Consensus
 import Coordinator
@@ -7,6 +6,8 @@ import Cryptography
 import Files
 import Foundation
 import HashRing
+import Routes
+import Shard
 import ShardStore
 import Wire
 

@@ -1,8 +1,8 @@
-import Checks
 import Coordinator
 import Cryptography
 import Foundation
 import PeerNetwork
+import ShardMessages
 
 /// The cluster's certificate authority, with a P-256 key (see the Operating page). It is created when the cluster
 /// is founded and replaced whenever a node is removed. Clients trust it; nodes authenticate each other by their member

@@ -1,4 +1,3 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
@@ -6,6 +5,7 @@ import Cryptography
 import Foundation
 import HashRing
 import Logging
+import Shard
 import ShardStore
 
 /// The data folder of a stopped node of release b5d8cf4.

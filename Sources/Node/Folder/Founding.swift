@@ -1,4 +1,3 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
@@ -6,6 +5,8 @@ import Cryptography
 import Foundation
 import HashRing
 import Logging
+import Routes
+import ShardMessages
 import ShardStore
 import Wire
 

@@ -1,8 +1,8 @@
-import Checks
 import Coordinator
 import Cryptography
 import Foundation
 import HashRing
+import ShardMessages
 
 /// `node.json`: the node's identity and its addresses at the last start.
 ///

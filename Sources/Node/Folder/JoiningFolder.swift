@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import HashRing
 import Logging
+import Routes
 import ShardStore
 import Values
 

@@ -1,6 +1,7 @@
 import Coding
 import Coordinator
 import Cryptography
+import Datasets
 import Foundation
 import HashRing
 import Logging

@@ -1,10 +1,11 @@
 import API
-import Checks
 import Coding
 import Coordinator
 import Cryptography
 import Foundation
 import HTTPServer
+import Routes
+import ShardMessages
 import ShardStore
 
 /// A member on this machine, as accessed by the user that runs it. That user manages operators without a token, because

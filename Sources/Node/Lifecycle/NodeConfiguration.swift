@@ -1,7 +1,7 @@
-import Checks
 import Coordinator
 import HTTPServer
 import Pages
+import Shard
 
 /// The settings of a node. The defaults give a single-node cluster on this machine.
 package struct NodeConfiguration: Sendable {
@@ -49,7 +49,7 @@ package struct NodeConfiguration: Sendable {
     /// Whether only the owner of the data folder may use the node. It then serves the API without a token on the Unix
     /// socket in that folder, has no HTTP port and serves no pages.
     package var isPrivate: Bool = false
-    var rules: any NodeRules = StandardNodeRules()
+    var rules: any NodeRules & ShardRules = StandardNodeRules()
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = WebAddress.bluesky
     /// Where the console resolves Bluesky's short links (`DMCHECK_BLUESKY_LINK_URL`).
@@ -129,3 +129,5 @@ extension NodeConfiguration {
     /// The address advertised to peers.
     var advertisedPeer: HostPort { HostPort(host: advertise, port: peer.port) }
 }
+
+extension StandardNodeRules: ShardRules {}

@@ -1,12 +1,14 @@
-import Checks
 import Consensus
 import Coordinator
 import Cryptography
+import Foundation
 import HashRing
 import Logging
 import NIOCore
 import NIOPosix
+import Routes
 import ServiceLifecycle
+import ShardMessages
 import ShardStore
 import Synchronization
 
@@ -169,4 +171,26 @@ struct NodeServices: ServiceLifecycle.Service {
 extension Duration {
     /// Whole milliseconds.
     var milliseconds: Int64 { components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000 }
+}
+
+extension NodeFigures {
+    /// Returns a function that reads the current values from the data folder.
+    static func source(of folder: DataFolder, node: String, showing publicCertificate: PublicCertificate?)
+        -> @Sendable () -> NodeFigures
+    {
+        {
+            var figures = NodeFigures(
+                node: node, authorityEnd: end(of: "ca.pem", in: folder), disk: Disk(under: folder.path))
+            // The node's certificate is valid only until its authority expires.
+            let own: Date? = end(of: "node.pem", in: folder).map { min($0, figures.authorityEnd ?? $0) }
+            figures.certificateEnds = ["clients": own, "peers": own, "browsers": publicCertificate?.expiry]
+                .compactMapValues(\.self)
+            return figures
+        }
+    }
+
+    private static func end(of file: String, in folder: DataFolder) -> Date? {
+        guard let pem = try? PrivateFile.read("\(folder.certificates)/\(file)") else { return nil }
+        return try? Certificate.all(inPEM: String(decoding: pem, as: UTF8.self)).first?.notValidAfter
+    }
 }

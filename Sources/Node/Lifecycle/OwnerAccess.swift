@@ -2,6 +2,7 @@ import Coordinator
 import HTTPServer
 import Logging
 import NIOPosix
+import Routes
 import ServiceLifecycle
 
 /// Lets the data folder's owner manage operators without a token. It serves the operator endpoints, and no others, on a

@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import Coordinator
 import Cryptography
+import Datasets
 import HTTPServer
 import HashRing
 import Logging
@@ -9,7 +9,9 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import PeerNetwork
+import Routes
 import ServiceLifecycle
+import ShardMessages
 import ShardStore
 
 #if canImport(FoundationEssentials)
@@ -174,7 +176,7 @@ package final class RunningNode: Sendable {
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),
-            datasets: DatasetAccess(services.environment, caller: .node), socket: socket, host: services.host,
+            datasets: services.environment.datasets(for: .node), socket: socket, host: services.host,
             group: group, serving: serving
         )
     }

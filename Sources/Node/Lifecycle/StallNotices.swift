@@ -1,7 +1,9 @@
-import Checks
 import Coordinator
+import Datasets
 import Logging
+import Routes
 import ServiceLifecycle
+import ShardMessages
 
 /// Says in the log when results wait for a confirmation that nobody gives. Only the first shard's leader looks.
 struct StallNotices: ServiceLifecycle.Service {

@@ -1,3 +1,4 @@
+import Dispatch
 import UnixSignals
 
 #if canImport(Glibc)
@@ -28,5 +29,49 @@ package enum StopSignal {
         let before = signal(SIGHUP, SIG_IGN)
         signal(SIGHUP, before)
         return unsafeBitCast(before, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
+    }
+}
+
+/// The signals that stop a command, as an asynchronous sequence.
+package struct StopSignals {
+    /// Yields one element per stop request.
+    package let sequence: AsyncStream<Void>
+    private let continuation: AsyncStream<Void>.Continuation
+    private let sources: [any DispatchSourceSignal]
+
+    package init() {
+        let (sequence, continuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(2))
+        self.sequence = sequence
+        self.continuation = continuation
+        sources = StopSignal.numbers.map { number in
+            // The default disposition would end the process before the dispatch source sees the signal.
+            signal(number, SIG_IGN)
+            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
+            source.setEventHandler { continuation.yield() }
+            source.resume()
+            return source
+        }
+    }
+
+    /// Requests a stop from within the program.
+    package var stop: @Sendable () -> Void { { [continuation] in continuation.yield() } }
+
+    /// Runs `body`, and cancels it at Ctrl-C or SIGTERM, so that it can clean up.
+    ///
+    /// - Throws: `interrupted` if it was cancelled.
+    package static func cancelling<Result: Sendable>(
+        or interrupted: some Error, _ body: @escaping @Sendable () async throws -> Result
+    ) async throws -> Result {
+        let signals = StopSignals()
+        let work = Task { try await body() }
+        let watcher = Task { [stops = signals.sequence] in
+            for await _ in stops { work.cancel() }
+        }
+        defer { withExtendedLifetime(signals) { watcher.cancel() } }
+        do {
+            return try await work.value
+        } catch {
+            throw work.isCancelled ? interrupted as any Error : error
+        }
     }
 }

@@ -6,6 +6,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import PeerNetwork
+import Routes
 import Synchronization
 import Values
 

@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import Coordinator
 import Cryptography
+import Datasets
 import HTTPServer
 import HashRing
 import Logging
@@ -9,6 +10,7 @@ import Membership
 import Metrics
 import NIOCore
 import PeerNetwork
+import Routes
 import Synchronization
 import Values
 import Wire
@@ -71,7 +73,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
         self.boot = boot
         named = join
         self.logger = logger
-        calls = ForwardedCalls()
+        calls = ForwardedCalls(on: NodeThreads.network)
         (authorityChanges, authorityChange) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
         refused = Dictionary(
             uniqueKeysWithValues: ["datagram", "message", "snapshot"].map {

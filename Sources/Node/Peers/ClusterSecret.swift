@@ -1,7 +1,8 @@
-import Checks
 import Coordinator
 import Cryptography
 import Foundation
+import Routes
+import ShardMessages
 import Values
 
 /// The secret of `--cluster-secret-file`. Nodes prove it to each other and never send it.

@@ -1,4 +1,3 @@
-import Checks
 import Coding
 import Coordinator
 import Cryptography
@@ -6,6 +5,8 @@ import Foundation
 import HTTPServer
 import HashRing
 import PeerNetwork
+import Routes
+import ShardMessages
 
 /// A node's request to join the cluster, sent as JSON.
 package struct JoinRequest: Codable, Hashable, Sendable {

@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import Logging
+import Routes
 import ServiceLifecycle
 
 /// Reconnects a member that cannot reach any other. It logs advice for the operator. With a join token, it also asks

@@ -1,4 +1,3 @@
-import Checks
 import Coding
 import Coordinator
 import Cryptography
@@ -7,6 +6,8 @@ import HashRing
 import Logging
 import NIOPosix
 import PeerNetwork
+import Routes
+import ShardMessages
 import ShardStore
 
 /// The peer network of a starting node: listening, and initialized from the stored registry.

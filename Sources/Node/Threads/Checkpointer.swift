@@ -1,4 +1,5 @@
 import Coordinator
+import Routes
 
 /// Checkpoints shard files in the background, so that the log can be compacted and restarts are fast.
 /// Also verifies a few pages of each file in every turn.

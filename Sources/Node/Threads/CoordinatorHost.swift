@@ -1,13 +1,15 @@
 import API
-import Checks
 import Coding
 import Consensus
 import Coordinator
+import Datasets
 import HTTPServer
 import HashRing
 import Logging
 import NIOCore
 import NIOPosix
+import Routes
+import ShardMessages
 import ShardStore
 import Synchronization
 

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
+import ShardMessages
 import Synchronization
 
 #if canImport(Glibc)

@@ -1,5 +1,5 @@
-import Checks
 import Dispatch
+import Shard
 import Synchronization
 
 /// The computation of one shard's digest. A node computes one at a time, so that the shards keep a processor and the disk.

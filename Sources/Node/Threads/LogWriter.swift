@@ -3,6 +3,7 @@ import Consensus
 import Coordinator
 import HashRing
 import NIOCore
+import Routes
 import ShardStore
 import Wire
 

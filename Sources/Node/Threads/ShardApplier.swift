@@ -1,10 +1,11 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
 import Logging
 import NIOCore
 import NIOPosix
+import Routes
+import Shard
 import ShardStore
 
 /// Runs the state machine of one shard. It applies entries in order and answers queries between them.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Values
 
 /// The value of `--checker`.
@@ -70,44 +71,5 @@ extension PrivateWorker {
                 warn("cannot read senders and groups at the moment, still trying: \(failure)")
             }
         }
-    }
-}
-
-/// The base addresses of the platforms, and the proxies that lead there.
-struct PlatformAddresses: Sendable {
-    let environment: [String: String]
-
-    subscript(platform: Platform) -> String { replacement(for: platform) ?? platform.definition.terms.address }
-    var blueskyLinks: String { replacement(named: "BLUESKY_LINK") ?? BlueskyPlatform.linkAddress }
-    /// Where a browser logs in.
-    var xSite: String { replacement(for: .x) ?? "https://x.com" }
-    var proxies: ProxySettings { ProxySettings(environment: environment, exceptLoopback: true) }
-
-    @Sendable func connectToLinks() throws -> any PlatformAPI {
-        try PlatformConnection(base: blueskyLinks, proxies: proxies)
-    }
-
-    /// The rate limit from `DMCHECK_BLUESKY_RATE` or `DMCHECK_X_RATE`, in requests a second; `nil` if it is not set.
-    func rate(of platform: Platform) throws(CommandFailure) -> Int? {
-        let name: String = "DMCHECK_\(platform.rawValue.uppercased())_RATE"
-        guard let text = environment[name], !text.isEmpty else { return nil }
-        guard let rate = Int(text), (1...1_000_000).contains(rate) else {
-            throw CommandFailure("\(name) is '\(text)'; give a number of requests per second, from 1 to 1000000")
-        }
-        return rate
-    }
-
-    /// The requests that a volunteer starts in a second. It is a little below the limit, so that none has to queue there.
-    func pace(of platform: Platform) throws(CommandFailure) -> Double {
-        let terms: PlatformTerms = platform.definition.terms
-        return 0.99
-            * (try rate(of: platform).map(Double.init) ?? Double(terms.requestsPerWindow) / Double(terms.windowSeconds))
-    }
-
-    private func replacement(for platform: Platform) -> String? { replacement(named: platform.rawValue.uppercased()) }
-
-    private func replacement(named name: String) -> String? {
-        guard let text = environment["DMCHECK_\(name)_URL"], !text.isEmpty else { return nil }
-        return text.hasSuffix("/") ? String(text.dropLast()) : text
     }
 }

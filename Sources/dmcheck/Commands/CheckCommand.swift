@@ -1,7 +1,7 @@
 import ArgumentParser
-import Checks
-import Foundation
-import Node
+import CommandIO
+import LocalCheck
+import ShardMessages
 import Tables
 
 struct CheckCommand: AsyncParsableCommand {
@@ -80,21 +80,28 @@ struct CheckCommand: AsyncParsableCommand {
 
     private static let deepest: Int = 100
 
-    func tableFormat() throws -> TableFormat {
-        try .chosen(for: output, option: "-o", usual: json ? .ndjson : .csv)
+    private func plan() throws -> CheckPlan {
+        var plan = CheckPlan(try source.options())
+        plan.output = output
+        plan.likeInput = likeInput
+        plan.update = update
+        plan.force = force
+        plan.maxAgeSeconds = maxAge?.seconds
+        plan.filter = verdicts.filter
+        plan.graph = graph
+        plan.within = within
+        plan.depth = depth
+        plan.maxConnections = maxConnections
+        plan.fresh = fresh
+        plan.json = json
+        // A copy of the input may have any ending that the input has.
+        if !plan.isLikeInput { plan.tableFormat = try .chosen(for: output, option: "-o", usual: json ? .ndjson : .csv) }
+        plan.graphFormat = try .chosen(for: graph, option: "--graph", usual: .graphml)
+        return plan
     }
 
-    func graphFormat() throws -> GraphFormat { try .chosen(for: graph, option: "--graph", usual: .graphml) }
-
-    /// Whether the answer table takes the place of the input.
-    var writesOverInput: Bool { source.file != "-" && output.map { OutputFile.isSameFile($0, source.file) } == true }
-
-    var isLikeInput: Bool { likeInput || writesOverInput }
-
     func validate() throws {
-        // A copy of the input may have any ending that the input has.
-        if !isLikeInput { _ = try tableFormat() }
-        _ = try graphFormat()
+        let writesOverInput: Bool = try plan().writesOverInput
         if update == nil { try source.requireFileForChoices() }
         let rows: RowSource = try source.rows
         let isUpdate: Bool = update != nil
@@ -147,27 +154,5 @@ struct CheckCommand: AsyncParsableCommand {
         if let fault = faults.first(where: \.applies) { throw ValidationError(fault.message) }
     }
 
-    func run() async throws {
-        // Reading a group can take long and cost money, so first make sure that the output can be written.
-        for path in [update ?? output, graph] { _ = try OutputFile(path) }
-        let table: TableUpdate? = if let update { try await TableUpdate(of: update, by: self) } else { nil }
-        var source: DatasetSource = self.source
-        source.details = table?.command.source.details ?? source.details
-        let senders: Senders? = try await CheckSenders(of: source, isQuiet: json).find()
-        let file = try await SourceFile(
-            source, withAnswers: true, senders: senders, isFresh: fresh, isForUpdate: table != nil, isQuiet: json)
-        var summary: CheckSummary?
-        var merged: TableUpdate.Merged?
-        defer {
-            if let merged { unlink(merged.path) }
-            // The next update reads the group again, unless this one was interrupted or the group costs money.
-            let isStale: Bool = table != nil && file.group?.address != nil && (summary != nil || merged == nil)
-            file.close(isUsed: isStale || summary?.isAnswered == true && file.group?.interruption == nil)
-        }
-        var command: CheckCommand = table?.command ?? self
-        if table == nil { command.source = file.source } else { command.source.limit = file.source.limit }
-        merged = try await table?.merge(file, senders: senders)
-        summary = try await CheckRun(command, of: file, merged: merged, senders: senders).run()
-        try summary?.show(asJSON: json, onStandardOutput: command.output != nil && command.output != "-")
-    }
+    func run() async throws { try await plan().run() }
 }

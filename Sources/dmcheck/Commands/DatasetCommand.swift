@@ -1,12 +1,14 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
+import LocalCheck
 import Node
 import Tables
 import Values
 
-import struct Checks.DatasetGroup
-import struct Checks.DatasetName
+import struct ShardMessages.DatasetGroup
+import struct ShardMessages.DatasetName
 
 struct DatasetCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -74,7 +76,7 @@ struct DatasetCommand: AsyncParsableCommand {
             // Reading a group can take long and cost money, so first check that the dataset can be added.
             var oldRows: Int = 0
             if case .group = try source.rows { oldRows = try await requireRoom(for: name) }
-            let file = try await SourceFile(source, withAnswers: false, isQuiet: cluster.json)
+            let file = try await SourceFile(source.options(), for: .dataset, isQuiet: cluster.json)
             var isAdded: Bool = false
             defer { file.close(isUsed: isAdded) }
             if let group = file.group, let fault = group.fault, group.members < oldRows {
@@ -82,10 +84,10 @@ struct DatasetCommand: AsyncParsableCommand {
                 throw CommandFailure("the dataset has \(oldRows) rows and stays as it is, because \(fault)")
             }
             var upload = AddDataset(name: name)
-            (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.column, source.sheet)
-            (upload.idColumn, upload.encoding, upload.details) = (file.source.idColumn, source.encoding, source.details)
+            (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.choices.column, source.sheet)
+            (upload.idColumn, upload.encoding, upload.details) = (file.source.choices.idColumn, source.encoding, source.details)
             (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
-            upload.headerRow = file.source.headerRow
+            upload.headerRow = file.source.choices.headerRow
             upload.priority = urgent ? .urgent : nil
             (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
             upload.everySeconds = terms.every?.seconds

@@ -1,8 +1,8 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 import LocalCluster
-import Node
 
 import enum Values.Platform
 import enum Values.Question

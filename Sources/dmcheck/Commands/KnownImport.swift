@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
-import Checks
+import CommandIO
+import ShardMessages
 import Tables
 
 /// The list of `users add --known`. It is read whole before anything is sent.

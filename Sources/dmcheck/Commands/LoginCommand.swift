@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 import Values
 
@@ -49,7 +50,7 @@ struct XLoginCommand: AsyncParsableCommand {
             throw CommandFailure("cannot write to the folder \(folder); give another --checker-token-file")
         }
         Terminal.printError("dmcheck: \(Self.policy)")
-        let addresses = PlatformAddresses(environment: ProcessInfo.processInfo.environment)
+        let addresses = PlatformAddresses()
         let api = try PlatformConnection(base: addresses[.x], proxies: addresses.proxies)
         let login = XLogin(clientID: clientID, site: addresses.xSite)
         let token: XToken

@@ -1,7 +1,9 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 import Node
+import Routes
 
 struct OperatorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 
 struct RevertCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
-import Node
+import CommandIO
+import Routes
 
 import enum Values.Platform
 

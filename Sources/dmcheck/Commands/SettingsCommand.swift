@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 
 struct SettingsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

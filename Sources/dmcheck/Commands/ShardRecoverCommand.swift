@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 import Node
 

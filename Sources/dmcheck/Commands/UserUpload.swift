@@ -1,7 +1,7 @@
 import CheckClient
-import Checks
+import CommandIO
 import Foundation
-import Node
+import ShardMessages
 import Tables
 
 /// Sends users to a node in batches. The file is read here, so that an older node gets it right too, and so that the
@@ -75,7 +75,7 @@ struct UserUpload: Sendable {
         }
     }
 
-    private mutating func append(_ user: Checks.UserReference, line: Int) {
+    private mutating func append(_ user: ShardMessages.UserReference, line: Int) {
         // With `@`, a name such as `total` or `null` is never taken for anything else.
         batch += "@\(user.screenName.folded),\(user.accountID?.text ?? "")\n".utf8
         lines.append(line)

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
-import Node
 import Tables
 
 struct UsersAddCommand: AsyncParsableCommand {

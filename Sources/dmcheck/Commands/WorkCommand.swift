@@ -1,6 +1,8 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
+import Node
 import Values
 
 struct WorkCommand: AsyncParsableCommand {
@@ -129,7 +131,7 @@ struct WorkCommand: AsyncParsableCommand {
                 "dmcheck: no --checker is given: verdicts are made up (builtin:demo); for real ones, give --checker bluesky"
             )
         }
-        if let checkerTokenFile { SecretOutput.warnIfExposed(checkerTokenFile) }
+        if let checkerTokenFile { SecretFile.warnIfExposed(checkerTokenFile) }
         let checker = try choice.checker(environment: environment, tokenFile: checkerTokenFile)
         do {
             try await work(access, with: checker, choice)
@@ -171,7 +173,7 @@ struct WorkCommand: AsyncParsableCommand {
         if byID || choice == .demo { configuration.isByID = true }
         configuration.leaseSeconds = Limits.shortLeaseSeconds
         configuration.requestsPerSecond = try platform.map {
-            try PlatformAddresses(environment: ProcessInfo.processInfo.environment).pace(of: $0.platform)
+            try PlatformAddresses().pace(of: $0.platform)
         }
         var run = VolunteerRun(
             client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,

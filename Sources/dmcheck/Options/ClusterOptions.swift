@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 
 /// The options of every command that talks to a cluster as its operator.
@@ -41,7 +42,7 @@ struct ClusterOptions: ParsableArguments {
             throw CommandFailure(
                 "cannot read the operator's token from \(tokenFile); give another file with --token-file")
         }
-        SecretOutput.warnIfExposed(tokenFile)
+        SecretFile.warnIfExposed(tokenFile)
         let client = try ClusterClient(
             nodes: try NodeAddress.given(location.urls),
             credential: try Credential(token: String(decoding: token, as: UTF8.self)),
@@ -124,13 +125,6 @@ extension NodeAddress {
         } catch {
             throw ValidationError("\(error)")
         }
-    }
-}
-
-extension Encodable {
-    /// The value as one line of JSON.
-    var line: String {
-        get throws { String(decoding: try JSONCoding.encode(self), as: UTF8.self) }
     }
 }
 

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 
 /// A file, or standard input, piece by piece.

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 
 /// The volunteer's own cluster, if the person who runs `dmcheck work` is an operator.

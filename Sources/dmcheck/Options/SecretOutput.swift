@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 
 /// The `--out` option of a command that makes a token.
@@ -20,7 +21,7 @@ struct SecretOutput: ParsableArguments {
             let answer: Verbatim<Answer> = try await make()
             Terminal.output(asJSON ? try answer.json.line : secret(answer.value))
             var status = stat()
-            guard fstat(STDOUT_FILENO, &status) == 0, Self.isExposed(status) else { return }
+            guard fstat(STDOUT_FILENO, &status) == 0, SecretFile.isExposed(status) else { return }
             return Terminal.printError(
                 "dmcheck: warning: others can read the file that this secret went to; use --out FILE, or chmod 600 it")
         }
@@ -34,20 +35,8 @@ struct SecretOutput: ParsableArguments {
         guard let contents = FileManager.default.contents(atPath: path) else {
             throw CommandFailure("cannot read \(what) from \(path); check its name and permissions")
         }
-        warnIfExposed(path)
+        SecretFile.warnIfExposed(path)
         return String(decoding: contents, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// Warns about a token's file that others can read.
-    static func warnIfExposed(_ path: String) {
-        var status = stat()
-        guard stat(path, &status) == 0, isExposed(status) else { return }
-        Terminal.printError("dmcheck: warning: others can read the token in \(path); run chmod 600 \(path.shellWord)")
-    }
-
-    /// A file that root shares with a group, as for a service, is meant for that group.
-    private static func isExposed(_ status: stat) -> Bool {
-        let isShared: Bool = status.st_uid == 0 && status.st_gid != 0
-        return status.st_mode & S_IFMT == S_IFREG && status.st_mode & (isShared ? 0o004 : 0o044) != 0
-    }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Checks
-import Node
+import Datasets
+import LocalCheck
+import ShardMessages
 import Tables
 
 /// How a file is read, and what is asked about its accounts.
@@ -54,32 +55,26 @@ struct DatasetSource: ParsableArguments {
     @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
     var limit: Int?
 
-    /// See ``ReadingChoices/areAnswersOwn``. This is not a command-line option.
-    var areAnswersOwn: Bool = false
-
-    var column: String? {
-        get { columns.last }
-        set { columns = newValue.map { [$0] } ?? [] }
+    var rows: RowSource {
+        get throws { do { return try RowSource(file, others) } catch { throw ValidationError(error.message) } }
     }
-    var rows: RowSource { get throws { try RowSource(file, others) } }
-    var name: String { file == "-" ? "standard input" : file }
     var choices: ReadingChoices {
-        var choices = ReadingChoices(
-            column: column, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: headerRow)
-        choices.areAnswersOwn = areAnswersOwn
-        return choices
+        ReadingChoices(column: columns.last, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: headerRow)
     }
-    /// The questions to ask. With senders, `dm` is always asked, because `canWrite` depends on its verdict.
     var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
     var hasSenders: Bool { from != nil && from != InvalidReachOption.none }
 
-    /// Whether the look-ups on X begin with the token's own account, which is paid for too. A limit of 1 goes to a row.
-    var readsTokenOwner: Bool { checkerTokenFile != nil && questions.contains(.dm) && limit ?? .max > 1 }
-    /// The part of `--limit` that is left for the rows.
-    var limitForRows: Int? { limit.map { readsTokenOwner ? $0 - 1 : $0 } }
-
-    func hasSender(on platform: Platform) -> Bool { senders?.on(platform).isEmpty == false }
+    func options() throws -> SourceOptions {
+        var options = SourceOptions(try rows, file: file, choices: choices)
+        options.columns = columns
+        options.questions = questions
+        options.senders = hasSenders ? senders : nil
+        options.details = details
+        options.checkerTokenFile = checkerTokenFile
+        options.limit = limit
+        return options
+    }
 
     mutating func validate() throws {
         try Self.requireQuestions(in: ask)
@@ -91,7 +86,7 @@ struct DatasetSource: ParsableArguments {
     }
 
     func requireFileForChoices() throws {
-        guard try rows.isFile || [column, idColumn, encoding, sheet, headerRow].allSatisfy({ $0 == nil }) else {
+        guard try rows.isFile || [columns.last, idColumn, encoding, sheet, headerRow].allSatisfy({ $0 == nil }) else {
             throw ValidationError("--column, --id-column, --header-row, --encoding and --sheet are for files.")
         }
     }

@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 import Tables
 
 /// Cleans the names that people type or paste.

@@ -1,6 +1,8 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
+import LocalCheck
 
 /// The options for a volunteer's identity and its access to the cluster.
 struct VolunteerOptions: ParsableArguments {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 
 /// Options to wait until a background operation is complete.
 struct WaitOptions: ParsableArguments {

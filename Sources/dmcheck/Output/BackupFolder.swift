@@ -1,3 +1,4 @@
+import CommandIO
 import Foundation
 
 /// A folder of backups, named `dmcheck-CLUSTER-TIME.backup`. A new cluster's backups never push out those of the cluster

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 
 /// Formats a cluster's status for display: health, leaders, moves and what blocks them.

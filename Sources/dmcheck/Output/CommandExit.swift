@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Foundation
 import Tables
 
@@ -16,6 +17,8 @@ package struct CommandExit: Hashable, Sendable {
         case let error as CommandFailure: self.init(failure: error.description)
         // Thrown by a running command. Parser errors are handled below and include the usage text.
         case let error as ValidationError:
+            self.init(standardOutput: "", standardError: "dmcheck: " + error.message.oneLine, code: 2)
+        case let error as WrongUsage:
             self.init(standardOutput: "", standardError: "dmcheck: " + error.message.oneLine, code: 2)
         case let error as ExitCode: self.init(standardOutput: "", standardError: "", code: error.rawValue == 0 ? 0 : 1)
         default:
@@ -64,16 +67,6 @@ package struct CommandExit: Hashable, Sendable {
         if !standardError.isEmpty { Terminal.printError(standardError) }
         exit(code)
     }
-}
-
-/// A command's failure, as one line with the cause and a remedy.
-package struct CommandFailure: Error, Hashable, CustomStringConvertible {
-    package let description: String
-
-    package init(_ description: String) { self.description = description }
-
-    /// The failure of an interrupted command whose progress is saved.
-    static let interrupted = CommandFailure("interrupted; the same command goes on where it stopped")
 }
 
 extension String {

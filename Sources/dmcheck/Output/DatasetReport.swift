@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 import Tables
 import Values
@@ -67,31 +68,5 @@ extension Dataset {
             facts.append(("next recheck", "\(Wording.time(nextRecheckAt)), then every \(span(everySeconds))"))
         }
         return facts
-    }
-}
-
-extension FileReading {
-    /// Where the accounts come from, and what is left out.
-    var sourceFacts: [(name: String, value: String)] {
-        let facts: [(name: String, value: String?)] = [
-            ("column of ids", idColumn.map(TableError.quoted)), ("sheet", sheet.map(TableError.quoted)),
-            ("encoding", encoding),
-        ]
-        return facts.compactMap { fact in fact.value.map { (fact.name, $0) } } + omissionFacts
-    }
-
-    /// The sheets and ids that are not used, and the doubtful cells.
-    var omissionFacts: [(name: String, value: String)] {
-        let others: String = otherSheets.map(TableError.quoted).joined(separator: ", ")
-        let sheets: [(name: String, value: String)] =
-            others.isEmpty ? [] : [("not read", "the rows of other sheets: \(others); --sheet chooses one")]
-        return sheets + remarks.map { ("ids", $0) } + doubtFacts
-    }
-
-    /// The rows without an account. They are shown indented below the count of invalid rows.
-    var invalidFacts: [(name: String, value: String)] {
-        let counts: [(name: String, count: Int)] = [("    empty cells", emptyCells), ("    no account", invalidCells)]
-        return counts.filter { $0.count > 0 }.map { ($0.name, "\($0.count)") }
-            + firstInvalid.map { ("      row \($0.line)", TableError.quoted($0.value)) }
     }
 }

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 
 extension ClusterOptions {
     /// Makes a call that may start a job, shows the job's progress, and then the answer with the job's total.

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Foundation
 import Logging
 import Node

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Configuration
 import Foundation
 import HTTPServer
@@ -311,7 +312,7 @@ extension StartSettings {
         let remedy = "make one on a member with dmcheck join-token create and give its file with --join-token-file"
         if clusterSecretFile != nil, joinTokenFile.map(FileManager.default.fileExists) != true { return nil }
         guard let joinTokenFile else { throw CommandFailure("a new node cannot join without a token; \(remedy)") }
-        SecretOutput.warnIfExposed(joinTokenFile)
+        SecretFile.warnIfExposed(joinTokenFile)
         guard let contents = FileManager.default.contents(atPath: joinTokenFile) else {
             throw CommandFailure("cannot read the join token from \(joinTokenFile); \(remedy)")
         }

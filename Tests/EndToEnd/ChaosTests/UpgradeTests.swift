@@ -1,7 +1,7 @@
-import Checks
 import Foundation
 import LocalCluster
 import NIOHTTP1
+import ShardMessages
 import TestSupport
 import Testing
 

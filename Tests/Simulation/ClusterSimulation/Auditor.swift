@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// Checks the invariants against every entry that a shard applies, in committed order.
 ///

@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// A client's call on its way through the cluster.
 private final class Call {

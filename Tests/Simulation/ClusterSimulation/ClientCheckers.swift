@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import ShardMessages
 
 // MARK: Statistics
 

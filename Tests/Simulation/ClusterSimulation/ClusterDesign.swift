@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// The settings with which a simulated cluster is founded.
 package struct ClusterDesign: Sendable {

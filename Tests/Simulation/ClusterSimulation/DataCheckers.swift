@@ -1,8 +1,8 @@
-import Checks
 import Consensus
 import Coordinator
 import CrawlModel
 import HashRing
+import ShardMessages
 
 // MARK: Users
 

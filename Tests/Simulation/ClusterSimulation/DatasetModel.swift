@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 
 /// What the operators of a run have asked of datasets, and so what a reader may see.
 final class DatasetModel {

@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// A client that sends many concurrent, harmless requests to the node named by ``Blackboard/flooded``.
 ///

@@ -1,6 +1,6 @@
-import Checks
 import Consensus
 import HashRing
+import ShardMessages
 
 /// Checks I1, I3 and I10 with a model of which client holds which users, and until when.
 struct LeaseChecker {

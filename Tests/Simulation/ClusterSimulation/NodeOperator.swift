@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// An operator who adds, removes, restarts and replaces nodes. After each task it waits until the cluster is balanced.
 package final class NodeOperator: SimulatedActor {

@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// A job for the log writer.
 enum LogJob {

@@ -1,7 +1,7 @@
-import Checks
 import Coordinator
 import HashRing
 import PlantedFaults
+import ShardMessages
 
 /// The description of a simulated run: a cluster, a workload and a mix of failures.
 ///

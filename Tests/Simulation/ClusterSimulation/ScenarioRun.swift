@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// One run of a scenario, in three phases: ``prepare()``, ``work()`` and ``settle()``.
 final class ScenarioRun {

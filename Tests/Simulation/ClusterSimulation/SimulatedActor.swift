@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// A participant outside the cluster, such as a volunteer or an operator. `number` is its index in the cluster's
 /// actors.

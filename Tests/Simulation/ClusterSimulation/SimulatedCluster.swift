@@ -1,8 +1,8 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
 import PlantedFaults
+import ShardMessages
 
 /// A deterministic simulation of a whole cluster. Equal seeds give equal runs.
 ///

@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
 import CrawlModel
+import ShardMessages
 
 /// Runs a ``Crawl``, the workload for relations and reverts. Each call goes to a random node.
 final class SimulatedCrawl {

@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
 import HashRing
+import ShardMessages
 import ShardStore
 
 /// The workload for datasets: its operators, and the checks that look into the shards.
@@ -41,7 +41,7 @@ final class SimulatedDatasets {
             try wait(for: [reader], within: limit)
         }
         try auditCounts()
-        let end = cluster.time + .seconds(Checks.Limits.uploadSeconds) + limit
+        let end = cluster.time + .seconds(ShardMessages.Limits.uploadSeconds) + limit
         while cluster.findings.isEmpty, let remains = try remains() {
             guard cluster.time < end else { return report(remains) }
             try cluster.run(for: .seconds(20))

@@ -1,7 +1,7 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// The state of a node that survives `kill -9`.
 struct SimulatedDisk {

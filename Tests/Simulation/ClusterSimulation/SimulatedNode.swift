@@ -1,8 +1,8 @@
-import Checks
 import Coordinator
 import HashRing
 import Membership
 import PlantedFaults
+import ShardMessages
 
 /// One node of a simulated cluster: a disk, a clock, and, while it runs, a process with the real coordinator.
 package final class SimulatedNode {

@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import HashRing
+import Shard
 import ShardStore
 
 /// Does for a node with a damaged log what its real process does, and notices when the cluster has healed.

@@ -1,6 +1,6 @@
-import Checks
 import HashRing
 import PlantedFaults
+import Shard
 
 /// A shard's state machine: the real one or a test double.
 package protocol SimulatedShard: AnyObject {

@@ -1,8 +1,8 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// Writes one line for each event in a cluster, to help find the cause of a violation.
 package final class Trace {

@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// An operator who adds, deletes and rechecks users, and records which changes were acknowledged.
 final class UserOperator: SimulatedActor {

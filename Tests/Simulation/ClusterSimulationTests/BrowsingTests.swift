@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// Throwaway clients of one network. Each registers, leases as much as it can, and gives it back or keeps it.

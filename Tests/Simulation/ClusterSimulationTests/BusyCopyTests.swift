@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// The standard rules at a smaller scale: few entries are written during a copy, and fewer are kept for a follower.

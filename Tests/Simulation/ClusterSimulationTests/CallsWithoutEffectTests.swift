@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// Invariant I11 for registered clients: repeating a call that has no effect does not fill the logs.

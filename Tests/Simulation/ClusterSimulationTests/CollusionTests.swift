@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import Foundation
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("Colluding clients cannot choose a user")

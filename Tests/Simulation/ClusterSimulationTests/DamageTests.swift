@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("A damaged replica is replaced without an operator")

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("A node whose disk has lost acknowledged entries")

@@ -1,6 +1,6 @@
-import Checks
 import ClusterSimulation
 import Coordinator
+import ShardMessages
 import Testing
 
 @Suite("The founding node's operator")

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// Invariant I11 when authentication involves several nodes.

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("A call that may have taken effect is never reported as not applied")

@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("A node whose clock runs ahead")

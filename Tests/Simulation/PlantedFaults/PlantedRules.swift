@@ -1,10 +1,10 @@
-import Checks
 import Consensus
 import Coordinator
 import HashRing
+import Shard
 
 /// A fault is a set of rules: the standard ones, except the one that it breaks.
-extension PlantedFault: NodeRules {
+extension PlantedFault: NodeRules, ShardRules {
     private var standard: StandardNodeRules { StandardNodeRules() }
 
     // MARK: Consensus
@@ -90,7 +90,7 @@ extension PlantedFault: NodeRules {
     }
 
     package func mayCloseBucket(waiting: Int) -> Bool {
-        self == .closeEarly || standard.mayCloseBucket(waiting: waiting)
+        self == .closeEarly || StandardShardRules().mayCloseBucket(waiting: waiting)
     }
 }
 

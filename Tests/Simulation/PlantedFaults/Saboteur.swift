@@ -1,5 +1,5 @@
-import Checks
 import HashRing
+import Shard
 import ShardStore
 
 /// Plants faults from outside the rules. It changes commands and events on their way into a shard, answers on their way

@@ -1,9 +1,9 @@
-import Checks
 import ClusterSimulation
 import Coding
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// A node over real shards, where a client leases a bucket of users and is silent afterwards.

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("Calls on a lease")

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 /// The lease exchange of the Protocols page, step by step; each of these orders was found to matter by

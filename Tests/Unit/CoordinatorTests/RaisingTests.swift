@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("New gossip keys and command versions take effect once all members are ready")

@@ -1,10 +1,10 @@
-import Checks
 import Coding
 import Consensus
 import Coordinator
 import Foundation
 import HashRing
 import Membership
+import ShardMessages
 import Testing
 
 /// A round trip cannot show that two fields have changed places. Bytes that the previous version wrote can.

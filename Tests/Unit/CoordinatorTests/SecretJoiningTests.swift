@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("Joining by the cluster secret")

@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Consensus
 import Coordinator
 import HashRing
+import ShardMessages
 import Testing
 
 @Suite("Unexpected messages from a peer do not crash the node")

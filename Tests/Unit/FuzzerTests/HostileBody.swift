@@ -1,9 +1,9 @@
-import Checks
 import Foundation
 import FuzzedDecoders
 import HTTPServer
 import HashRing
-import Node
+import Routes
+import ShardMessages
 
 /// Bodies that fit a call's schema up to one value, which is as long as the call allows and of a kind that is slow to read.
 /// They are made from the schema, so that a new call or field is tested without being named here.

@@ -1,7 +1,6 @@
 import Foundation
 import FuzzedDecoders
 import HTTPServer
-import Node
 import Testing
 
 @Suite("No input costs more than linear time", .serialized, .timeLimit(.minutes(10)))

@@ -1,4 +1,5 @@
 import CheckClient
+import CommandIO
 import Testing
 import dmcheck
 

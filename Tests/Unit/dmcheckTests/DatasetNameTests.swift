@@ -1,4 +1,4 @@
-import Checks
+import ShardMessages
 import Testing
 import dmcheck
 

@@ -1,6 +1,6 @@
 import CheckClient
+import CommandIO
 import Foundation
-import Node
 import Pages
 import Testing
 import dmcheck

@@ -2,7 +2,6 @@ import Coordinator
 import Foundation
 import NIOCore
 import NIOHTTP1
-import Node
 import TestSupport
 import Testing
 import Values

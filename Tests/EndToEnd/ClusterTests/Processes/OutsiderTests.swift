@@ -1,4 +1,3 @@
-import Checks
 import Coding
 import Coordinator
 import Cryptography
@@ -10,6 +9,8 @@ import NIOHTTP1
 import NIOPosix
 import Node
 import PeerNetwork
+import Routes
+import ShardMessages
 import Synchronization
 import TestSupport
 import Testing

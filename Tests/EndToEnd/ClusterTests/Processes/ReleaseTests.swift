@@ -1,8 +1,8 @@
 import AsyncHTTPClient
-import Checks
 import Foundation
 import LocalCluster
 import NIOHTTP1
+import ShardMessages
 import Synchronization
 import TestSupport
 import Testing

@@ -1,5 +1,4 @@
 import NIOHTTP1
-import Node
 import TestSupport
 import Testing
 

@@ -1,6 +1,5 @@
 import Foundation
 import NIOHTTP1
-import Node
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
-import Checks
 import Coordinator
 import NIOCore
-import Node
+import Routes
+import ShardMessages
 import Synchronization
 
 /// A manually advanced clock, for testing a whole node in virtual time.

@@ -1,5 +1,5 @@
-import Checks
 import Coordinator
+import ShardMessages
 
 /// Compares what a cluster at rest says about accounts with the ``SimulatedPlatform``.
 struct AccountAudit {

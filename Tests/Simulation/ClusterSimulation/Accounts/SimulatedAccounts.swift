@@ -1,5 +1,5 @@
-import Checks
 import Coordinator
+import ShardMessages
 
 /// The workload for accounts (I12). A crawl runs while a ``SimulatedPlatform`` changes. An operator rechecks, adds names
 /// and deletes accounts. One volunteer has an older program, and one lies and is reverted.

@@ -1,10 +1,10 @@
-import Checks
 import ClusterSimulation
 import Coding
 import Consensus
 import Coordinator
 import HashRing
 import PlantedFaults
+import ShardMessages
 import Testing
 
 /// Orders of events that are too rare for a random search. Each function arranges one and returns the violations.

@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// Counts the new entries of all logs that only a client's call can cause.
 final class ClientEntries {

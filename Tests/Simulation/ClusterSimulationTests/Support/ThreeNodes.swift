@@ -1,8 +1,8 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
 import PlantedFaults
+import ShardMessages
 import Testing
 
 /// A balanced cluster of three nodes with real state machines and no slow operations, for scripted tests.

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// Adds users through one node, one call after another, and records the answers with their times.
 final class Writer: SimulatedActor {

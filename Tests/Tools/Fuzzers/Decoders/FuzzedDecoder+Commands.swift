@@ -1,5 +1,5 @@
-import Checks
 import Coding
+import ShardMessages
 
 /// Decoders of shard commands, queries and log entries.
 extension FuzzedDecoder {

@@ -1,7 +1,7 @@
 import Coding
 import HTTPServer
 import NIOHTTP1
-import Node
+import Routes
 
 /// Decoders of forwarded calls and their answers.
 extension FuzzedDecoder {

@@ -1,10 +1,11 @@
-import Checks
 import Coordinator
 import Cryptography
+import Datasets
 import HTTPServer
 import Logging
 import NIOHTTP1
-import Node
+import Routes
+import ShardMessages
 
 /// Decoders of requests from clients and operators.
 extension FuzzedDecoder {

@@ -2,7 +2,6 @@ import Coding
 import Coordinator
 import NIOCore
 import NIOEmbedded
-import Node
 import PeerNetwork
 
 /// Decoders of the messages on links between nodes.

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 
 /// A cluster of one: the node, and the clients who call it.
 final class LoneNode {

@@ -1,7 +1,7 @@
-import Checks
 import ClusterSimulation
 import Coding
 import HashRing
+import ShardMessages
 
 /// A scripted shard: commands and queries are recorded and answered by closures.
 final class ScriptedShard: SimulatedShard {

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Coordinator
 import HashRing
+import ShardMessages
 
 extension Registry {
     /// The digest of a join token for ten nodes.

@@ -1,7 +1,7 @@
-import Checks
 import Coding
 import Foundation
 import Node
+import ShardMessages
 import ShardStore
 import Testing
 

@@ -4,6 +4,7 @@ import HTTPServer
 import Logging
 import NIOSSL
 import Node
+import Routes
 import Testing
 import Values
 

@@ -1,5 +1,5 @@
-import Checks
-import Node
+import Datasets
+import ShardMessages
 import Tables
 import Testing
 

@@ -1,5 +1,5 @@
 import Coding
-import Node
+import Routes
 import Testing
 
 @Suite("The encoding of answers to forwarded calls")

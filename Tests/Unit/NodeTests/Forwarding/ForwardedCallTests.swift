@@ -1,7 +1,7 @@
 import Coding
 import HTTPServer
 import NIOHTTP1
-import Node
+import Routes
 import Testing
 
 @Suite("The encoding of forwarded calls")

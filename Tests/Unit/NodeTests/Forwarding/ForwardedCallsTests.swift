@@ -1,4 +1,4 @@
-import Node
+import Routes
 import Synchronization
 import Testing
 

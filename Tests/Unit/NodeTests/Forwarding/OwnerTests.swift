@@ -1,6 +1,6 @@
-import Checks
 import Coordinator
-import Node
+import Routes
+import ShardMessages
 import Synchronization
 import Testing
 

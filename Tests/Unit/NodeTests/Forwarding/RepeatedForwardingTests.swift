@@ -1,5 +1,5 @@
 import Coordinator
-import Node
+import Routes
 import Synchronization
 import Testing
 

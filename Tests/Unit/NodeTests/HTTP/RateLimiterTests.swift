@@ -1,5 +1,4 @@
 import Networking
-import Node
 import Testing
 
 @Suite("Requests are limited by token buckets")

@@ -1,6 +1,5 @@
 import HTTPServer
 import NIOHTTP1
-import Node
 import Testing
 
 @Suite("The fields of a request head")

@@ -1,5 +1,4 @@
 import Networking
-import Node
 import Testing
 
 @Suite("Slots are shared among owners, and the longest idle one is evicted")

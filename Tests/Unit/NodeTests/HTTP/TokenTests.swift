@@ -1,6 +1,5 @@
-import Checks
 import Coordinator
-import Node
+import ShardMessages
 import Testing
 
 @Suite("A bearer token is read exactly")

@@ -1,7 +1,6 @@
-import Checks
 import HTTPServer
 import NIOCore
-import Node
+import ShardMessages
 import Testing
 
 @Suite("Only a trusted proxy can name the client's address")

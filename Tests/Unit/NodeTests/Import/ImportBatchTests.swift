@@ -1,5 +1,5 @@
 import HTTPServer
-import Node
+import Routes
 import Tables
 import Testing
 

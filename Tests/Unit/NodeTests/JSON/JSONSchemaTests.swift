@@ -1,5 +1,4 @@
 import HTTPServer
-import Node
 import Testing
 
 import enum API.ProblemKind

@@ -1,5 +1,4 @@
-import Checks
-import Node
+import ShardMessages
 import Testing
 
 @Suite("Times are RFC 3339 in UTC with milliseconds")

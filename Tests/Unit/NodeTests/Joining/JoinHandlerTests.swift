@@ -1,5 +1,6 @@
 import Coordinator
 import Cryptography
+import Datasets
 import Node
 import Synchronization
 import Testing

@@ -4,6 +4,7 @@ import Foundation
 import HashRing
 import Node
 import PeerNetwork
+import Routes
 import Testing
 
 @Suite("Join requests")

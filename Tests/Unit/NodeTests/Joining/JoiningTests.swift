@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import Node
 import PeerNetwork
+import Routes
 import Testing
 import Values
 

@@ -1,5 +1,5 @@
 import Metrics
-import Node
+import Routes
 import Testing
 
 @Suite("Metrics are written in the Prometheus text format")

@@ -1,7 +1,6 @@
 import HashRing
 import NIOCore
 import NIOPosix
-import Node
 import PeerNetwork
 import Testing
 import Values

@@ -1,7 +1,6 @@
 import Foundation
 import HashRing
 import NIOCore
-import Node
 import PeerNetwork
 import SeededRandom
 import Testing

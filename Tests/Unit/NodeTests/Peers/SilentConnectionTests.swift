@@ -2,7 +2,6 @@ import HashRing
 import NIOCore
 import NIOPosix
 import NIOSSL
-import Node
 import PeerNetwork
 import Testing
 

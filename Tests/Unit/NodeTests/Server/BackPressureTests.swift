@@ -1,7 +1,6 @@
 import Coordinator
 import HTTPServer
 import NIOCore
-import Node
 import Synchronization
 import Testing
 

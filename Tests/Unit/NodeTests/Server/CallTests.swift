@@ -1,7 +1,6 @@
-import Checks
 import Coordinator
 import HTTPServer
-import Node
+import ShardMessages
 import Synchronization
 import Testing
 

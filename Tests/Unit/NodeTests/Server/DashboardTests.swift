@@ -1,4 +1,3 @@
-import Node
 import Testing
 
 @Suite("The dashboard's pages for users and clients, on a whole node", .timeLimit(.minutes(5)))

@@ -1,7 +1,6 @@
 import API
 import Foundation
 import HTTPServer
-import Node
 import Testing
 
 @Suite("The node follows the descriptions of its operations", .timeLimit(.minutes(1)))

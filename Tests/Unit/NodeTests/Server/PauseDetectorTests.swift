@@ -1,5 +1,5 @@
 import Coordinator
-import Node
+import Routes
 import Testing
 
 @Suite("After a pause, a node does not apply the calls that waited during it", .timeLimit(.minutes(1)))

@@ -1,10 +1,11 @@
-import Checks
 import Coordinator
+import Datasets
 import HTTPServer
 import Logging
 import NIOHTTP1
-import Node
 import Pages
+import Routes
+import ShardMessages
 import Testing
 
 import enum API.Audience

@@ -1,7 +1,7 @@
 import API
-import Checks
 import HTTPServer
-import Node
+import Routes
+import ShardMessages
 import Synchronization
 import Testing
 

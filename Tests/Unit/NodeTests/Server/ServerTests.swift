@@ -1,8 +1,7 @@
-import Checks
 import Coordinator
 import HTTPServer
-import Node
 import ServiceLifecycle
+import ShardMessages
 import Synchronization
 import Testing
 

@@ -1,8 +1,7 @@
-import Checks
 import HTTPServer
 import NIOCore
 import NIOPosix
-import Node
+import ShardMessages
 import Testing
 
 @Suite("No source can take all connections or claim another's address", .timeLimit(.minutes(1)))

@@ -1,6 +1,5 @@
 import Coordinator
 import NIOCore
-import Node
 import Testing
 
 /// Deadlines are set short by configuration; each test ends when the server closes, and waits for nothing else.

@@ -1,6 +1,5 @@
 import HTTPServer
 import NIOHTTP1
-import Node
 import Testing
 
 /// Invariant I11 over HTTP, against a whole node.

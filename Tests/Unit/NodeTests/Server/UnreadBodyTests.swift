@@ -1,7 +1,7 @@
-import Checks
 import Coordinator
 import HTTPServer
-import Node
+import Routes
+import ShardMessages
 import Testing
 
 @Suite("A body is read only for callers that the node knows, and while there is room for it", .timeLimit(.minutes(1)))

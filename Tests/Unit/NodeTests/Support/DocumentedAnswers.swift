@@ -1,5 +1,4 @@
 import HTTPServer
-import Node
 
 /// Validates answers against the schemas of an OpenAPI document, as far as that document uses JSON Schema.
 struct DocumentedAnswers {

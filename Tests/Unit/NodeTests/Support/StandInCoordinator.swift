@@ -1,7 +1,7 @@
-import Checks
 import Coordinator
+import Datasets
 import HashRing
-import Node
+import ShardMessages
 import Synchronization
 
 /// A stand-in for the coordinator that knows one client and one operator. It records the requests that it gets.

@@ -1,7 +1,6 @@
-import Checks
 import Coordinator
 import HashRing
-import Node
+import ShardMessages
 
 /// The stand-in's sample records: one of each kind, with all fields set.
 enum StandInRecords {

@@ -1,12 +1,12 @@
-import Checks
 import Coordinator
 import HTTPServer
 import Logging
 import NIOCore
 import NIOPosix
 import NIOSSL
-import Node
+import Routes
 import ServiceLifecycle
+import ShardMessages
 import Synchronization
 
 /// A real HTTP server on a free loopback port, with a stand-in coordinator.

@@ -1,0 +1,119 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154  # root is set by common.sh
+# The part of common.sh that builds. There are two builds:
+#
+#   quick      .build/debug: almost without optimisation, for the first answer and the tests
+#   optimised  .build/release: what is installed, packaged and measured. DMCHECK_OPTIMISED=yes makes every script use it
+
+# The modules in which `dmcheck check` spends most of its time without optimisation. The quick build optimises them.
+hot_modules=(Coding Values)
+
+# Builds the program, and other products that are named: build [PRODUCT ...]. Sets `binary`. It takes the optimised build if
+# that is current. DMCHECK_BIN=FILE names a program that is built already: then nothing is built.
+# shellcheck disable=SC2120  # most scripts need the program alone
+build() {
+    local product configuration=release
+    if [[ -z ${DMCHECK_BIN:-} ]]; then
+        for product in dmcheck "$@"; do
+            [[ -n ${DMCHECK_OPTIMISED:-} ]] || is_current release "$product" || configuration=debug
+        done
+        for product in dmcheck "$@"; do build_product "$configuration" "$product"; done
+    fi
+    binary=${DMCHECK_BIN:-$root/.build/$configuration/dmcheck}
+    [[ -x $binary ]] || fail "no program at $binary"
+}
+
+# shellcheck disable=SC2120  # most scripts need the program alone
+build_optimised() { DMCHECK_OPTIMISED=yes build "$@"; }
+
+# Prints the programs that are built, the newest first.
+built_programs() { ls -t "$root"/.build/{release,debug}/dmcheck 2>/dev/null || true; }
+
+require_swift() {
+    command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
+}
+
+# swift_build debug|release [OPTION ...]: `swift build` with the settings that all scripts share, so that none of them builds
+# again what another has built. `wishes` goes to Scripts/lib/swiftc. `build_limit`: the seconds that it may take.
+swift_build() {
+    local configuration=$1 toolchain=$root/.build/toolchain libraries module folder unset=() name
+    shift
+    # SwiftPM looks for the toolchain's libraries beside its compiler.
+    libraries=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/swift".*|\1|p')
+    mkdir -p "$toolchain/bin"
+    ln -sfn "$libraries" "$toolchain/lib"
+    cmp -s "$root/Scripts/lib/swiftc" "$toolchain/bin/swiftc" || cp "$root/Scripts/lib/swiftc" "$toolchain/bin/swiftc"
+    echo "${hot_modules[*]} ${wishes:-}" >"$toolchain/bin/wishes"
+    # SwiftPM compiles a module again if its interface is missing.
+    for module in ${wishes:-}; do
+        folder=$root/.build/$configuration
+        [[ -e $folder/$module.build/optimised || $configuration == release ]] || rm -f "$folder/Modules/$module.swiftmodule"
+    done
+    # SwiftPM compiles the manifests of all dependencies again whenever any variable differs, which takes a minute.
+    for name in "${!DMCHECK_@}" CI no_proxy OLDPWD PWD SHLVL _; do unset+=(-u "$name"); done
+    # A plan that is kept from a build with `--product` would build every product of every dependency.
+    timeout --foreground "${build_limit:-0}" env "${unset[@]}" ${part:+"DMCHECK_PART=$part"} \
+        SWIFT_EXEC="$toolchain/bin/swiftc" SWIFT_EXEC_MANIFEST="$(command -v swiftc)" \
+        swift build --package-path "$root" -c "$configuration" -debug-info-format none --disable-index-store \
+        --disable-build-manifest-caching "$@"
+}
+
+# is_current debug|release PRODUCT: whether no source has changed since it was built.
+is_current() {
+    # Package.resolved is not a source: the first build writes it.
+    local stamp=$root/.build/$1/built-$2 sources=("$root/Package.swift" "$root/Sources")
+    [[ $2 == dmcheck ]] || sources+=("$root/Tests")
+    # A build without the scripts leaves no stamp.
+    [[ -f $stamp ]] || stamp=$root/.build/$1/$2
+    [[ -f $root/.build/$1/$2 || -f $root/.build/$1/$2.xctest ]] \
+        && [[ -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]
+}
+
+# Builds only if a source has changed, because even an empty build reads all packages first.
+build_product() {
+    ! is_current "$1" "$2" || return 0
+    require_swift
+    install_missing
+    mkdir -p "$root/.build"
+    touch "$root/.build/begun"
+    local first=''
+    if [[ ! -e $root/.build/$1/dmcheck ]]; then
+        first=$1
+        say "The first build takes some minutes. Later runs start at once."
+    fi
+    swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$root/.build/$2.log" "$first" \
+        || fail "the build failed; its output is in $root/.build/$2.log"
+    mv "$root/.build/begun" "$root/.build/$1/built-$2"
+}
+
+# show_build PRODUCT FILE: shows a build's time and errors, and saves its whole output in FILE.
+# SwiftPM's count of steps is no measure of progress: the last tenth of them takes over half of the time.
+show_build() {
+    local terminal='' part line='' status began=$SECONDS shown=-1 seconds text
+    [[ ! -t 2 || ${TERM:-} == dumb ]] || terminal=yes
+    : >"$2"
+    while true; do
+        seconds=$((SECONDS - began))
+        printf -v text 'building %s: %d:%02d so far%s' "$1" $((seconds / 60)) $((seconds % 60)) \
+            "${build_estimate:+, of $build_estimate}"
+        if [[ $terminal ]]; then
+            ((seconds == shown)) || write_over "$text" >&2
+        elif ((shown < 0 || seconds / 60 != shown / 60)); then
+            say "$text"
+        fi
+        shown=$seconds
+        # A large module is silent for minutes. After a time-out, whose status is above 128, the line is not complete.
+        status=0
+        IFS= read -r -t 1 part || status=$?
+        line+=$part
+        ((status <= 128)) || continue
+        [[ -z $line ]] || printf '%s\n' "$line" >>"$2"
+        if [[ $line == *'error: '* ]]; then
+            [[ -z $terminal ]] || write_over '' >&2
+            say "$line"
+        fi
+        line=''
+        ((status == 0)) || break
+    done
+    [[ -z $terminal ]] || write_over '' >&2
+}

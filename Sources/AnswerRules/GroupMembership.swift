@@ -1,0 +1,95 @@
+import Values
+
+/// Where a row stands with its table's group. This is the one place that decides the flags `new`, `left` and `added`.
+///
+/// Absence from a reading proves little: the platform also leaves out accounts that are gone, and a list can end early
+/// without an error. So an account has left only if a later check shows it, and its ties with the group's owner agree.
+package struct GroupMembership: Hashable, Sendable {
+    /// What is known about a row after a reading of the group.
+    package struct Evidence: Hashable, Sendable {
+        package let listing: Listing
+        package let presence: Presence
+        package let ownerTies: OwnerTies
+        /// Whether the owner has typed the row in, so that no reading has had the chance to show it.
+        package let isTypedIn: Bool
+
+        package init(listing: Listing, presence: Presence, ownerTies: OwnerTies, isTypedIn: Bool) {
+            self.listing = listing
+            self.presence = presence
+            self.ownerTies = ownerTies
+            self.isTypedIn = isTypedIn
+        }
+
+        package var showsMember: Bool { listing == .listed || ownerTies == .member }
+    }
+
+    /// What the reading says about the account.
+    package enum Listing: Hashable, Sendable, CaseIterable {
+        case listed
+        case missing
+        /// It was not listed, but the reading was cut short.
+        case notReached
+    }
+
+    /// What a check after the reading says about the account.
+    package enum Presence: Hashable, Sendable, CaseIterable {
+        case shown
+        /// It is gone or has opted out, or the check could not tell.
+        case notShown
+        case notChecked
+
+        package init(showsProfile: Bool, verdict: Verdict?) {
+            self = showsProfile && verdict != .unknown ? .shown : .notShown
+        }
+    }
+
+    /// What the account's ties with the owner of followers or follows say.
+    package enum OwnerTies: Hashable, Sendable, CaseIterable {
+        case member
+        case stranger
+        case notRead
+        /// No ties can tell: the group is a list or a pack, or ties with its owner are never read.
+        case unavailable
+
+        /// - Parameter position: the owner's place among the senders of the ties.
+        package init(_ ties: Ties?, of group: AccountGroup.Kind, ownerAt position: Int) {
+            self = ties.map { $0.isMember(of: group, ownerAt: position) ? .member : .stranger } ?? .notRead
+        }
+    }
+
+    /// Whether the last reading has added the row.
+    package let isNew: Bool
+    package let hasLeft: Bool
+    /// Whether the owner has typed in an account that was not in the group. That never changes again.
+    package let isAdded: Bool
+
+    package init(isNew: Bool = false, hasLeft: Bool = false, isAdded: Bool = false) {
+        self.isNew = isNew
+        self.hasLeft = hasLeft
+        self.isAdded = isAdded
+    }
+
+    /// The membership that a row of an earlier answer table states.
+    package init(flags: Set<AnswerFlag>) {
+        self.init(isNew: flags.contains(.new), hasLeft: flags.contains(.left), isAdded: flags.contains(.added))
+    }
+
+    /// The membership of an existing row after a further reading; `nil` while a check or ties are missing to decide it.
+    package func after(_ evidence: Evidence) -> GroupMembership? {
+        guard !evidence.showsMember else { return GroupMembership(isAdded: isAdded) }
+        guard !isAdded, !evidence.isTypedIn else { return GroupMembership(isAdded: true) }
+        guard evidence.listing == .missing || hasLeft else { return GroupMembership() }
+        return switch evidence.presence {
+        case .notChecked: nil
+        case .notShown: GroupMembership()
+        case .shown: evidence.ownerTies == .notRead ? nil : GroupMembership(hasLeft: true)
+        }
+    }
+
+    /// - Parameter showsProfile: whether the account exists and has not opted out. Otherwise it is not said to have left.
+    package func flag(showsProfile: Bool) -> AnswerFlag? {
+        if isAdded { return .added }
+        if hasLeft { return showsProfile ? .left : nil }
+        return isNew ? .new : nil
+    }
+}

@@ -1,0 +1,116 @@
+import Foundation
+import ShardMessages
+import ShardStore
+
+/// A temporary database that resolves mentions (names and ids) to accounts, and chooses the name under which the graph
+/// and the changes show each account.
+///
+/// An account is its id. Its *label* is the last name that was seen for it, or `id:ID` if that name was seen
+/// with another id since. A name without an id means the account that last had it, unless it is seen after a rename.
+final class AccountDirectory {
+    /// The batch size for updates, so that no statement runs for long.
+    static let rowsAtOnce: Int = 2000
+
+    let sql: StatementCache
+    /// The number of the last mention.
+    private(set) var count: Int = 0
+
+    /// - Parameter tables: SQL for additional tables, which may refer to `mentions`.
+    init(in folder: String, tables: String) throws {
+        // The `key` of a mention is `id:ID`, or a name without an id.
+        sql = try .scratch(
+            in: folder,
+            tables: """
+                CREATE TABLE mentions(id INTEGER PRIMARY KEY, key TEXT UNIQUE, account TEXT, name TEXT, at INTEGER, label TEXT);
+                CREATE TABLE holders(name TEXT PRIMARY KEY, mention INTEGER, at INTEGER) WITHOUT ROWID;
+                \(tables)
+                """)
+    }
+
+    /// Notes the account of a row, and returns its number.
+    func add(_ answer: AccountAnswer) throws -> Int {
+        var mention: Mention = answer.mention
+        if mention.account == nil { mention.at = answer.checkedAt ?? mention.at }
+        let id: Int = try add(mention)
+        // The name is unused now, so it must not resolve to an account that older lists showed under it.
+        if mention.account == nil, answer.verdict == .nonexistent, let name = mention.name {
+            try noteHolder(id, of: name.folded, at: mention.at.milliseconds)
+        }
+        return id
+    }
+
+    /// Adds a mention and returns its account's number. Accounts are matched by id, or by name if there is no id.
+    @discardableResult
+    func add(_ mention: Mention) throws -> Int {
+        let key: String = mention.key
+        let name: String? = mention.name?.folded
+        let at: Int64 = name == nil ? -1 : mention.at.milliseconds
+        let known: (id: Int, at: Int64, name: String?)? = try sql.first(
+            "SELECT id, at, name FROM mentions WHERE key = ?", key
+        ) {
+            try ($0[0], $0[1], $0[2])
+        }
+        let id: Int = known?.id ?? count + 1
+        if let known {
+            if known.at < at { try sql.run("UPDATE mentions SET name = ?, at = ? WHERE id = ?", name, at, id) }
+            if known.at >= at, known.name == name { return id }
+        } else {
+            try sql.run("INSERT INTO mentions VALUES(?, ?, ?, ?, ?, NULL)", id, key, mention.account?.text, name, at)
+            count = id
+        }
+        if mention.account != nil, let name { try noteHolder(id, of: name, at: at) }
+        return id
+    }
+
+    private func noteHolder(_ mention: Int, of name: String, at: Int64) throws {
+        try sql.run(
+            "INSERT INTO holders VALUES(?1, ?2, ?3) ON CONFLICT DO UPDATE SET mention = ?2, at = ?3 WHERE at < ?3",
+            name, mention, at)
+    }
+
+    /// Gives every mention its label, after all were added.
+    func assignLabels() async throws {
+        try await run(
+            """
+            UPDATE mentions SET label = iif((SELECT mention FROM holders WHERE name = mentions.name) = id, name, key)
+            WHERE id BETWEEN ? AND ? AND account NOT NULL
+            """, upTo: count)
+        try await run(
+            """
+            UPDATE mentions SET label = ifnull(
+                (SELECT holder.label FROM holders CROSS JOIN mentions holder ON holder.id = holders.mention
+                WHERE holders.name = mentions.key AND (holder.name = mentions.key OR holder.at > mentions.at)), key)
+            WHERE id BETWEEN ? AND ? AND account IS NULL
+            """, upTo: count)
+    }
+
+    /// Runs a statement for the numbers up to `last`. Its two parameters are the ends of a range.
+    func run(_ statement: StaticString, upTo last: Int) async throws {
+        for first in stride(from: 0, through: last, by: Self.rowsAtOnce) {
+            try sql.run(statement, first, first + Self.rowsAtOnce - 1)
+            await Task.yield()
+        }
+    }
+}
+
+extension Mention {
+    /// Identifies the account: `id:ID`, or its name if the id is unknown.
+    package var key: String { account.map { ScreenName(id: $0).folded } ?? name?.folded ?? "" }
+}
+
+extension StatementCache {
+    /// A temporary database. Its file is unlinked once it is open, so nothing is left after a crash.
+    package static func scratch(in folder: String, tables: String) throws -> StatementCache {
+        let path: String = "\(folder)/export-\(UUID().uuidString).db"
+        defer { unlink(path) }
+        let connection = try Connection(path: path)
+        try connection.execute(
+            """
+            PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA locking_mode = EXCLUSIVE;
+            PRAGMA cache_size = -8192;
+            \(tables)
+            BEGIN;
+            """)
+        return StatementCache(connection)
+    }
+}

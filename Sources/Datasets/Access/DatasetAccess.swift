@@ -1,0 +1,211 @@
+import Coordinator
+import HashRing
+import ShardMessages
+
+/// One caller's access to the datasets of a cluster. The routes and `dmcheck check` both work through it.
+///
+/// A dataset can have millions of rows, so most methods send many requests of bounded size.
+package struct DatasetAccess: Sendable {
+    /// What datasets need from their node.
+    package struct Environment: Sendable {
+        package let performer: any CallPerforming
+        package let now: @Sendable () -> Timestamp
+        package let registry: @Sendable () -> Registry?
+        package let scratchFolder: String
+        package let hasOwnVolunteer: Bool
+
+        package init(performer: any CallPerforming, now: @escaping @Sendable () -> Timestamp, registry: @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool) {
+            self.performer = performer
+            self.now = now
+            self.registry = registry
+            self.scratchFolder = scratchFolder
+            self.hasOwnVolunteer = hasOwnVolunteer
+        }
+    }
+
+    /// A change of leader must not end work that has taken minutes. So a step is repeated for up to 30 seconds.
+    private static let attempts: Int = 120
+    private static let pause: Duration = .milliseconds(250)
+    /// Shards that work on the steps of one call at the same time.
+    private static let shardsAtOnce: Int = 16
+
+    package let environment: Environment
+    package let caller: Caller
+    private let stale: StaleRead?
+
+    package init(_ environment: Environment, caller: Caller, stale: StaleRead? = nil) {
+        self.stale = stale
+        self.environment = environment
+        self.caller = caller
+    }
+
+    // MARK: Requests
+
+    /// - Parameter patiently: repeats the request while a shard has no leader. The first request of a call does not,
+    ///   so that its caller learns at once that the cluster is down.
+    package func run<Answer>(_ call: some CoordinatorCall<Answer>, patiently: Bool = true) async throws -> Answer {
+        var attemptsLeft: Int = patiently ? Self.attempts : 1
+        let end: ContinuousClock.Instant = .now + Self.pause * Self.attempts
+        var mayBeApplied: Bool = false
+        while true {
+            let result: Result<Answer, Refusal> = await environment.performer.result(
+                of: call, for: caller, stale: stale)
+            guard case .failure(let refusal) = result, refusal.isPassing else {
+                return try result.mapError(environment.performer.error(for:)).get()
+            }
+            attemptsLeft -= 1
+            mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
+            guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    @discardableResult
+    package func step(_ command: DatasetCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true) async throws
+        -> DatasetStep
+    {
+        try await run(CommandCall.dataset(command, at: shard), patiently: patiently)
+    }
+
+    package func shards() async throws -> [ShardID] { ShardID.all(count: try await run(RegistryReadCall()).shardCount) }
+
+    /// Whether datasets have terms, which needs all nodes upgraded.
+    func hasJobs(patiently: Bool = true) async throws -> Bool {
+        try await run(RegistryReadCall(), patiently: patiently).stateVersion >= StateVersion.jobs
+    }
+
+    /// Repeats a command in every shard until that shard is done, and returns the sum of the steps' counts.
+    @discardableResult
+    func runInAllShards(_ command: @escaping @Sendable (_ row: Int) -> DatasetCommand) async throws -> DatasetStep {
+        var waiting: ArraySlice<ShardID> = try await shards()[...]
+        return try await withThrowingTaskGroup(of: DatasetStep.self) { group in
+            var sum = DatasetStep()
+            for shard in waiting.prefix(Self.shardsAtOnce) { group.addTask { try await complete(command, at: shard) } }
+            waiting = waiting.dropFirst(Self.shardsAtOnce)
+            while let part = try await group.next() {
+                sum.add(part)
+                if let shard = waiting.popFirst() { group.addTask { try await complete(command, at: shard) } }
+            }
+            return sum
+        }
+    }
+
+    private func complete(_ command: (Int) -> DatasetCommand, at shard: ShardID) async throws -> DatasetStep {
+        var sum = DatasetStep(next: 0)
+        while let row = sum.next {
+            try Task.checkCancellation()
+            let step: DatasetStep = try await step(command(row), at: shard)
+            sum.add(step)
+            sum.next = step.next
+        }
+        return sum
+    }
+
+    /// Passes all items of a listing to `each`, page by page.
+    func readAll<Item>(_ query: PagedQuery<Item>, pageSize: Int, each: ([Item]) async throws -> Void) async throws {
+        var cursor: [UInt8]?
+        repeat {
+            let page: Listing<Item> = try await run(ListingCall(query, PageRequest(cursor: cursor, limit: pageSize)))
+            try await each(page.items)
+            cursor = page.next
+        } while cursor != nil
+    }
+
+    // MARK: The catalog
+
+    /// - Throws: a ``Refusal`` if there is no such dataset.
+    package func record(named name: DatasetName, patiently: Bool = false) async throws -> DatasetRecord {
+        guard let record = try await run(QueryCall.dataset(named: name), patiently: patiently) else {
+            throw Refusal(.unknownDataset)
+        }
+        return record
+    }
+
+    func existingRecord(named name: DatasetName) async throws -> DatasetRecord? {
+        do { return try await record(named: name) } catch let refusal as Refusal
+            where refusal == Refusal(.unknownDataset)
+        {
+            return nil
+        }
+    }
+
+    package func allRecords(patiently: Bool = true) async throws -> [DatasetRecord] {
+        var all: [DatasetRecord] = []
+        while true {
+            let (records, hasMore) = try await run(
+                QueryCall.datasets(after: all.last?.name.text ?? "", limit: CommonLimits.pageItems),
+                patiently: patiently)
+            all += records
+            guard hasMore else { return all }
+        }
+    }
+
+    /// The id of the sender, in any dataset, that has this name or `id:ID`.
+    package func sender(named name: ScreenName) async throws -> AccountID? {
+        guard name.platform == .bluesky, environment.registry()?.stateVersion ?? 0 >= StateVersion.reach else {
+            return nil
+        }
+        let senders: [Sender] = try await allRecords(patiently: false).flatMap { $0.terms?.senders?.all ?? [] }
+        return senders.first { $0.name == name || $0.id != nil && $0.id == name.id }?.id
+    }
+
+    package func remove(_ name: DatasetName) async throws {
+        let dropped: DatasetID? = try await step(.remove(name), patiently: false).dropped
+        do { try await erase(dropped) } catch let refusal as Refusal { throw refusal.afterAChange }
+    }
+
+    func erase(_ id: DatasetID?) async throws {
+        if let id { try await runInAllShards { _ in .erase(id) } }
+    }
+
+    /// Without an age, every account is checked again.
+    package func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
+        let moment: Timestamp = seconds.map { environment.now().adding(seconds: -$0) } ?? Timestamp(milliseconds: .max)
+        guard try await hasJobs() else {
+            return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
+        }
+        var change = DatasetChange()
+        change.recheckUpTo = moment
+        return try await apply(change, to: record.name)
+    }
+
+    /// Changes a dataset's terms, and returns when every shard has queued the tasks that they require.
+    @discardableResult
+    package func apply(_ change: DatasetChange, to name: DatasetName) async throws -> DatasetStep {
+        try await step(.change(name, change), patiently: false)
+        do {
+            let record: DatasetRecord = try await record(named: name, patiently: true)
+            guard let terms = record.terms else { throw Refusal(.unknownDataset) }
+            return try await runInAllShards { _ in .pass(record.id, terms) }
+        } catch let refusal as Refusal {
+            throw refusal.afterAChange
+        }
+    }
+}
+
+extension DatasetStep {
+    fileprivate mutating func add(_ other: DatasetStep) {
+        requeued += other.requeued
+        running += other.running
+    }
+}
+
+extension Refusal {
+    /// This refusal with the outcome `unknown`, for a call whose earlier steps may already have been applied.
+    package var afterAChange: Refusal {
+        if case .unavailable(_, let seconds) = self { return .unavailable(.unknown, retryAfterSeconds: seconds) }
+        if case .timeout = self { return .timeout(.unknown) }
+        return self
+    }
+
+    /// Whether the same request may succeed in a moment.
+    fileprivate var isPassing: Bool {
+        switch self {
+        case .unavailable, .timeout: true
+        case .invalidRequest, .invalidFields, .unauthenticated, .forbidden, .identityTaken, .inviteRequired,
+            .quarantined, .leaseNotYours, .notFound, .conflict, .leaseGone, .idempotencyMismatch, .rateLimited,
+            .internalError:
+            false
+        }
+    }
+}

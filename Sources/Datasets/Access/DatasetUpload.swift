@@ -1,0 +1,150 @@
+import API
+import Coordinator
+import ShardMessages
+import Tables
+
+/// Makes a dataset of a file, in bounded memory. ``DatasetCommand`` explains the steps.
+package struct DatasetUpload: Sendable {
+    /// Passes all rows to its argument. A row that is `nil` is left out, and the others keep their numbers.
+    package typealias Rows = (_ take: ([TableRow?]) async throws -> Void) async throws -> TableLayout
+
+    /// The interval of an upload's keep-alive. The catalog's timeout is far longer.
+    private static let heartbeat: Duration = .seconds(60)
+
+    package let name: DatasetName
+    /// The questions, and the terms that are not the default.
+    package var settings: DatasetChange
+    package var title: String?
+    package var about: String?
+    package var choices = ReadingChoices()
+    package var lane: Lane = .normal
+    package var replaces: Bool = false
+
+    package init(name: DatasetName, questions: [Question]) {
+        self.name = name
+        settings = DatasetChange(questions: questions)
+    }
+
+    /// Returns whether a dataset was replaced, and how the file was read. After an error, the dataset is either whole or not there.
+    ///
+    /// - Throws: ``TableError`` for the file, before any account is added; a ``Refusal`` of the cluster.
+    package func store<Chunks: AsyncSequence>(_ file: Chunks, with access: DatasetAccess) async throws -> (
+        hasReplaced: Bool, notes: ReadingNotes
+    )
+    where Chunks.Element == [UInt8] {
+        let options = ReadingOptions(
+            purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
+        return try await store(with: access) { take in
+            var hasAccount: Bool = false
+            let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
+                hasAccount = hasAccount || rows.contains { $0.user != nil }
+                try await take(rows)
+            }
+            guard hasAccount else { throw TableError.noAccount(in: layout) }
+            return layout
+        }
+    }
+
+    /// The same for rows that are read already.
+    @discardableResult
+    package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
+        // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
+        let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
+        let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
+        let hasJobs: Bool = stateVersion >= StateVersion.jobs
+        // A cluster that has old nodes refuses this, before the file is read.
+        if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
+        let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
+        let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
+        let now: Timestamp = access.environment.now()
+        let terms: DatasetTerms? =
+            hasJobs || !isUsual
+            ? old?.terms?.replaced(by: settings, of: predecessor, at: now) ?? DatasetTerms(settings, at: now) : nil
+        var owners: RowOwners?
+        if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
+        guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
+            throw Refusal.internalError("an upload got no id")
+        }
+        let heartbeat = Task {
+            while true {
+                try await Task.sleep(for: Self.heartbeat)
+                // An error can be ignored here, because the upload's own steps report it.
+                _ = try? await access.step(.keep(id))
+            }
+        }
+        defer { heartbeat.cancel() }
+        let replaced: DatasetID?
+        let layout: TableLayout
+        do {
+            layout = try await storeRows(rows, in: id, for: owners, version: stateVersion, with: access)
+            var record = DatasetRecord(id: id, name: name)
+            record.title = title ?? name.text
+            record.about = about ?? ""
+            record.questions = terms?.questions ?? settings.questions
+            record.headings = layout.headings
+            record.accountColumn = layout.accountColumn
+            record.terms = terms
+            try await access.runInAllShards { _ in
+                terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
+            }
+            replaced = try await access.step(.publish(record, replacing: replaces)).dropped
+        } catch {
+            // Clean up in a new task, because this task may be cancelled. If the clean-up fails, the upload expires
+            // later.
+            let cleaning = Task { try await access.erase(access.step(.abandon(id)).dropped) }
+            if error is TableError { _ = await cleaning.result }
+            throw error
+        }
+        // The dataset is there now. If this fails, a job of each shard erases the old rows.
+        try? await access.erase(replaced)
+        return (replaced != nil, layout.notes)
+    }
+
+    /// - Parameter version: the state version in force, which decides what all nodes can read of a row.
+    private func storeRows(
+        _ all: Rows, in id: DatasetID, for owners: RowOwners?, version: UInt32, with access: DatasetAccess
+    ) async throws -> TableLayout {
+        var count: Int = 0
+        return try await all { rows in
+            var numbered: [DatasetRow] = zip(count..., rows).compactMap { number, row in
+                guard let row else { return nil }
+                var cells = StoredCells(
+                    cells: row.cells, earlier: row.earlier, look: version >= StateVersion.jobs ? row.look : nil)
+                // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
+                let keepsAccount: Bool = !row.isDoubtful || version >= StateVersion.reach
+                if row.isDoubtful, keepsAccount { cells.markDoubtful() }
+                if version >= StateVersion.reach { cells.keep(row.mergedValues) }
+                return DatasetRow(number: number, user: keepsAccount ? row.user : nil, cells: cells.bytes)
+            }
+            count += rows.count
+            guard !numbered.isEmpty else { return }
+            try await owners?.assign(&numbered)
+            try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
+        }
+    }
+}
+
+extension FileReading {
+    package init(_ notes: ReadingNotes) {
+        self.init()
+        sheet = notes.sheet
+        otherSheets = notes.otherSheets
+        encoding = notes.encoding
+        idColumn = notes.idColumn
+        remarks = notes.remarks
+        hints = notes.hints.isEmpty ? nil : notes.hints
+        emptyCells = notes.emptyCells
+        invalidCells = notes.invalidCells
+        firstInvalid = notes.firstInvalid.map { Self.cell($0.value, line: $0.line) }
+        guard notes.doubtfulCells > 0 else { return }
+        doubtfulCells = notes.doubtfulCells
+        firstDoubtful = notes.firstDoubtful.map { Self.cell($0.value, line: $0.line) }
+    }
+
+    private static func cell(_ value: String, line: Int) -> InvalidCell {
+        .with {
+            $0.line = line
+            $0.value = value
+        }
+    }
+}

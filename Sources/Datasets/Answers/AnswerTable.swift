@@ -1,0 +1,200 @@
+import Coding
+import Foundation
+import ShardMessages
+import Tables
+
+import struct API.AccountProfile
+
+/// One row of an answer table.
+package struct AnswerRow: Sendable {
+    /// The cells from the user's file, one for each of the dataset's headings.
+    package private(set) var ownCells: [Cell]
+    package private(set) var look: RowLook?
+    private var mergedValues: [MergedValue] = []
+    /// `nil` if the row names no account.
+    package var answer: AccountAnswer?
+    private let earlier: EarlierAnswer?
+    private var lastProfile: AccountProfile?
+    /// The users of its account.
+    package private(set) var users: [UserAddress] = []
+    /// Its ties with the dataset's senders; `nil` if they are not read.
+    package private(set) var ties: Ties?
+    /// Who can write to it by the platform's rules, whatever the organiser has marked.
+    package private(set) var platformReach: Reach = Reach()
+    /// The times of the readings that flagged the row `new` and `left`.
+    package var joinedAt: Timestamp?, leftAt: Timestamp?
+    package var note = RowNote()
+    private var events: [RowEvent] = []
+
+    package init(
+        ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil, profile: AccountProfile? = nil
+    ) {
+        lastProfile = profile
+        self.ownCells = ownCells
+        self.answer = answer
+        self.earlier = earlier
+    }
+
+    init(_ row: AnsweredRow, of dataset: DatasetRecord) throws(CodingError) {
+        let columns: Int = dataset.headings.count
+        let stored = try StoredCells(encoded: row.cells)
+        let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
+        self.init(
+            ownCells: filled, answer: row.answer, earlier: stored.earlier, profile: AccountProfile(stored: row.profile))
+        if stored.isDoubtful == true { answer?.flags.insert(.doubtful) }
+        users = row.users
+        look = stored.look?.limited(to: columns)
+        mergedValues = stored.mergedValues?.filter { (0..<columns).contains($0.column) } ?? []
+        events = row.facts.events
+        let moves: [RowEvent] = events.filter { $0.kind == .joined || $0.kind == .left }
+        joinedAt = moves.first?.kind == .joined ? moves.first?.at : nil
+        leftAt = moves.last?.kind == .left ? moves.last?.at : nil
+        guard let senders = dataset.terms?.senders, let answer else { return }
+        if row.facts.fingerprint == senders.fingerprint {
+            ties = row.facts.ties
+        } else if row.facts.ties != nil {
+            // The senders have just changed, and the shard still has the earlier ones.
+            self.answer?.flags.insert(.notChecked)
+        }
+        reach = Reach(of: answer, ties: ties, from: senders)
+    }
+
+    package var reach: Reach {
+        get { platformReach.respecting(flags) }
+        set { platformReach = newValue }
+    }
+
+    /// The row with the values of its merged cells, for a table that may lack the rows above it.
+    var withMergedValues: AnswerRow {
+        var row: AnswerRow = self
+        mergedValues.fill(&row.ownCells, &row.look)
+        return row
+    }
+
+    /// The changes of its answer `canWrite` and of its membership in the group, oldest first. The first answer does not
+    /// count as a change.
+    var privateChanges: [(at: Timestamp, change: String, from: String, to: String)] {
+        var last: Bool?
+        return events.compactMap { event in
+            switch event.kind {
+            case .joined: return (event.at, "joined", "", "")
+            case .left: return (event.at, "left", "", "")
+            case .canWrite, .cannotWrite:
+                let canWrite: Bool = event.kind == .canWrite
+                guard let before = exchange(&last, with: canWrite), before != canWrite else { return nil }
+                return (event.at, AnswerColumn.canWrite.rawValue, Reach.word(for: before), Reach.word(for: canWrite))
+            }
+        }
+    }
+
+    /// `nil` for an account that is gone or has opted out, whatever an earlier check has found.
+    package var profile: AccountProfile? { answer?.showsProfile == true ? lastProfile : nil }
+
+    package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }
+
+    /// When the verdict last changed, and what it was before. An earlier answer table counts as a check at its time.
+    ///
+    /// A row without a verdict keeps that table's verdict here, without a time. So that verdict is not lost when the
+    /// table is overwritten.
+    package var lastChange: (at: Timestamp?, from: Verdict?) {
+        let own: (at: Timestamp?, from: Verdict?) =
+            answer?.previousVerdict == nil ? (nil, nil) : (answer?.since, answer?.previousVerdict)
+        guard let earlier, let answer, ["", answer.user.accountID?.text].contains(earlier.onlyForID) else { return own }
+        let stated: (at: Timestamp?, from: Verdict?) =
+            (Timestamp(earlier.changedAt), Verdict(name: earlier.previousVerdict))
+        guard let seed = Verdict(name: earlier.verdict) ?? (stated.at == nil ? stated.from : nil) else { return own }
+        guard let verdict = answer.verdict else { return (nil, seed) }
+        if let seededAt = Timestamp(earlier.checkedAt) {
+            // The cluster has seen a change since the earlier table was made, or it has no result that is newer than
+            // that table.
+            if let at = own.at, at > seededAt { return own }
+            if verdict != seed, answer.checkedAt.map({ $0 < seededAt }) ?? false { return own }
+        }
+        if verdict != seed { return (answer.since, seed) }
+        return stated.at == nil || stated.from == nil ? own : stated
+    }
+}
+
+/// The columns of a dataset's answer table: the owner's, then the added ones, then the notes.
+package struct AnswerTable: Sendable {
+    /// The headings of the notes. They are not ``AnswerColumn``s, because a new check must keep them like the owner's
+    /// other columns.
+    private static let noteColumns: [String] = ["contactedAt", "note"]
+
+    package let headings: [String]
+    /// The name of each column after the owner's. Its heading may have a prefix.
+    let addedNames: [String]
+    private let added: [AnswerColumn]
+
+    package init(
+        ownHeadings: [String], questions: [Question], hasDetails: Bool = false, hasSenders: Bool = false,
+        hasGroup: Bool = false, hasNotes: Bool = false
+    ) {
+        added = AnswerColumn.allCases.filter { column in
+            switch column.condition {
+            case .always: true
+            case .asked(let question): questions.contains(question)
+            case .senders: hasSenders
+            case .details: hasDetails
+            case .group: hasGroup
+            }
+        }
+        addedNames = added.map(\.rawValue) + (hasNotes ? Self.noteColumns : [])
+        headings = ownHeadings + addedNames.map { Self.heading($0, beside: ownHeadings) }
+    }
+
+    package init(of dataset: DatasetRecord) {
+        self.init(
+            ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails,
+            hasSenders: dataset.hasSenders, hasGroup: dataset.terms?.group?.kind != nil, hasNotes: dataset.hasNotes)
+    }
+
+    /// The heading of an added column. The owner's column keeps its own.
+    package static func heading(_ wanted: String, beside own: [String]) -> String {
+        own.contains(wanted) ? heading(AnswerColumn.prefix + wanted, beside: own) : wanted
+    }
+
+    package var addedHeadings: [(column: AnswerColumn, heading: String)] {
+        zip(added, headings.suffix(addedNames.count)).map { ($0, $1) }
+    }
+
+    package func cells(of row: AnswerRow) -> [Cell] { row.ownCells + addedCells(of: row) }
+
+    package func addedCells(of row: AnswerRow) -> [Cell] {
+        let answers: [Cell] = Self.cells(added, of: row)
+        guard addedNames.count > added.count else { return answers }
+        return answers + [Cell(row.note.contactedAt?.text ?? ""), Cell(row.note.text)]
+    }
+
+    package static func cells(_ columns: [AnswerColumn], of row: AnswerRow) -> [Cell] {
+        let (change, profile): ((at: Timestamp?, from: Verdict?), AccountProfile?) = (row.lastChange, row.profile)
+        return columns.map { column in
+            switch column {
+            case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
+            case .currentName: Cell(row.answer?.currentName?.folded ?? "")
+            case .verdict: Cell(row.answer?.verdict?.name ?? "")
+            case .canWrite: Cell(Reach.word(for: row.reach.canWrite))
+            case .why: Cell(row.reach.why?.rawValue ?? "")
+            case .via: Cell(row.reach.via.joined(separator: " "))
+            case .followsYou: Cell(Reach.word(for: row.reach.followsYou))
+            case .youFollow: Cell(Reach.word(for: row.reach.youFollow))
+            case .followings: cell(row.answer?.followings)
+            case .followers: cell(row.answer?.followers)
+            case .checkedAt: Cell(row.answer?.checkedAt?.text ?? "")
+            case .changedAt: Cell(change.at?.text ?? "")
+            case .previousVerdict: Cell(change.from?.name ?? "")
+            case .flags: Cell(row.flags.text)
+            case .displayName: Cell(profile?.displayName ?? "")
+            case .bio: Cell(profile?.bio ?? "")
+            case .followersCount: cell(profile?.followersCount)
+            case .followingsCount: cell(profile?.followingsCount)
+            case .postsCount: cell(profile?.postsCount)
+            case .createdAt: Cell(profile?.createdAt.map { Timestamp($0).text } ?? "")
+            case .joinedAt: Cell(row.joinedAt?.text ?? "")
+            case .leftAt: Cell(row.leftAt?.text ?? "")
+            }
+        }
+    }
+
+    private static func cell(_ count: Int?) -> Cell { count.map { Cell(String($0), kind: .number) } ?? Cell("") }
+}

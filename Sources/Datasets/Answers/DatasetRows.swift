@@ -1,0 +1,87 @@
+import Coordinator
+import ShardMessages
+import Tables
+
+/// Reads the rows of a dataset in their order, by merging those of all shards.
+///
+/// It fails if the dataset is replaced or deleted meanwhile. It never skips a row.
+package struct DatasetRows: Sendable {
+    /// The range of row numbers that the shards are asked for at a time.
+    private static let widths: ClosedRange<Int> = 16...2000
+
+    private let access: DatasetAccess
+    private let record: DatasetRecord
+    private let asOf: Timestamp?
+    /// The number of the next row; `nil` at the end.
+    package private(set) var position: Int?
+    /// How many row numbers are requested at once. It adapts to the last answer, so that large rows are not read
+    /// repeatedly.
+    private var width: Int = 256
+
+    package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, with access: DatasetAccess) {
+        self.access = access
+        self.record = record
+        self.asOf = asOf
+        position = row
+    }
+
+    /// The next rows with their numbers; `nil` after the last.
+    package mutating func next(patiently: Bool = true) async throws -> [(number: Int, row: AnswerRow)]? {
+        guard let first = position else { return nil }
+        var page: AnsweredPage = try await access.run(
+            QueryCall.rows(of: record.id, from: first, count: width, asOf: asOf), patiently: patiently)
+        position = page.next
+        width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
+        try await joinHistories(of: &page.rows)
+        var rows: [(number: Int, row: AnswerRow)] = try page.rows.map { ($0.number, try AnswerRow($0, of: record)) }
+        if record.hasNotes { try await access.addNotes(to: &rows, of: record) }
+        return rows
+    }
+
+    /// A shard answers from the last checks of its own user only. The whole history is needed in two cases: if the user
+    /// has aliases, and to tell since when an account is gone, because the check of any question may have found that.
+    private func joinHistories(of rows: inout [AnsweredRow]) async throws {
+        let places: [Int] = rows.indices.filter { place in
+            guard let answer = rows[place].answer, !rows[place].users.isEmpty else { return false }
+            return rows[place].users.count > 1 || asOf == nil && !answer.showsProfile && answer.previousVerdict != nil
+        }
+        let histories: [AccountHistory] = try await AccountFinder(access: access).histories(
+            of: places.map { rows[$0].users }, since: .never, asOf: asOf)
+        let questions: [Question] = asOf.flatMap { record.terms?.questions(asOf: $0) } ?? record.questions
+        for (place, history) in zip(places, histories) {
+            guard var answer = rows[place].answer else { continue }
+            if asOf != nil { history.setPastState(of: &answer, asking: questions) }
+            if questions.contains(.dm) { history.setLastChange(of: &answer) }
+            rows[place].answer = answer
+        }
+    }
+
+    /// Finds the columns of counts from the first rows, because reading all rows twice would double an export's time.
+    private func countColumns() async throws -> CountColumns {
+        let sampleRows: Int = 10_000
+        var counts = CountColumns(headings: record.headings, excluding: [record.accountColumn])
+        var sample: DatasetRows = self
+        while !counts.isEmpty, sample.position ?? 0 < sampleRows, let rows = try await sample.next() {
+            for (_, row) in rows where row.answer != nil { counts.examine(row.ownCells) }
+        }
+        return counts
+    }
+
+    /// Writes the remaining rows as an answer table.
+    package consuming func writeTable(
+        _ format: TableFormat, keeping filter: RowFilter, to write: ([UInt8]) async throws -> Void
+    )
+        async throws
+    {
+        let table = AnswerTable(of: record)
+        let writer = try TableWriter(format, headings: table.headings, scratchFolder: access.environment.scratchFolder)
+        let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
+        while let rows = try await next() {
+            let kept: [AnswerRow] = rows.map(\.row).compactMap(filter.shown)
+            let cells: [[Cell]] = kept.map(table.cells).map { counts?.withNumbers($0) ?? $0 }
+            let bytes: [UInt8] = try writer.add(cells, looks: kept.map(\.look))
+            if !bytes.isEmpty { try await write(bytes) }
+        }
+        try await writer.finish(write)
+    }
+}

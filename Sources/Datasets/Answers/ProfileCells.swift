@@ -1,0 +1,38 @@
+import API
+import Foundation
+import HTTPServer
+import Tables
+import Values
+
+/// A profile on its way from a report, through a shard, into the cells of an answer table.
+extension AccountProfile {
+    /// Reads the member `profile` of a result. A wrong field is left out, so that no bio can cost a verdict.
+    package init(_ json: ParsedJSON) {
+        self.init()
+        (displayName, bio) = (json["displayName"]?.string, json["bio"]?.string)
+        followersCount = json["followersCount"]?.number?.integer
+        followingsCount = json["followingsCount"]?.number?.integer
+        postsCount = json["postsCount"]?.number?.integer
+        createdAt = json["createdAt"]?.string.flatMap(JSONCoding.moment)
+    }
+
+    /// The text that a shard keeps: the JSON of the model. That is a stored format.
+    package var stored: String? { bounded.flatMap { try? JSONCoding.encode($0) }.map { String(decoding: $0, as: UTF8.self) } }
+
+    package init?(stored: String) {
+        guard !stored.isEmpty, let profile = try? JSONCoding.decode(Self.self, from: stored.utf8) else { return nil }
+        self = profile
+    }
+
+    /// Reads the cells of an earlier answer table; `nil` if all are empty.
+    package init?(cells: [String]) {
+        guard cells.contains(where: { !$0.isEmpty }) else { return nil }
+        let text = Dictionary(uniqueKeysWithValues: zip(AnswerColumn.details, cells))
+        self.init()
+        (displayName, bio) = (text[.displayName], text[.bio])
+        followersCount = text[.followersCount].flatMap { Int($0) }
+        followingsCount = text[.followingsCount].flatMap { Int($0) }
+        postsCount = text[.postsCount].flatMap { Int($0) }
+        createdAt = text[.createdAt].flatMap(JSONCoding.moment)
+    }
+}

@@ -1,0 +1,176 @@
+import API
+import Foundation
+import ShardMessages
+import ShardStore
+import Tables
+
+/// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
+package struct AnswerView: Sendable {
+    package let copy: AnswerCopy
+    package var conditions = AnswerCopy.Conditions()
+    /// The text that a row must have in these columns.
+    package var cells: [Int: String] = [:]
+    package var sortColumn: Int?
+    package var isDescending: Bool = false
+    package var groupColumn: Int?
+
+    package init(of copy: AnswerCopy) { self.copy = copy }
+
+    /// The matching rows at these positions, with the counts of all.
+    package func page(_ positions: Range<Int>, scratchFolder: String) async throws -> DatasetView {
+        let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
+        var view = DatasetView()
+        var groups = Groups()
+        try await copy.scan(conditions) { rows in
+            for row in rows where keeps(row) {
+                view.matching += 1
+                try order.add(key(of: row), number: row.number)
+                if let groupColumn { groups.count(row, under: row.cells[groupColumn]) }
+            }
+        }
+        let numbers: [Int] = try order.next(positions.count, skipping: positions.lowerBound)
+        view.rows = try await copy.rows(numbered: numbers).map { row in
+            .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.account) }
+        }
+        (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
+        view.headings = copy.keys
+        view.groups = groups.largest
+        let added: [String] = copy.table.addedNames
+        view.added = Dictionary(uniqueKeysWithValues: zip(added, copy.keys.suffix(added.count)))
+        return view
+    }
+
+    /// Writes all matching rows as an answer table.
+    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void) async throws {
+        let order = try RowOrder(keeping: .max, in: scratchFolder)
+        try await copy.scan(conditions) { rows in
+            for row in rows where keeps(row) { try order.add(key(of: row), number: row.number) }
+        }
+        let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
+        while case let numbers = try order.next(500), !numbers.isEmpty {
+            let rows = try await copy.rows(numbered: numbers)
+            let bytes: [UInt8] = try writer.add(rows.map(\.cells), looks: rows.map(\.look))
+            if !bytes.isEmpty { try await write(bytes) }
+        }
+        try await writer.finish(write)
+    }
+
+    private func keeps(_ row: AnswerCopy.Row) -> Bool {
+        cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
+    }
+
+    private func key(of row: AnswerCopy.Row) -> [UInt8] {
+        sortColumn.map { SortKey.of(row.cells[$0], isDescending: isDescending) } ?? []
+    }
+}
+
+/// Sort keys whose byte order is the order that people expect: numbers, then texts, then empty cells.
+private enum SortKey {
+    /// Only this many bytes of a text are compared. Texts that are equal that far keep the order of their rows.
+    private static let textBytes: Int = 300
+
+    /// Letter case and accents do not count.
+    static func of(_ text: String, isDescending: Bool) -> [UInt8] {
+        guard !text.isEmpty else { return [2] }
+        let flip: UInt8 = isDescending ? 0xFF : 0
+        if text.utf8.allSatisfy({ (UInt8(ascii: "+")...UInt8(ascii: "9")).contains($0) }), let number = Double(text) {
+            // A long id differs from the next one only in digits that a `Double` loses.
+            let rest: UInt64 = number < 1e15 ? 0 : UInt64(text) ?? 0
+            let bits: UInt64 = number < 0 ? ~number.bitPattern : number.bitPattern | 1 << 63
+            return [0] + withUnsafeBytes(of: (bits.bigEndian, rest.bigEndian)) { $0.map { $0 ^ flip } }
+        }
+        let isASCII: Bool = text.utf8.allSatisfy { $0 < 0x80 }
+        let plain: [UInt8] = (isASCII ? text : withoutAccents(text)).lowercasedUTF8
+        return [1] + plain.prefix(textBytes).map { $0 ^ flip } + [flip]
+    }
+
+    private static func withoutAccents(_ text: String) -> String {
+        let scalars = String(text.prefix(textBytes)).decomposedStringWithCanonicalMapping.unicodeScalars
+        return String(String.UnicodeScalarView(scalars.filter { !(0x300...0x36F).contains($0.value) }))
+    }
+}
+
+/// A temporary database that sorts the numbers of rows by keys. Rows with equal keys stay in their order.
+private final class RowOrder {
+    private let sql: StatementCache
+    private let wanted: Int
+    private var added: Int = 0
+    /// Rows with this key or a greater one are not stored, because enough rows sort before it.
+    private var bound: [UInt8]?
+    private var last: (key: [UInt8], number: Int) = ([0], -1)
+
+    /// - Parameter wanted: only so many of the first rows will be read.
+    init(keeping wanted: Int, in folder: String) throws {
+        self.wanted = wanted
+        sql = try .scratch(
+            in: folder, tables: "CREATE TABLE sorted(key BLOB, number INTEGER, PRIMARY KEY(key, number)) WITHOUT ROWID;"
+        )
+    }
+
+    /// Rows must be added in ascending order of `number`.
+    func add(_ key: [UInt8], number: Int) throws {
+        // The added byte makes every key non-empty, so that it sorts after the initial value of `last`.
+        let key: [UInt8] = key + [0]
+        if let bound, !key.lexicographicallyPrecedes(bound) { return }
+        try sql.run("INSERT INTO sorted VALUES(?, ?)", key, number)
+        added += 1
+        guard added / 2 > max(wanted, 500) else { return }
+        bound = try sql.value("SELECT key FROM sorted ORDER BY key, number LIMIT 1 OFFSET ?", wanted)
+        added = 0
+    }
+
+    func next(_ count: Int, skipping: Int = 0) throws -> [Int] {
+        let rows: [(key: [UInt8], number: Int)] = try sql.all(
+            "SELECT key, number FROM sorted WHERE (key, number) > (?, ?) ORDER BY key, number LIMIT ? OFFSET ?",
+            last.key, last.number, count, skipping
+        ) { try ($0[0], $0[1]) }
+        last = rows.last ?? last
+        return rows.map(\.number)
+    }
+}
+
+/// Counts verdicts by the value of a column.
+private struct Groups {
+    /// How many distinct values are counted, and how many are shown. The rest are counted as one group.
+    private static let (counted, shown): (Int, Int) = (10_000, 100)
+    private static let longestValue: Int = 500
+
+    /// For each value of the column, the counts indexed by the verdict's raw value. Index 0 is for rows without a
+    /// verdict.
+    private var counts: [String?: [Int]] = [:]
+    private var byCanWrite: [String?: Dataset.ByCanWrite] = [:]
+
+    mutating func count(_ row: AnswerCopy.Row, under value: String) {
+        let hasRoom: Bool =
+            value.utf8.count <= Self.longestValue && (counts.count < Self.counted || counts[value] != nil)
+        let key: String? = hasRoom ? value : nil
+        counts[key, default: Array(repeating: 0, count: 16)][Int(row.verdict?.rawValue ?? 0)] += 1
+        if row.canWrite != nil { byCanWrite[key, default: Dataset.ByCanWrite()].count(row.canWrite) }
+    }
+
+    var largest: [DatasetView.Group] {
+        let all: [DatasetView.Group] = counts.map { value, counts in
+            var group = DatasetView.Group()
+            group.value = value
+            group.rows = counts.reduce(0, +)
+            group.byCanWrite = byCanWrite[value]
+            for verdict in Values.Verdict.allCases where counts[Int(verdict.rawValue)] > 0 {
+                group.byVerdict[verdict.name] = counts[Int(verdict.rawValue)]
+            }
+            return group
+        }
+        let named: [DatasetView.Group] = all.filter { $0.value != nil }.sorted {
+            ($1.rows, $0.value ?? "") < ($0.rows, $1.value ?? "")
+        }
+        var rest = DatasetView.Group()
+        for group in named.dropFirst(Self.shown) + all.filter({ $0.value == nil }) {
+            rest.rows += group.rows
+            rest.byVerdict.merge(group.byVerdict, uniquingKeysWith: +)
+            guard var sum = group.byCanWrite else { continue }
+            sum.yes += rest.byCanWrite?.yes ?? 0
+            sum.no += rest.byCanWrite?.no ?? 0
+            rest.byCanWrite = sum
+        }
+        return named.prefix(Self.shown) + (rest.rows > 0 ? [rest] : [])
+    }
+}

@@ -1,0 +1,158 @@
+import Coordinator
+import Pages
+import ShardMessages
+import Tables
+
+import struct API.DatasetNetwork
+
+/// Writes who follows whom: one edge for each pair, from the follower to the followed.
+///
+/// A follow can stand in two lists, which may be in different shards and have other names for its accounts. So all lists are first collected in a temporary
+/// database, and memory stays bounded.
+package struct FollowGraph: Sendable {
+    /// The attributes of every node.
+    private static let answerAttributes: [AnswerColumn] = [.accountID, .verdict, .flags]
+    /// Pieces of lists that are read at a time: at most some ten thousand names.
+    static let piecesPerPage: Int = 32
+
+    private let access: DatasetAccess
+    private let lists: FollowFilter
+    /// The dataset whose rows are the nodes. Without one, the nodes are the users that were asked about.
+    private let dataset: DatasetRecord?
+    /// Whether the graph keeps only the dataset's own accounts.
+    package var isWithin: Bool = false
+
+    /// The graph of the whole cluster, or of one service.
+    package init(service: ServiceName?, asOf: Timestamp?, with access: DatasetAccess) {
+        self.access = access
+        lists = FollowFilter(service: service, asOf: asOf)
+        dataset = nil
+    }
+
+    /// - Parameter withAllLists: also takes the lists of accounts that are not in the dataset.
+    package init(
+        of dataset: DatasetRecord, asOf: Timestamp? = nil, withAllLists: Bool = false, with access: DatasetAccess
+    ) {
+        self.access = access
+        self.dataset = dataset
+        lists = FollowFilter(dataset: withAllLists ? nil : dataset.id, asOf: asOf)
+    }
+
+    /// Returns the number of edges.
+    @discardableResult
+    package func write(_ format: GraphFormat, to write: ([UInt8]) async throws -> Void) async throws -> Int {
+        if format == .html {
+            let network: DatasetNetwork = try await network()
+            try await write(NetworkFile.bytes(of: network))
+            return network.follows
+        }
+        let collection = try FollowCollection(in: access.environment.scratchFolder, isClosed: isWithin)
+        var kinds: [GraphWriter.Kind?] = (dataset?.headings ?? []).map { _ in nil }
+        var bytes: [UInt8] = []
+        func flush() async throws {
+            if !bytes.isEmpty { try await write(bytes) }
+            bytes.removeAll(keepingCapacity: true)
+        }
+        func values(of answer: AccountAnswer, _ further: @autoclosure () -> [String]) -> [String] {
+            [answer.verdict?.name ?? "", answer.flags.text] + (format == .graphml ? further() : [])
+        }
+        try await declareRows(in: collection) { row, answer in
+            for (column, cell) in zip(kinds.indices, row.ownCells) where !cell.text.isEmpty {
+                kinds[column] = max(kinds[column] ?? .integer, GraphWriter.Kind(of: cell.text))
+            }
+            return values(of: answer, ["true"] + (row.ownCells + AnswerTable.cells(details, of: row)).map(\.text))
+        }
+        if lists.dataset == nil, !isWithin {
+            try await access.readAll(.askedAccounts(lists.service, asOf: lists.asOf), pageSize: CommonLimits.pageItems)
+            {
+                for answer in $0 { try collection.declare(answer, values: values(of: answer, outside)) }
+            }
+        }
+        try await addFollows(to: collection)
+        let writer = GraphWriter(format, attributes: attributes(ofKinds: kinds))
+        bytes = writer.header
+        while format == .graphml, let nodes = try collection.nextNodes() {
+            for node in nodes {
+                writer.node(
+                    node.name, values: [node.account] + (node.values ?? ["", ""] + outside) + [node.name], into: &bytes)
+            }
+            try await flush()
+        }
+        var count: Int = 0
+        while let edges = try collection.nextEdges() {
+            for edge in edges { writer.edge(from: edge.source, to: edge.target, into: &bytes) }
+            count += edges.count
+            try await flush()
+        }
+        bytes += writer.footer
+        try await flush()
+        return count
+    }
+
+    /// The data for the console's picture of the follows among the dataset's accounts.
+    package func network() async throws -> DatasetNetwork {
+        guard let dataset else { throw Refusal.conflict("only a dataset has a picture; choose another format") }
+        let folder: String = access.environment.scratchFolder
+        let collection = try FollowCollection(in: folder, isClosed: isWithin)
+        try await declareRows(in: collection, values: NetworkSummary.values)
+        try await addFollows(to: collection)
+        return try await NetworkSummary(of: dataset, in: folder).summarise(collection)
+    }
+
+    private func declareRows(in collection: FollowCollection, values: (AnswerRow, AccountAnswer) -> [String])
+        async throws
+    {
+        guard let dataset else { return }
+        let asked: [Question] = dataset.questions.filter { question in
+            lists.asOf.map { dataset.terms?.firstAsked(question) ?? $0 <= $0 } ?? true
+        }
+        var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
+        while let page = try await rows.next() {
+            for (_, row) in page {
+                guard let answer = row.answer else { continue }
+                try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
+            }
+        }
+    }
+
+    /// Adds the follows. A dataset's graph uses only the lists that its rows count.
+    private func addFollows(to collection: FollowCollection) async throws {
+        try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
+            for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }
+        }
+        if try await access.hasJobs() {
+            let finder = AccountFinder(access: access)
+            try await finder.catchUp()
+            try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)
+        }
+        try await collection.resolve()
+    }
+
+    /// - Parameter kinds: the data types of the dataset's own columns; `nil` for an empty column.
+    private func attributes(ofKinds kinds: [GraphWriter.Kind?]) -> [GraphWriter.Attribute] {
+        let own: [String] = dataset?.headings ?? []
+        var all: [GraphWriter.Attribute] = Self.answerAttributes.map {
+            .init(AnswerTable.heading($0.rawValue, beside: own))
+        }
+        if let dataset {
+            all.append(.init(AnswerTable.heading("inDataset", beside: own), kind: .flag))
+            all += own.indices.map { .init(own[$0], kind: $0 == dataset.accountColumn ? .text : kinds[$0] ?? .text) }
+            all += details.map { column in
+                let isCount: Bool = [.followersCount, .followingsCount, .postsCount].contains(column)
+                return .init(AnswerTable.heading(column.rawValue, beside: own), kind: isCount ? .integer : .text)
+            }
+        }
+        return all + [.init(AnswerTable.heading("label", beside: own))]
+    }
+
+    /// The further values of a node that is not in the dataset.
+    private var outside: [String] {
+        dataset.map { ["false"] + repeatElement("", count: $0.headings.count + details.count) } ?? []
+    }
+
+    /// The answer columns that only the dataset's own accounts have.
+    private var details: [AnswerColumn] {
+        (dataset?.hasSenders == true ? AnswerColumn.reach : [])
+            + (dataset?.hasDetails == true ? AnswerColumn.details : [])
+    }
+}

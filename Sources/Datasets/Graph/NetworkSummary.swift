@@ -1,0 +1,157 @@
+import API
+import Coding
+import ShardMessages
+import ShardStore
+import Tables
+
+/// Reduces a dataset's graph to what a picture can show. It counts in a temporary database, so memory stays bounded.
+///
+/// Only follows from the dataset's own accounts count.
+final class NetworkSummary {
+    /// With more accounts the picture is unreadable, and with more lines a browser is slow.
+    private static let (drawnAccounts, drawnFollows): (Int, Int) = (2000, 100_000)
+    private static let ranked: Int = 15
+    /// A column can colour the picture only if its values are few, short and mostly repeated. That keeps personal data,
+    /// such as addresses or notes, out of an exported picture.
+    private static let (columns, valuesPerColumn, longestValue): (Int, Int, Int) = (40, 50, 200)
+
+    private let record: DatasetRecord
+    private let sql: StatementCache
+    private var network = DatasetNetwork()
+
+    init(of record: DatasetRecord, in folder: String) throws {
+        self.record = record
+        sql = try .scratch(
+            in: folder,
+            tables: """
+                CREATE TABLE inside(id INTEGER PRIMARY KEY, name TEXT UNIQUE, account TEXT, cells BLOB,
+                    followedBy INTEGER DEFAULT 0, follows INTEGER DEFAULT 0);
+                CREATE TABLE outside(name TEXT PRIMARY KEY, followedBy INTEGER) WITHOUT ROWID;
+                CREATE TABLE edges(source INTEGER, target INTEGER);
+                """)
+    }
+
+    /// What the collection must keep of a row: its verdict, its followers, its flags, `canWrite`, and its cells.
+    static func values(of row: AnswerRow, _ answer: AccountAnswer) -> [String] {
+        let followers: Int? = row.profile?.followersCount ?? answer.followers
+        return [
+            answer.verdict?.name ?? "", followers.map(String.init) ?? "", answer.flags.text,
+            Reach.word(for: row.reach.canWrite),
+        ]
+            + row.ownCells.prefix(columns).map { String($0.text.prefix(longestValue + 1)) }
+    }
+
+    /// - Parameter collection: resolved, with the ``values(of:_:)`` of the dataset's rows.
+    func summarise(_ collection: FollowCollection) async throws -> DatasetNetwork {
+        network.title = record.title
+        while let nodes = try collection.nextNodes(), !nodes.isEmpty {
+            for case (let name, let account, let values?) in nodes {
+                try sql.run("INSERT INTO inside(name, account, cells) VALUES(?, ?, ?)", name, account, values.encoded())
+                network.accounts += 1
+                let flags: Set<AnswerFlag> = Self.flags(in: values)
+                if !flags.isDisjoint(with: [.notChecked, .failed, .listSkipped, .unconfirmed]) {
+                    network.unreadLists += 1
+                }
+                if !values[0].isEmpty, !flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional, .demo]) {
+                    network.unsettled += 1
+                }
+            }
+            await Task.yield()
+        }
+        while let edges = try collection.nextEdges() {
+            for edge in edges { try count(edge.source, following: edge.target) }
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+        try chooseAccounts()
+        try rank()
+        return network
+    }
+
+    private func count(_ follower: String, following followed: String) throws {
+        guard let source: Int = try sql.value("SELECT id FROM inside WHERE name = ?", follower) else { return }
+        guard let target: Int = try sql.value("SELECT id FROM inside WHERE name = ?", followed) else {
+            try sql.run(
+                "INSERT INTO outside VALUES(?, 1) ON CONFLICT DO UPDATE SET followedBy = followedBy + 1", followed)
+            return
+        }
+        try sql.run("INSERT INTO edges VALUES(?, ?)", source, target)
+        try sql.run("UPDATE inside SET follows = follows + 1 WHERE id = ?", source)
+        try sql.run("UPDATE inside SET followedBy = followedBy + 1 WHERE id = ?", target)
+        network.follows += 1
+    }
+
+    private func chooseAccounts() throws {
+        let chosen: [(id: Int, account: DatasetNetwork.Account)] = try sql.all(
+            "SELECT name, account, followedBy, cells, id FROM inside ORDER BY followedBy + follows DESC, id LIMIT ?",
+            Self.drawnAccounts
+        ) { try ($0[4], Self.account(in: $0)) }
+        let useful: [Int] = record.headings.indices.prefix(Self.columns).filter { column in
+            let counts: [String: Int] = chosen.reduce(into: [:]) {
+                $0[$1.account.cells?[column] ?? "", default: 0] += 1
+            }
+            let filled: [Int] = counts.filter { !$0.key.isEmpty }.map(\.value)
+            return column != record.accountColumn && (2...Self.valuesPerColumn).contains(counts.count)
+                && 2 * filled.count { $0 == 1 } < filled.reduce(0, +)
+                && counts.keys.allSatisfy { $0.count <= Self.longestValue }
+        }
+        let keys: [String] = TableWriter.keys(for: record.headings)
+        network.columns = useful.map { keys[$0] }
+        network.nodes = chosen.map { _, account in
+            var node: DatasetNetwork.Account = account
+            node.cells = useful.compactMap { account.cells?[$0] }
+            return node
+        }
+        try chooseFollows(among: Dictionary(uniqueKeysWithValues: zip(chosen.map(\.id), 0...)))
+    }
+
+    /// Chooses the follows to draw. If there are too many, it samples them evenly.
+    private func chooseFollows(among places: [Int: Int]) throws {
+        func forEachPair(_ take: (Int, Int) -> Void) throws {
+            try sql.forEach("SELECT source, target FROM edges") { row in
+                if let source = places[try row[0]], let target = places[try row[1]] { take(source, target) }
+            }
+        }
+        var all: Int = 0
+        var seen: Int = 0
+        try forEachPair { _, _ in all += 1 }
+        try forEachPair { source, target in
+            seen += 1
+            if network.edges.count / 2 < seen * min(all, Self.drawnFollows) / all { network.edges += [source, target] }
+        }
+    }
+
+    private func rank() throws {
+        network.inside = try sql.all(
+            "SELECT name, account, followedBy, cells FROM inside WHERE followedBy > 0 ORDER BY followedBy DESC, name LIMIT ?",
+            Self.ranked
+        ) { row in
+            var account: DatasetNetwork.Account = try Self.account(in: row)
+            account.cells = nil
+            return account
+        }
+        network.outside = try sql.all(
+            "SELECT name, followedBy FROM outside ORDER BY followedBy DESC, name LIMIT ?", Self.ranked
+        ) { row in
+            var account = DatasetNetwork.Account()
+            (account.name, account.followedBy) = try (row[0], row[1])
+            return account
+        }
+    }
+
+    private static func flags(in values: [String]) -> Set<AnswerFlag> {
+        Set(values[2].split(separator: " ").compactMap { AnswerFlag(rawValue: String($0)) })
+    }
+
+    private static func account(in row: StoredRow) throws -> DatasetNetwork.Account {
+        let (id, values): (String, [String]) = try (row[1], [String](encoded: row[3] as [UInt8]))
+        var account = DatasetNetwork.Account()
+        (account.name, account.accountID, account.followedBy) = try (row[0], id.isEmpty ? nil : id, row[2])
+        account.verdict = values[0].isEmpty ? nil : values[0]
+        account.followers = Int(values[1])
+        if flags(in: values).contains(.listSkipped) { account.hasSkippedList = true }
+        account.canWrite = values[3].isEmpty ? nil : values[3]
+        account.cells = Array(values.dropFirst(4))
+        return account
+    }
+}

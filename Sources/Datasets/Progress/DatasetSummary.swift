@@ -1,0 +1,273 @@
+import API
+import Coordinator
+import ShardMessages
+
+/// A dataset as the API shows it: its description, its counts, and why it waits.
+extension DatasetAccess {
+    /// The sum of all shards' counts; `nil` for a dataset that was dropped since its record was read.
+    package func progress(of records: [DatasetRecord], patiently: Bool = false) async throws -> [DatasetProgress?] {
+        try await run(QueryCall.progress(of: records.map(\.id)), patiently: patiently)
+    }
+
+    /// Leaves out the datasets that were dropped meanwhile.
+    package func summaries(of records: [DatasetRecord], patiently: Bool = false) async throws -> [Dataset] {
+        let privateWork: [PrivateProgress?] = try await privateProgress(of: records, patiently: patiently)
+        let progress: [DatasetProgress?] = try await progress(of: records, patiently: patiently)
+        let isWaiting: Bool = progress.contains { $0?.accounts(where: \.isWaiting) ?? 0 > 0 }
+        let obstacles: Obstacles? = isWaiting ? try await obstacles() : nil
+        let registry: Registry = try await run(RegistryReadCall())
+        let figures: [DatasetFigures?] =
+            registry.stateVersion < StateVersion.jobs
+            ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
+        return records.indices.compactMap { index in
+            let record: DatasetRecord = records[index]
+            guard let progress = progress[index] else { return nil }
+            var dataset = Dataset(record, progress)
+            dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
+            dataset.describeTerms(of: record, progress, registry, now: environment.now())
+            guard let figures = figures[index] else { return dataset }
+            dataset.describeAnswers(of: record, progress, figures)
+            obstacles?.describePace(of: &dataset, record, progress, figures, now: environment.now())
+            if let work = privateWork[index] { dataset.describePrivateWork(work, of: record, progress) }
+            return dataset
+        }
+    }
+
+    /// Counts the reused answers, the missing details and the coverage of a dataset.
+    package func figures(of record: DatasetRecord) async throws -> DatasetFigures {
+        try await run(QueryCall.figures(of: [record.id])).first ?? DatasetFigures()
+    }
+
+    /// The number of results that the cluster has ever accepted.
+    package func acceptedResults() async throws -> UInt64 { try await totals().resultsAccepted }
+
+    private func totals() async throws -> ShardStatistics {
+        try await run(QueryCall.statistics()).totals
+    }
+
+    private func obstacles() async throws -> Obstacles {
+        try await Obstacles(
+            reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()),
+            hasOwnVolunteer: environment.hasOwnVolunteer)
+    }
+}
+
+/// What can keep the accounts of a dataset waiting.
+private struct Obstacles {
+    let reasons: WaitingReasons
+    /// Whether this node runs with `--work`, which checks accounts on Bluesky.
+    let hasOwnVolunteer: Bool
+
+    private var registry: Registry { reasons.registry }
+
+    func sentences(for record: DatasetRecord, _ progress: DatasetProgress) -> [String] {
+        var sentences: [String] = []
+        var remedies: [String] = []
+        for platform in Platform.allCases {
+            var unattended: [Question] = []
+            for question in record.questions {
+                let count: Int = progress.accounts { $0.platform == platform && $0.waits(for: question) }
+                guard count > 0 else { continue }
+                if let fault = fault(of: question, on: platform) {
+                    sentences.append("\(WaitingReasons.accounts(count, on: platform)) for \(question): \(fault).")
+                } else if let service = registry.service(question.service(on: platform)) {
+                    if !isAttended(record, progress, on: platform) { unattended.append(question) }
+                    let remedy: String = WaitingReasons.howToConfirm(in: service)
+                    if !remedies.contains(remedy),
+                        progress.accounts(where: { $0.platform == platform && $0.needsSecondClient }) > 0
+                    {
+                        remedies.append(remedy)
+                    }
+                }
+            }
+            let count: Int = progress.accounts {
+                $0.platform == platform && !$0.needsSecondClient && unattended.contains(where: $0.waits)
+            }
+            let idle: [ServiceName] = unattended.map { $0.service(on: platform) }
+            sentences += reasons.totals.restrictions(on: idle).map(WaitingReasons.sentence).filter {
+                !sentences.contains($0)
+            }
+            if count > 0, !reasons.totals.isAllInCoolDown(idle),
+                let service = idle.first.flatMap({ registry.service($0) })
+            {
+                let waiting: String = WaitingReasons.accounts(count, on: platform)
+                sentences.append(
+                    hasOwnVolunteer && platform == .bluesky
+                        ? "\(waiting) for this node. If that lasts, it cannot reach Bluesky: see its log."
+                        : "\(waiting) for a volunteer, and none is checking them now. "
+                            + reasons.remedy(for: service, accounts: count))
+            }
+        }
+        let undecided: Int = progress.accounts(where: \.needsSecondClient)
+        if undecided > 0 {
+            sentences.append(
+                "\(WaitingReasons.accounts(undecided)) for another volunteer to confirm the first volunteer's result. "
+                    + remedies.joined(separator: " "))
+        }
+        return sentences
+    }
+
+    /// Adds the time left, or says that the dataset waits behind other work.
+    func describePace(
+        of dataset: inout Dataset, _ record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures,
+        now: Timestamp
+    ) {
+        func waiting(on platform: Platform) -> Int {
+            progress.accounts { $0.platform == platform && $0.waitsForQuestion }
+        }
+        guard dataset.waiting > 0, let platform = Platform.allCases.max(by: { waiting(on: $0) < waiting(on: $1) }),
+            isAttended(record, progress, on: platform)
+        else { return }
+        let open: [Question] = record.questions.filter { question in progress.accounts { $0.waits(for: question) } > 0 }
+        guard open.allSatisfy({ fault(of: $0, on: platform) == nil }),
+            !open.contains(where: { reasons.totals.isAllInCoolDown([$0.service(on: platform)]) })
+        else { return }
+        var others: Int = 0
+        var resultsPerAnswer: Int = 1
+        var leased: [Question: Int] = [:]
+        for question in open {
+            guard let service = registry.service(question.service(on: platform)) else { continue }
+            let counts: ShardCounts = reasons.counts(of: service.name)
+            leased[question] = counts.leased
+            others += max(0, counts.pending + counts.bucketed - progress.accounts { $0.waits(for: question) })
+            resultsPerAnswer = max(
+                resultsPerAnswer, service.settings.redundancy, service.settings.trust == .sampled ? 2 : 1)
+        }
+        let recheck: Timestamp = max(record.createdAt, record.lastRecheck(figures) ?? record.createdAt)
+        let asked: (Question) -> Timestamp = { max(recheck, record.terms?.asked($0) ?? recheck) }
+        let start: Timestamp = record.questions.map(asked).max() ?? recheck
+        dataset.timeLeftSeconds = TimeLeft(
+            of: dataset, on: platform.definition.terms, earlier: record.questions.filter { asked($0) < start },
+            leased: others > 0 ? [:] : leased, isRecheck: recheck > record.createdAt
+        )?.seconds(
+            in: reasons.totals.history, from: start, resultsPerAnswer: others > 0 ? nil : resultsPerAnswer, now: now)
+        guard dataset.timeLeftSeconds == nil, others > Self.crowding * dataset.waiting else { return }
+        dataset.waitingFor.append(
+            "\(WaitingReasons.accounts(dataset.waiting)) behind up to \(others) checks of other lists. To put it first, if it "
+                + "is not urgent yet, add its file again as before, with \"--name \(dataset.name) --ask "
+                + "\(dataset.questions.joined(separator: ","))\(record.hasDetails ? " --details" : "") --replace --urgent\"."
+        )
+    }
+
+    /// Whether a volunteer is working on any of the dataset's open questions. Volunteers work on the questions in turn.
+    private func isAttended(_ record: DatasetRecord, _ progress: DatasetProgress, on platform: Platform) -> Bool {
+        record.questions.contains { question in
+            progress.accounts { $0.platform == platform && $0.waits(for: question) } > 0
+                && reasons.counts(of: question.service(on: platform)).leased > 0
+        }
+    }
+
+    /// A dataset is reported as waiting behind other work if that work is this many times larger than its own.
+    private static let crowding: Int = 2
+
+    /// Why the question's service grants no leases, and what to do.
+    private func fault(of question: Question, on platform: Platform) -> String? {
+        let name: ServiceName = question.service(on: platform)
+        guard let service = registry.service(name), service.platform == platform, question.isAnswered(by: service)
+        else {
+            return "the cluster has no service \(name) of the right kind. Use \"dmcheck check\" for this question"
+        }
+        return WaitingReasons.fault(of: service)
+    }
+}
+
+extension Dataset {
+    fileprivate init(_ record: DatasetRecord, _ progress: DatasetProgress) {
+        self.init()
+        name = record.name.text
+        title = record.title
+        about = record.about
+        questions = record.questions.map(\.rawValue)
+        columns = record.headings
+        accountColumn = record.headings.dropFirst(record.accountColumn).first ?? ""
+        createdAt = record.createdAt.date
+        rows = progress.rows
+        invalid = progress.invalid
+        blocked = progress.blocked
+        accounts = progress.accounts()
+        done = progress.accounts(where: \.isDone)
+        failed = progress.accounts(where: \.isFailed)
+        waiting = progress.accounts(where: \.isWaiting)
+        byVerdict = progress.byVerdict.byName
+    }
+}
+
+extension DatasetRecord {
+    /// When its last recheck began, by order or by schedule.
+    func lastRecheck(_ figures: DatasetFigures) -> Timestamp? {
+        [terms?.recheckedAt, figures.scheduledAt].compactMap(\.self).max()
+    }
+}
+
+extension Dataset {
+    /// The defaults depend on the platform. A dataset with accounts of several shows the strictest age and the highest limit.
+    fileprivate mutating func describeTerms(
+        of record: DatasetRecord, _ progress: DatasetProgress, _ registry: Registry, now: Timestamp
+    ) {
+        let platforms: [Platform] = Platform.allCases.filter { platform in
+            progress.accounts { $0.platform == platform } > 0
+        }
+        let lists: [Question] = record.questions.filter { $0 != .dm }
+        let services: [Values.Service] = platforms.flatMap { platform in
+            (lists.isEmpty ? [.followings] : lists).compactMap { registry.service($0.service(on: platform)) }
+        }
+        maxConnections = services.map { record.terms?.maxConnections(in: $0) ?? $0.settings.maxConnections }.max()
+        maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
+        everySeconds = record.terms?.settings.everySeconds ?? 0
+        details = record.hasDetails
+        nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
+    }
+
+    fileprivate mutating func describePrivateWork(
+        _ work: PrivateProgress, of record: DatasetRecord, _ progress: DatasetProgress
+    ) {
+        if let senders = work.terms.senders {
+            from = senders.all.map(\.label)
+            var counts = ByCanWrite()
+            counts.yes = progress.accounts { $0.canWrite == true }
+            counts.no = progress.accounts { $0.canWrite == false }
+            byCanWrite = counts
+        }
+        source = work.terms.group?.kind.map(BlueskyPlatform.address)
+        sourceReadAt = work.terms.group.map { max($0.readAt, record.createdAt).date }
+        waitingFor += work.waits(progress, of: record.name).compactMap(\.text)
+        // Scripts poll until `waiting` is 0, so it must not be 0 too early. While a group is being read, any row may
+        // change. And while ties are being reported, their shard does not count the account as waiting.
+        let unfinished: Int =
+            work.isUpdatingMembers ? done : work.activity.hasOpenTies && waiting == 0 ? min(1, done) : 0
+        waiting += unfinished
+        done -= unfinished
+    }
+
+    fileprivate mutating func describeAnswers(
+        of record: DatasetRecord, _ progress: DatasetProgress, _ figures: DatasetFigures
+    ) {
+        reused = figures.accounts.reused
+        oldestReusedAt = figures.accounts.oldestReused?.date
+        withoutDetails = record.hasDetails ? figures.accounts.withoutDetails : nil
+        recheckedAt = record.lastRecheck(figures)?.date
+        var sum = ShardMessages.Coverage()
+        var parts = ByQuestion()
+        for question in record.questions {
+            var part = QuestionProgress()
+            part.waiting = progress.accounts { $0.waits(for: question) }
+            part.failed = progress.accounts { $0.hasFailed(question) }
+            part.done = accounts - part.waiting - part.failed
+            if question != .dm { part.coverage = Dataset.Coverage(figures.accounts[question]) }
+            sum.add(figures.accounts[question])
+            parts[question] = part
+        }
+        byQuestion = parts
+        if record.questions != [.dm] { coverage = Dataset.Coverage(sum) }
+    }
+}
+
+extension Dataset.Coverage {
+    fileprivate init(_ coverage: ShardMessages.Coverage) {
+        self.init()
+        read = coverage.read
+        expected = coverage.expected
+        hidden = coverage.hidden
+        skippedLists = coverage.skippedLists
+    }
+}

@@ -1,0 +1,111 @@
+import API
+import Coordinator
+import ShardMessages
+import Tables
+
+/// The progress of reading a dataset's senders, ties and group, and the reasons why it waits.
+struct PrivateProgress {
+    /// After its last lease or report, a vouched volunteer counts as present for so long.
+    private static let presenceSeconds: Int = 15
+    /// How long after a recheck an active vouched volunteer may take to start reading the group.
+    private static let arrivalSeconds: Int = 5
+
+    let terms: DatasetTerms
+    let activity: PrivateActivity
+    let now: Timestamp
+    /// Whether this node runs with `--work`.
+    let hasOwnVolunteer: Bool
+
+    private var recheck: Timestamp? { terms.lastRecheck(at: now) }
+
+    /// Whether a reading of the group may still change the dataset's rows. The dataset is then not done, whatever its
+    /// counts say.
+    ///
+    /// If no volunteer reads the group, the dataset can finish, and ``waits(_:of:)`` reports that.
+    var isUpdatingMembers: Bool {
+        guard let group = terms.group else { return false }
+        let isAboutToBegin: Bool =
+            group.needsReading(since: recheck) && recheck.map { now < $0.adding(seconds: Self.arrivalSeconds) } == true
+        return isAboutToBegin || activity.isReadingGroup || activity.appliedTerms < terms.version
+    }
+
+    func waits(_ progress: DatasetProgress, of name: DatasetName) -> [DatasetWaits.Wait] {
+        let withoutTies: Int = progress.accounts(where: \.waitsForTies)
+        var waits: [DatasetWaits.Wait] = []
+        func note(_ reason: DatasetWaits.Reason, accounts: Int = 0, _ text: String) {
+            var wait = DatasetWaits.Wait()
+            wait.reason = reason.rawValue
+            wait.platform = Platform.bluesky.rawValue
+            wait.accounts = accounts
+            wait.text = text
+            waits.append(wait)
+        }
+        for sender in terms.senders?.unusable ?? [] {
+            note(
+                .sender, accounts: withoutTies,
+                "Who you can write to is not known, because \(sender.fault). "
+                    + "Name other senders with \"dmcheck dataset set \(name) --from ACCOUNTS\".")
+        }
+        if let group = terms.group, let ending = group.ending, ending != .whole {
+            let outcome: String =
+                ending == .refused ? "could not be read" : "was cut short, so nobody counts as having left"
+            note(.source, "The group \(outcome): \(group.fault.shown()). The next recheck reads it again.")
+        }
+        var work: [String] = []
+        if let senders = terms.senders, senders.unusable.isEmpty, withoutTies > 0 || senders.needLookUp(since: recheck)
+        {
+            work.append("find out who you can write to")
+        }
+        if terms.group?.needsReading(since: recheck) == true { work.append("read the group again") }
+        let isAttended: Bool =
+            activity.isReadingGroup || activity.lastAt.map { now < $0.adding(seconds: Self.presenceSeconds) } == true
+        if !work.isEmpty, !isAttended {
+            let tasks: String = work.joined(separator: " and ")
+            let text: String =
+                hasOwnVolunteer
+                ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
+                : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
+                    + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
+            note(.noVouchedVolunteer, accounts: withoutTies, text)
+        }
+        return waits
+    }
+}
+
+extension DatasetAccess {
+    /// Whether ties of these datasets wait or are being read.
+    package func hasOpenTies(in records: [DatasetRecord]) async throws -> Bool {
+        try await privateProgress(of: records, patiently: true).contains { $0?.activity.hasOpenTies == true }
+    }
+
+    /// The progress of each dataset's private work; `nil` for one without senders or a group.
+    ///
+    /// Call this before reading the counts. If it shows no reading in progress, the counts then include the last one.
+    func privateProgress(of records: [DatasetRecord], patiently: Bool = false) async throws -> [PrivateProgress?] {
+        let ids: [DatasetID] = records.filter { $0.terms?.senders != nil || $0.terms?.group != nil }.map(\.id)
+        var activities: [DatasetID: PrivateActivity] = [:]
+        if !ids.isEmpty {
+            for answer in try await run(QueryCall.reachOfAll(.activity(ids)), patiently: patiently) {
+                for (id, activity) in zip(ids, answer.activities) { activities[id, default: .init()].add(activity) }
+            }
+        }
+        return records.map { record in
+            guard let terms = record.terms, let activity = activities[record.id] else { return nil }
+            return PrivateProgress(
+                terms: terms, activity: activity, now: environment.now(), hasOwnVolunteer: environment.hasOwnVolunteer)
+        }
+    }
+}
+
+extension Sender {
+    /// Why this account cannot be used as a sender.
+    package var fault: String {
+        switch state {
+        case .notChecked, .active: "the sender \(label) is not looked up yet"
+        case .missing: "the sender \(label) does not exist on Bluesky, or is deactivated"
+        case .suspended: "the sender \(label) is suspended on Bluesky"
+        case .optedOut: "the sender \(label) has opted out: it asks not to be shown to logged-out viewers"
+        case .deleted: "a sender was deleted from this cluster"
+        }
+    }
+}

@@ -1,0 +1,146 @@
+import Coordinator
+import ShardMessages
+
+/// Says why the tasks of a service do not move, and what to do about it.
+package struct WaitingReasons {
+    package let registry: Registry
+    package let totals: ShardStatistics
+
+    package init(registry: Registry, totals: ShardStatistics) {
+        self.registry = registry
+        self.totals = totals
+    }
+
+    package func counts(of name: ServiceName) -> ShardCounts {
+        totals.services.first { $0.service == name }?.counts ?? ShardCounts()
+    }
+
+    /// The sentences for all services. A throttle concerns every service, and is named once.
+    package var all: [String] {
+        var seen: Set<String> = []
+        return totals.services.flatMap { sentences(for: $0.service) }.filter { seen.insert($0).inserted }
+    }
+
+    package func sentences(for name: ServiceName) -> [String] {
+        let counts: ShardCounts = counts(of: name)
+        let waiting: Int = counts.pending + counts.bucketed
+        guard let service = registry.service(name), waiting > 0 else { return [] }
+        if let fault = Self.fault(of: service) { return ["\(Self.accounts(waiting)): \(fault)."] }
+        let trust: ServiceTrust = totals.trust.services.first { $0.service == name } ?? ServiceTrust(service: name)
+        let others: Int = waiting - trust.awaitingSecond - trust.awaitingThird
+        guard counts.leased == 0 || others <= 0 else { return [] }
+        var sentences: [String] = totals.restrictions(on: [name]).map(Self.sentence)
+        if others > 0, !totals.isAllInCoolDown([name]) {
+            sentences.append(
+                "\(Self.accounts(others)) in \(name) for a volunteer, and none is checking them now. "
+                    + remedy(for: service, accounts: others))
+        }
+        if trust.awaitingSecond > 0 {
+            sentences.append(
+                "\(Self.accounts(trust.awaitingSecond)) in \(name) for a second volunteer to confirm a result.")
+        }
+        if trust.awaitingThird > 0 {
+            sentences.append(
+                "\(Self.accounts(trust.awaitingThird)) in \(name) for a third volunteer, because two disagree.")
+        }
+        if others < waiting { sentences.append(Self.howToConfirm(in: service)) }
+        return sentences
+    }
+
+    /// Says which client cannot get the work, until when, and how the operator can end that earlier.
+    static func sentence(for restriction: Restriction) -> String {
+        let client: ClientID = restriction.client
+        guard let service = restriction.service else {
+            return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
+                + "To end that now, run \"dmcheck client reinstate \(client)\"."
+        }
+        return
+            "The volunteer \(client) has given back accounts that wait in \(service), and a cool-down keeps it from them until "
+            + "\(restriction.until.text). To go on now, start another volunteer, or run \"dmcheck client vouch \(client)\" if you trust this one."
+    }
+
+    /// Why the service grants no leases, and what to do.
+    package static func fault(of service: Service) -> String? {
+        switch service.state {
+        case .active: nil
+        case .paused: "the service \(service.name) is paused. Run \"dmcheck service resume \(service.name)\""
+        case .revoked: "the service \(service.name) is revoked for good. Use \"dmcheck check\" for this question"
+        }
+    }
+
+    package static func accounts(_ count: Int, on platform: Platform? = nil) -> String {
+        let place: String = platform.map { " on \($0.definition.title)" } ?? ""
+        return count == 1 ? "1 account\(place) waits" : "\(count) accounts\(place) wait"
+    }
+
+    /// Advice on how to get a volunteer for these accounts. A suggested command that costs money includes `--limit`.
+    package func remedy(for service: Service, accounts: Int) -> String {
+        let platform: Platform = service.platform
+        let cents: Int = accounts * platform.definition.terms.centsPerUser
+        let token: String =
+            " --checker-token-file FILE --limit \(accounts)\" (\"dmcheck login \(platform)\" writes the file; it costs at most "
+            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(service.schema == .users ? ", and the accounts in lists count too" : ""))"
+        let start: String =
+            "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
+            + ", or hand out the link of \"dmcheck invite create\"."
+        guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
+        var bars: [String] = ["has given them back lately", "has reported on them", "has an older program"]
+        if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
+            bars.append("is quarantined (\"dmcheck client list\")")
+        }
+        let agreeing: Int = service.settings.redundancy
+        return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "")
+            + " A volunteer that is running may not get them if it \(bars.joined(separator: ", or "))."
+    }
+
+    /// How the operator can get unconfirmed results confirmed or accepted.
+    static func howToConfirm(in service: Service) -> String {
+        guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
+        let set: String = "dmcheck service set \(service.name)"
+        let networks: String =
+            " Volunteers in one network do not confirm each other, unless you run \"\(set) distinctNetworks=false\"."
+        return
+            "To confirm them, run \"dmcheck work\" as the operator, vouch for a volunteer (\"dmcheck client vouch ID\") "
+            + "or invite more. Within an hour of a vouched volunteer's work, only trusted ones confirm."
+            + (service.settings.distinctNetworks ? networks : "")
+            + " To accept the results as they are, run \"\(set) trust=off\"."
+    }
+}
+
+extension ShardStatistics {
+    /// The cool-down and the throttle that best explain why nobody works for these services.
+    package func restrictions(on names: [ServiceName]) -> [Restriction] {
+        let idle: [ServiceName] = services.filter { names.contains($0.service) && $0.counts.isIdle }.map(\.service)
+        guard !idle.isEmpty else { return [] }
+        let coolDown: Restriction? = idle.compactMap(largestCoolDown).min { $0.until < $1.until }
+        // While other volunteers are working, one client's throttle is not the reason that tasks wait.
+        let throttle: Restriction? = restrictions.filter { $0.service == nil && leasesLive == 0 }.min {
+            $0.until < $1.until
+        }
+        return [coolDown, throttle].compactMap(\.self)
+    }
+
+    /// Whether each of these services has only tasks that one volunteer has given back.
+    func isAllInCoolDown(_ names: [ServiceName]) -> Bool {
+        let open: [ServiceCounts] = services.filter { names.contains($0.service) && $0.counts.unleased > 0 }
+        return !open.isEmpty
+            && open.allSatisfy { $0.counts.isIdle && largestCoolDown(in: $0.service)?.users ?? 0 >= $0.counts.unleased }
+    }
+
+    /// Adds up each client's cool-downs over all shards, and returns the one with the most users.
+    private func largestCoolDown(in service: ServiceName) -> Restriction? {
+        let parts: [(ClientID, Restriction)] = restrictions.filter { $0.service == service }.map { ($0.client, $0) }
+        let sums: [ClientID: Restriction] = Dictionary(parts) { first, second in
+            var sum: Restriction = first.until < second.until ? first : second
+            sum.users = first.users + second.users
+            return sum
+        }
+        return sums.values.max { ($0.users, $0.until, $0.client) < ($1.users, $1.until, $1.client) }
+    }
+}
+
+extension ShardCounts {
+    fileprivate var unleased: Int { pending + bucketed }
+    /// Whether tasks wait and none is leased.
+    fileprivate var isIdle: Bool { unleased > 0 && leased == 0 }
+}

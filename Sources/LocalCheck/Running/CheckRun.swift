@@ -1,0 +1,254 @@
+import CheckClient
+import CommandIO
+import Datasets
+import Foundation
+import Logging
+import Node
+import ShardMessages
+import Tables
+
+import enum ShardStore.StoreError
+
+/// The look-ups of a check: a private node with one shard, the rows as its dataset, and a volunteer for each platform.
+struct CheckRun: Sendable {
+    /// One column of accounts, and the earlier answers that are kept for it.
+    private struct Column: Sendable {
+        let input: CheckInput
+        let answers: KeptAnswers
+    }
+
+    /// Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
+    private static let cacheMiB: Int = 4
+
+    private let plan: CheckPlan
+    private let file: SourceFile
+    /// The rows, if they come from a group.
+    private let groupInput: CheckInput?
+    private let senders: Senders?
+    private let table: OutputFile
+    private let graph: OutputFile?
+
+    private var source: SourceOptions { plan.source }
+
+    init(_ plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?, senders: Senders?) throws {
+        self.plan = plan
+        self.file = file
+        self.groupInput = groupInput
+        self.senders = senders
+        table = try OutputFile(plan.output)
+        graph = try plan.graph.map { try OutputFile($0) }
+    }
+
+    func run() async throws -> CheckSummary {
+        let parent: String = try KeptWork.parent()
+        let columns: [Column] = try await readColumns(scratchFolder: parent)
+        let output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin)
+        let kept = try KeptWork(
+            in: parent, contents: columns[0].input.digest, terms: columns.flatMap { terms(of: $0.input) },
+            isFresh: plan.fresh)
+        let node: RunningNode = try await startNode(in: kept)
+        let result: Result<CheckSummary, any Error>
+        do {
+            result = .success(try await work(on: columns, for: output, in: node))
+        } catch {
+            result = .failure(error)
+        }
+        let hasAnswers: Bool = await hasAnswers(node)
+        do { try await node.stop() } catch StoreError.corrupt(let file, _) {
+            kept.remove()
+            throw CommandFailure("the saved work in \(file) was damaged, and is removed; run the same command again")
+        } catch {
+            throw CommandFailure("\(error); the same command goes on where it stopped, and --fresh starts again")
+        }
+        if !hasAnswers || (try? result.get())?.isAnswered == true {
+            kept.remove()
+        } else if case .success(let summary) = result, plan.writesOverInput, summary.output == plan.output {
+            kept.pass(to: try await CheckInput.digest(ofFile: source.file))
+        }
+        return try result.get()
+    }
+
+    private func readColumns(scratchFolder: String) async throws -> [Column] {
+        var columns: [Column] = []
+        for number in 0..<max(1, source.columns.count) {
+            var one: SourceOptions = source
+            one.choices.column = source.columns.dropFirst(number).first
+            var answers = KeptAnswers(plan, departures: groupInput?.departures, now: Timestamp(Date()))
+            let input: CheckInput
+            if let groupInput {
+                input = groupInput
+                try await input.forEachBatch { answers.count($0) }
+            } else {
+                input = try await CheckInput(one, sharing: columns.first?.input, scratchFolder: scratchFolder) { rows in
+                    answers.count(rows.map { InputRow(table: $0) })
+                }
+            }
+            answers.finish()
+            for other in columns { try input.requireCompatible(with: other.input) }
+            columns.append(Column(input: input, answers: answers))
+        }
+        return columns
+    }
+
+    /// The options that invalidate saved work.
+    private func terms(of input: CheckInput) -> [String] {
+        let path: String? = input.options.choices.column.flatMap { $0.contains(".") ? $0 : nil }
+        let choices: [String?] = [
+            path, source.choices.idColumn, source.choices.encoding, plan.maxAgeSeconds.map { "\($0)s" },
+            source.details ? "details" : nil, input.reading, source.choices.headerRow.map { "header \($0)" },
+        ]
+        return source.questions.map(\.rawValue) + [
+            "\(input.layout.accountColumn)", source.choices.sheet ?? "", "\(plan.depth)", "\(plan.maxConnections)",
+        ] + choices.compactMap(\.self) + (senders?.all.map(\.actor) ?? [])
+    }
+
+    private func startNode(in kept: KeptWork, mayDiscard: Bool = true) async throws -> RunningNode {
+        let anyPort = HostPort(host: "127.0.0.1", port: 0)
+        var configuration = NodeConfiguration(
+            dataFolder: kept.nodeFolder, name: "check", http: anyPort, peer: anyPort, shards: 1, replicas: 1,
+            insecureHTTP: true)
+        configuration.isPrivate = true
+        configuration.memory = NodeConfiguration.fixedMemory + Self.cacheMiB
+        do {
+            // A fault of the node ends the check, and is reported then.
+            return try await RunningNode.start(
+                configuration, logger: Logger(label: "check") { _ in SwiftLogNoOpLogHandler() })
+        } catch StoreError.corrupt(let file, _) where mayDiscard {
+            // Unlike --fresh, this keeps a group's pages, which may have cost money.
+            if !plan.json {
+                Terminal.printError("the saved work in \(file) is damaged, so the look-ups start again")
+            }
+            try FileManager.default.removeItem(atPath: kept.nodeFolder)
+            return try await startNode(in: kept, mayDiscard: false)
+        } catch {
+            throw CommandFailure("cannot open the saved work (\(error)); give --fresh to start again")
+        }
+    }
+
+    private func work(on columns: [Column], for output: CheckOutput, in node: RunningNode) async throws -> CheckSummary
+    {
+        try await CheckCrew.prepare(for: plan, socket: node.socket)
+        let datasets: [CheckDatasets] = try await store(columns, in: node.datasets)
+        var progress = DatasetProgress()
+        for case let part? in try await node.datasets.progress(of: datasets.map(\.main)) { progress.add(part) }
+        let crew = try await CheckCrew(
+            plan, columns: file.source.origin.isFile ? columns.map(\.input.heading) : [], socket: node.socket,
+            datasets: datasets, progress: progress)
+        if !plan.json, progress.accounts(where: \.isDone) > 0 {
+            Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
+        }
+        // Ask before the signal handler is installed, so that Ctrl-C still ends the prompt.
+        try crew.confirmCost()
+        return try await StopSignals.cancelling(or: CommandFailure.interrupted) {
+            let ending: CheckCrew.Ending = try await crew.work { try await seeds(of: datasets) }
+            try Task.checkCancellation()
+            if let reason = ending.unreachable, !file.isPaidFor, await !hasAnswers(node) {
+                throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
+            }
+            let summary: CheckSummary = try await write(columns, from: datasets, to: output, after: ending)
+            // The next run reuses the verdicts. It reuses ties only after an interruption.
+            for column in datasets where !summary.isAnswered { try await column.forgetTies() }
+            return summary
+        }
+    }
+
+    private func store(_ columns: [Column], in access: DatasetAccess) async throws -> [CheckDatasets] {
+        Terminal.progress("reading \(file.source.origin.isFile ? source.file : "the rows")")
+        defer { Terminal.endProgress() }
+        var datasets: [CheckDatasets] = []
+        for column in columns {
+            guard let name = DatasetName(datasets.isEmpty ? "check" : "check-\(datasets.count)") else {
+                preconditionFailure("check is a valid name")
+            }
+            var upload = DatasetUpload(name: name, questions: source.questions)
+            upload.title =
+                file.group?.title ?? (file.source.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
+            upload.settings.maxConnections = plan.maxConnections
+            upload.settings.details = source.details ? true : nil
+            datasets.append(
+                try await CheckDatasets(
+                    of: column.input, keeping: column.answers, senders: senders, upload: upload, in: access))
+        }
+        return datasets
+    }
+
+    private func hasAnswers(_ node: RunningNode) async -> Bool {
+        // If the node cannot be asked, keep its work.
+        guard (try? await node.datasets.acceptedResults()) == 0,
+            let progress = try? await node.datasets.progress(of: node.datasets.allRecords())
+        else { return true }
+        // Ties are not counted as results, so look at the datasets too.
+        return progress.contains { $0?.accounts(where: \.isDone) ?? 0 > 0 }
+    }
+
+    /// The names from which a crawl starts.
+    private func seeds(of datasets: [CheckDatasets]) async throws -> [ScreenName] {
+        var names: [ScreenName] = []
+        for column in datasets {
+            var rows = DatasetRows(of: column.main, with: column.access)
+            while let page = try await rows.next() { names += page.compactMap(\.row.answer?.user.screenName) }
+        }
+        return names
+    }
+
+    private func write(
+        _ columns: [Column], from datasets: [CheckDatasets], to output: CheckOutput, after ending: CheckCrew.Ending
+    ) async throws -> CheckSummary {
+        Terminal.endProgress()
+        var summaries: [CheckSummary] = []
+        var answers: [RowAnswers] = []
+        for (column, stored) in zip(columns, datasets) {
+            let dataset: Dataset? = try await stored.access.summaries(of: [stored.main]).first
+            summaries.append(CheckSummary(plan, of: file, layout: column.input.layout, dataset: dataset))
+            answers.append(
+                RowAnswers(
+                    plan, for: column.input, from: stored, keeping: column.answers, senders: senders, after: ending))
+        }
+        // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
+        if let graph {
+            var follows = FollowGraph(of: datasets[0].main, withAllLists: plan.depth > 0, with: datasets[0].access)
+            follows.isWithin = plan.within
+            summaries[0].follows = try await graph.write { try await follows.write(plan.graphFormat, to: $0) }
+        }
+        let place: OutputFile = try await self.place(for: columns[0].input)
+        let doubtful: Int = try await place.write { write in
+            try await output.write(
+                answer: { try await answers[$0].answer(to: $1, counting: &summaries[$0]) }, to: write)
+        }
+        var summary: CheckSummary = summaries[0]
+        summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
+        summary.doubtfulLeftOut = doubtful
+        summary.isBrief = output.isForReading
+        summary.remarks = ending.remarks
+        summary.unreadLists += ending.unreadLists
+        summary.advice = output.advice
+        if place.path != table.path {
+            summary.output = place.path
+            summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
+        }
+        return summary
+    }
+
+    /// Where the table goes. If the input was edited during the check, it is not overwritten.
+    private func place(for input: CheckInput) async throws -> OutputFile {
+        guard plan.writesOverInput, let now = try? await CheckInput.digest(ofFile: source.file), now != input.digest
+        else { return table }
+        let url = URL(filePath: source.file)
+        let stem: String = "\(url.deletingPathExtension().relativePath)-answers"
+        var path: String = "\(stem).\(url.pathExtension)"
+        var number: Int = 1
+        while FileManager.default.fileExists(atPath: path) {
+            number += 1
+            path = "\(stem)-\(number).\(url.pathExtension)"
+        }
+        return try OutputFile(path, isPrivate: true)
+    }
+}
+
+extension SourceFile {
+    /// Whether reading its rows has cost money. They are then written even if no further look-up succeeds.
+    fileprivate var isPaidFor: Bool {
+        guard case .group(let group) = source.origin else { return false }
+        return group.platform.definition.terms.centsPerUser > 0
+    }
+}

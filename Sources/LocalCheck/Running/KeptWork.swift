@@ -1,0 +1,103 @@
+import CommandIO
+import Cryptography
+import Foundation
+
+/// The folder in which a check keeps its work, so that the same command can go on after an interruption.
+///
+/// It is named after the file's contents and the questions. One process at a time holds it.
+final class KeptWork: Sendable {
+    private static let lifetime: TimeInterval = 7 * 86_400
+    private static let prefix: String = "check-"
+    /// A file in the folder. Its time says when the work began, and a running check holds its lock.
+    private static let marker: String = "begun"
+
+    private let parent: String
+    let path: String
+    /// The options that invalidate saved work when they change.
+    private let terms: [String]
+    private let lock: Int32
+
+    var nodeFolder: String { "\(path)/node" }
+
+    /// The folder of all kept work. It is made if it is missing.
+    static func parent() throws(CommandFailure) -> String {
+        let folder: String = StateFolder.path
+        guard StateFolder.make(folder) else {
+            throw CommandFailure("cannot make \(folder) to keep the work in; set XDG_STATE_HOME to another folder")
+        }
+        return folder
+    }
+
+    /// Opens or makes the folder, and removes all work that has expired.
+    init(in parent: String, contents: [UInt8], terms: [String], isFresh: Bool) throws(CommandFailure) {
+        self.parent = parent
+        self.terms = terms
+        path = Self.path(in: parent, contents, terms)
+        for name in (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? []
+        where name.hasPrefix(Self.prefix) {
+            let other: String = "\(parent)/\(name)"
+            if Self.hasExpired(other) || isFresh && other == path { Self.removeUnlessHeld(other) }
+        }
+        guard StateFolder.make(path) else {
+            throw CommandFailure("cannot make \(path); set XDG_STATE_HOME to another folder")
+        }
+        guard let lock = Self.lock(path) else {
+            throw CommandFailure("another dmcheck is checking the same file or group; wait for it, or stop it")
+        }
+        self.lock = lock
+    }
+
+    deinit { close(lock) }
+
+    func remove() { try? FileManager.default.removeItem(atPath: path) }
+
+    /// Renames the saved work after the new contents of the input, once the answer table has replaced the input.
+    func pass(to contents: [UInt8]) {
+        let new: String = Self.path(in: parent, contents, terms)
+        guard new != path else { return }
+        Self.removeUnlessHeld(new)
+        // If this fails, the next run starts from the beginning, and its answers are still correct.
+        rename(path, new)
+    }
+
+    private static func path(in parent: String, _ contents: [UInt8], _ terms: [String]) -> String {
+        let key: [UInt8] = SHA256.hash(contents + terms.joined(separator: "\0").utf8)
+        return "\(parent)/\(prefix)" + key.prefix(12).map { String(format: "%02x", $0) }.joined()
+    }
+
+    private static func hasExpired(_ folder: String) -> Bool {
+        let times: [Date] = ["\(folder)/\(marker)", folder].compactMap {
+            try? FileManager.default.attributesOfItem(atPath: $0)[.modificationDate] as? Date
+        }
+        return times.contains { Date().timeIntervalSince($0) > lifetime }
+    }
+
+    private static func removeUnlessHeld(_ folder: String) {
+        guard let lock = lock(folder) else { return }
+        try? FileManager.default.removeItem(atPath: folder)
+        close(lock)
+    }
+
+    /// `nil` if another process holds the folder.
+    private static func lock(_ folder: String) -> Int32? {
+        let descriptor: Int32 = open("\(folder)/\(marker)", O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { return nil }
+        if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
+        close(descriptor)
+        return nil
+    }
+}
+
+/// Where the command line keeps things between runs: `$XDG_STATE_HOME/dmcheck`.
+package enum StateFolder {
+    package static var path: String {
+        let paths: [String: String] = ProcessInfo.processInfo.environment.filter { $0.value.hasPrefix("/") }
+        return (paths["XDG_STATE_HOME"] ?? "\(paths["HOME"] ?? NSHomeDirectory())/.local/state") + "/dmcheck"
+    }
+
+    /// Makes a folder that only its owner can enter. Returns whether it is there now.
+    package static func make(_ folder: String) -> Bool {
+        (try? FileManager.default.createDirectory(
+            atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])) != nil
+    }
+}

@@ -1,0 +1,87 @@
+import API
+import Coordinator
+import Cryptography
+import HTTPServer
+import HashRing
+import NIOCore
+import ShardMessages
+import ShardStore
+
+/// The routes of `dmcheck backup`. Any node serves the manifest, and each shard's leader serves its snapshot. The
+/// calls are forwarded as usual, so the command sends its token only to addresses that the operator gave.
+extension Endpoints {
+    package var backups: [Route] {
+        [
+            Route(BeginBackup.self) { _, call in
+                try await call.run(AuthenticationCall(as: .operator))
+                guard let found = try environment.backups?.registry() else {
+                    throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
+                }
+                return .with {
+                    $0.cluster = found.cluster
+                    $0.takenAt = environment.now().text
+                    $0.shards = found.shards
+                    $0.registry = Base64URL.encode(found.image)
+                }
+            },
+            Route(NoteBackup.self) { _, call in
+                try await call.run(RegistryCall(.noteBackup))
+                return Done()
+            },
+            Route(TakeSnapshot.self, at: .shard, timeout: .longer(seconds: BackupSnapshot.longestCopySeconds)) {
+                operation, call in
+                let (snapshot, backups) = try await snapshot(of: operation.id, call)
+                return .with {
+                    $0.snapshot = backups.hold(snapshot)
+                    $0.bytes = snapshot.bytes
+                    $0.sha256 = snapshot.sha256
+                }
+            },
+            Route(custom: DownloadShard.self) { operation, call in
+                let snapshot: BackupSnapshot = try await snapshot(of: operation.id, call).snapshot
+                return Answer.stream(ReadSnapshot.contentType) { write in
+                    for offset in stride(from: 0, to: snapshot.bytes, by: BackupSnapshot.pieceBytes) {
+                        try await write(Array(buffer: snapshot.read(at: offset)))
+                    }
+                }
+                .with(Answer.lengthField, String(snapshot.bytes)).with("X-Dmcheck-SHA256", snapshot.sha256)
+            },
+            Route(custom: ReadSnapshot.self, at: .shard) { operation, call in
+                try await authorize(call, for: operation.id)
+                let offset = operation.offset ?? 0
+                guard let piece = try await environment.backups?.piece(of: operation.snapshot, at: offset) else {
+                    throw Refusal.notFound("no such snapshot: take another one")
+                }
+                return .text(200, ReadSnapshot.contentType, Array(piece.readableBytesView))
+            },
+        ]
+    }
+
+    private func snapshot(of shard: ShardID, _ call: Call) async throws
+        -> (snapshot: BackupSnapshot, provider: any BackupSource)
+    {
+        try await authorize(call, for: shard)
+        do {
+            guard let backups = environment.backups, let snapshot = try await backups.takeSnapshot(of: shard) else {
+                throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
+            }
+            return (snapshot, backups)
+        } catch StoreError.corrupt(let file, let detail) {
+            let error = StoreError.corrupt(file: file, detail: detail)
+            // If the shard has other replicas, a retry will reach another leader.
+            let isAlone: Bool = environment.registry()?.replicas(of: .shard(shard)).count == 1
+            throw isAlone ? HTTPProblem(damage: error) : HTTPProblem.unavailable("\(error)")
+        } catch StoreError.diskFull {
+            // Answer 409 and not 503: callers retry a 503, and each attempt would fill the disk again.
+            throw Refusal.conflict(
+                "the leader of shard \(shard) has no room for a copy of it: free that much space on its disk, or move "
+                    + "the shard's leadership with dmcheck shard move")
+        }
+    }
+
+    /// Checks the caller, and that the shard exists.
+    private func authorize(_ call: Call, for shard: ShardID) async throws {
+        try await environment.performer.run(ShardAccessCall(shard: shard), for: call.caller)
+    }
+
+}

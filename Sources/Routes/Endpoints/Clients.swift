@@ -1,0 +1,151 @@
+import API
+import Coordinator
+import HTTPServer
+import ShardMessages
+
+/// Registering, showing and managing clients.
+extension Endpoints {
+    var clients: [Route] {
+        [
+            Route(custom: RegisterClient.self, at: .clientsHome, handler: register),
+            Route(ShowClient.self, at: .callersHome) { operation, call in
+                let isOwn = if case .client = call.caller { true } else { false }
+                return Client(try await call.run(ClientCall(client: operation.id)), isOwn: isOwn)
+            },
+            Route(ListOfferedServices.self, at: .callersHome, handler: offeredServices),
+            Route(UnregisterClient.self, at: .callersHome) { operation, call in
+                try await call.run(UnregisterCall(client: operation.id))
+                return Done()
+            },
+            Route(ListClients.self) { _, call in
+                let page = try await call.list(.clients)
+                return Page(page) { Client($0, isOwn: false) }
+            },
+            Route(ListClientActivity.self) { operation, call in
+                let page = try await call.list(.activity(of: operation.id, from: operation.from, to: operation.to))
+                return Page(page, API.Event.init)
+            },
+            Route(QuarantineClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) {
+                    CommandCall(.quarantine($0, reason: operation.reason), to: .client($0))
+                }
+            },
+            Route(ReinstateClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { CommandCall(.reinstate($0), to: .client($0)) }
+            },
+            Route(VouchForClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { CommandCall(.vouch($0, .given), to: .client($0)) }
+            },
+            Route(UnvouchClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { CommandCall(.vouch($0, .withdrawn), to: .client($0)) }
+            },
+            Route(ResetClient.self, at: .clientsHome) { operation, call in
+                try await administer(operation.id, call) { ResetCall(client: $0) }
+            },
+        ]
+    }
+
+    private func register(_ operation: RegisterClient, _ call: Call) async throws -> Answer {
+        guard let id = ClientID(operation.id) else {
+            throw HTTPProblem.invalidFields("id must be 1 to 19 decimal digits without a leading zero.", field: "id")
+        }
+        let given = operation.registration
+        guard let secret = SecretHash(ofSecret: given.secret.utf8) else {
+            throw HTTPProblem.invalidFields("secret has an invalid format.", field: "secret")
+        }
+        var capability: ShardMessages.Capability? = given.capability.map { ShardMessages.Capability($0) }
+        // During an upgrade the answer shows that it was not taken.
+        if !knowsAccounts { capability?.byID = false }
+        var registration = ShardMessages.Registration(
+            screenName: given.screenName, secret: secret, capability: capability,
+            invited: false)
+        if knowsAccounts {
+            registration.displayName = given.displayName?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        }
+        let registered: Upserted<ClientRecord> = try await call.run(
+            RegistrationCall(client: id, registration: registration, invite: given.invite.map(PublicAddress.invite)))
+        return Answer(registered.isNew ? 201 : 200, Client(registered.record, isOwn: true))
+    }
+
+    /// Reads this node's copy of the registry, which may be a moment behind. Settings are for operators and left out.
+    private func offeredServices(_ operation: ListOfferedServices, _ call: Call) async throws
+        -> API.Page<OfferedService>
+    {
+        let client = try await call.run(ClientCall(client: operation.id))
+        let offered = (environment.registry()?.services ?? []).filter {
+            $0.state != .revoked && client.capability.services?.contains($0.name) != false
+        }
+        return try Page(call.page, of: offered) { service in
+            .with {
+                $0.name = service.name.text
+                $0.schema = service.schema.rawValue
+                $0.platform = service.platform.rawValue
+                $0.direction = service.direction?.rawValue
+            }
+        }
+    }
+
+    /// Changes a client, and answers with the updated client.
+    private func administer(_ id: ClientID, _ call: Call, _ change: (ClientID) -> some CoordinatorCall<Void>)
+        async throws
+        -> Client
+    {
+        try await call.run(change(id))
+        return Client(try await call.run(ClientCall(client: id)), isOwn: false)
+    }
+}
+
+extension ShardMessages.Capability {
+    fileprivate init(_ given: API.Capability) {
+        self.init()
+        usersPerWindow = given.usersPerWindow ?? usersPerWindow
+        windowSeconds = given.windowSeconds ?? windowSeconds
+        maxBuckets = given.maxBuckets
+        byID = given.byID ?? false
+        services = given.services?.compactMap { ServiceName($0) }
+    }
+}
+
+extension Client {
+    /// A client's own record omits whatever would tell it when it was checked.
+    fileprivate init(_ record: ClientRecord, isOwn: Bool) {
+        self.init()
+        id = record.id.description
+        screenName = record.screenName
+        displayName = record.displayName
+        state = record.state.rawValue
+        reason = record.reason
+        firstRegisteredAt = record.firstRegisteredAt.date
+        lastRegisteredAt = record.lastRegisteredAt.date
+        lastAccessAt = record.lastAccessAt.date
+        capability.usersPerWindow = record.capability.usersPerWindow
+        capability.windowSeconds = record.capability.windowSeconds
+        capability.maxBuckets = record.capability.maxBuckets
+        capability.services = record.capability.services?.map(\.text)
+        if record.capability.byID { capability.byID = true }
+        statistics = API.ClientStatistics(record.statistics)
+        if isOwn, record.isAgreementSecret { statistics.agreementRate = nil }
+        guard !isOwn, let measured = record.reliability else { return }
+        invite = measured.invite?.description
+        if record.isVouched { vouched = true }
+        if measured.agreement.compared > 0 || !measured.partners.isEmpty { reliability = API.Reliability(measured) }
+    }
+}
+
+extension API.ClientStatistics {
+    fileprivate init(_ record: ShardMessages.ClientStatistics) {
+        self.init()
+        bucketsAssigned = record.bucketsAssigned
+        bucketsDone = record.bucketsDone
+        bucketsDead = record.bucketsDead
+        bucketsReleased = record.bucketsReleased
+        bucketsHeld = record.bucketsHeld
+        usersByVerdict = record.usersByVerdict.byName
+        faults = [
+            "unassignedUser": record.unassignedUser, "notOwnBucket": record.notOwnBucket,
+            "unknownBucket": record.unknownBucket, "malformed": record.malformed,
+        ]
+        usersInWindow = record.usersInWindow
+        agreementRate = Agreement(compared: record.judged, agreed: record.agreeing).share
+    }
+}

@@ -1,0 +1,151 @@
+import API
+import Coordinator
+import Cryptography
+import HashRing
+import ShardMessages
+
+/// Membership and shard placement. Drain, remove and move continue in the background.
+extension Endpoints {
+    package var cluster: [Route] {
+        [
+            Route(ShowCluster.self) { operation, call in
+
+                Cluster(try await call.run(ClusterCall(digest: operation.digest)))
+            },
+            Route(DrainNode.self) { operation, call in
+                try await call.run(MemberCall.drain(nodeName(operation.name)))
+                return departure(of: operation.name, from: environment.registry())
+            },
+            Route(UndrainNode.self) { operation, call in
+                try await call.run(UndrainCall(name: nodeName(operation.name)))
+                return .with { $0.name = operation.name }
+            },
+            Route(RemoveNode.self) { operation, call in
+                let name = try nodeName(operation.name)
+                let before: Registry? = environment.registry()
+                try await call.run(MemberCall.remove(name, isCompromised: operation.compromised))
+                return departure(of: name, from: before)
+            },
+            Route(MoveShard.self) { operation, call in
+                try await call.run(MoveCall(shard: operation.id, to: operation.to))
+                return .with {
+                    $0.id = "\(operation.id)"
+                    $0.to = operation.to
+                }
+            },
+            Route(CreateJoinToken.self, handler: createJoinToken),
+        ]
+    }
+
+    /// The answer to a drain or a removal. It warns if the cluster will survive fewer failures than with the node.
+    private func departure(of name: String, from registry: Registry?) -> NodeOrder {
+        var order: NodeOrder = .with { $0.name = name }
+        guard let registry, let member = registry.member(named: name) else { return order }
+        let (before, after) = (
+            registry.failuresAllowedFor(member, isActive: true), registry.failuresAllowedFor(member, isActive: false)
+        )
+        guard after < before else { return order }
+        let left: String = after == 0 ? "no failure of a node" : "the failure of only \(after) of its nodes"
+        order.warning = "without \(name) the cluster survives \(left), until a node is added or undrained"
+        return order
+    }
+
+    /// Checks the name in a path. An overlong name gives `404`.
+    private func nodeName(_ name: String) throws(MalformedCall) -> String {
+        let longest = Registry.Member.longestName
+        guard name.unicodeScalars.count <= longest else {
+            throw .invalidPath("a node's name has at most \(longest) characters")
+        }
+        return name
+    }
+
+    /// The coordinator generates and registers the secret. This adds the authority's fingerprint.
+    private func createJoinToken(_ operation: CreateJoinToken, _ call: Call) async throws -> API.JoinToken {
+        let issued: IssuedToken<[UInt8]> = try await call.run(
+            TokenCall.joinToken(uses: operation.uses, expiresInSeconds: operation.expiresInSeconds))
+        guard let token = JoinToken(authorityFingerprint: environment.authorityFingerprint(), secret: issued.secret)
+        else { throw Refusal.internalError("this node has no certificate authority") }
+        return .with {
+            $0.token = token.text
+            $0.expiresAt = issued.expiresAt.text
+        }
+    }
+
+}
+
+extension Cluster {
+    fileprivate init(_ view: ClusterView) {
+        self.init()
+        let names = Dictionary(view.members.map { ($0.id, $0.name) }) { first, _ in first }
+        id = view.id
+        version = Int(clamping: view.registryVersion)
+        stateVersion = view.stateVersion
+        members = view.members.map { member in
+            var shown = Member(member)
+            shown.noUDPFrom = member.unheard.isEmpty ? nil : member.unheard.compactMap { names[$0] }
+            return shown
+        }
+        minority = view.isMinority ? true : nil
+        shards = view.shards.map { Shard($0) { names[$0] ?? "\($0)" } }
+        ring = .with { $0.version = Int(clamping: view.ringVersion) }
+        balanced = view.balanced
+        healthy = view.healthy
+        underReplicated = view.underReplicated
+        survivesFailures = view.survivesFailures
+    }
+}
+
+extension Cluster.Member {
+    fileprivate init(_ member: ClusterView.Member) {
+        self.init()
+        name = member.name
+        id = "\(member.id)"
+        http = member.http
+        peer = member.peer
+        state = member.state.rawValue
+        health = member.health.rawValue
+        zone = member.zone
+        weight = member.weight
+        shards = member.shards
+        leaders = member.leaders
+        clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
+        version = member.programVersion.isEmpty ? nil : member.programVersion
+        diskStalled = member.isDiskStalled ? true : nil
+        guard !member.findings.isEmpty else { return }
+        damage = member.findings.map { finding in
+            .with {
+                $0.shard = finding.group == .registry ? nil : "\(finding.group.number)"
+                $0.detail = finding.detail
+                $0.replaced = finding.isReplaced
+            }
+        }
+    }
+}
+
+extension Cluster.Shard {
+    fileprivate init(_ shard: ClusterView.Shard, name: (NodeID) -> String) {
+        self.init()
+        id = "\(shard.id)"
+        leader = shard.leader.map(name)
+        term = Int(clamping: shard.term)
+        replicas = shard.replicas.map { replica in
+            .with {
+                $0.node = name(replica.node)
+                $0.role = replica.role.rawValue
+                $0.applied = Int(clamping: replica.applied)
+                $0.digest = replica.digest?.hex
+                $0.digestPending = replica.isDigesting ? true : nil
+                $0.stalledSeconds = replica.stalledSeconds
+            }
+        }
+        target = shard.target.map(name)
+        move = shard.move.map { move in
+            .with {
+                $0.to = move.to.map(name)
+                $0.stage = move.stage.rawValue
+                $0.percent = move.percent
+                $0.stalledSeconds = shard.moveStalledSeconds
+            }
+        }
+    }
+}

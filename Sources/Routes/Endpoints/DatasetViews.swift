@@ -1,0 +1,104 @@
+import API
+import Coordinator
+import Datasets
+import HTTPServer
+import ShardMessages
+import Tables
+
+/// The routes behind a dataset's page in the console: its filtered table, its network and its progress.
+extension Endpoints {
+    private static let viewedRows: Int = 25
+
+    var datasetViews: [Route] {
+        [
+            Route(custom: ViewDataset.self, handler: view),
+            Route(ShowDatasetNetwork.self) { operation, call in
+                try await FollowGraph(of: pace(of: operation.name, call).record, with: access(call)).network()
+            },
+            Route(ShowDatasetCurve.self) { try await pace(of: $0.name, $1).curve() },
+            Route(ShowDatasetWaits.self) { try await pace(of: $0.name, $1).waits() },
+        ]
+    }
+
+    private func pace(of name: DatasetName, _ call: Call) async throws -> DatasetPace {
+        let record: DatasetRecord = try await access(call).record(named: name)
+        guard case let progress?? = try await access(call).progress(of: [record]).first else {
+            throw HTTPProblem.unavailable("The dataset has just been replaced or deleted.")
+        }
+        return DatasetPace(record: record, progress: progress, access: access(call))
+    }
+
+    private func view(_ operation: ViewDataset, _ call: Call) async throws -> Answer {
+        let dataset: DatasetPace = try await pace(of: operation.name, call)
+        let record: DatasetRecord = dataset.record
+        let folder: String = environment.scratchFolder
+        let conditions = try AnswerCopy.Conditions(operation, of: record)
+        let copy: AnswerCopy
+        var outdatedSince: Timestamp?
+        if operation.glimpse, operation.format == nil {
+            copy = try AnswerCopy(of: record, in: folder)
+            var rows = DatasetRows(of: record, with: access(call))
+            try await copy.add(rows.next()?.map(\.row) ?? [])
+        } else {
+            // The copy is shared with other callers, so it is always read with full consistency.
+            (copy, outdatedSince) = try await answerCopies.copy(
+                of: record, dataset.progress, mayBeBehind: operation.format == nil,
+                with: environment.datasets(for: call.caller))
+        }
+        let view = try AnswerView(operation, conditions, of: copy)
+        guard let format = operation.format else {
+            let first: Int = operation.offset ?? 0
+            var page: DatasetView = try await view.page(
+                first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
+            page.accountColumn = copy.keys[record.accountColumn]
+            page.outdatedSince = outdatedSince?.date
+            return Answer(200, page)
+        }
+        if format == .xlsx, dataset.progress.rows >= TableLimits.sheetRows,
+            try await view.page(0..<0, scratchFolder: folder).matching >= TableLimits.sheetRows
+        {
+            throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
+        }
+        return .stream(format.contentType) { try await view.write(format, scratchFolder: folder, to: $0) }
+    }
+}
+
+extension AnswerCopy.Conditions {
+    fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
+        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        self.init(only: filter.only, changedSince: operation.changedSince)
+        text = operation.q.flatMap { $0.isEmpty ? nil : $0 }
+        for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
+            guard let flag = AnswerFlag(rawValue: String(word)) else {
+                throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")
+            }
+            flags.insert(flag)
+        }
+        try filter.requireColumns(in: record)
+    }
+}
+
+extension AnswerView {
+    fileprivate init(_ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy) throws {
+        func column(_ heading: String, in field: String) throws -> Int {
+            guard let column = copy.keys.firstIndex(of: heading) else {
+                throw MalformedCall(.invalidRequest("\(field) names a column that the table lacks.", field: field))
+            }
+            return column
+        }
+        self.init(of: copy)
+        self.conditions = conditions
+        isDescending = operation.descending
+        sortColumn = try operation.sort.map { try column($0, in: "sort") }
+        groupColumn = try operation.by.map { try column($0, in: "by") }
+        guard let wanted = try? JSONCoding.decode([String: String].self, from: Array((operation.cells ?? "{}").utf8))
+        else { throw MalformedCall(.invalidRequest("cells must be a JSON object of texts.", field: "cells")) }
+        for (heading, text) in wanted { cells[try column(heading, in: "cells")] = text }
+    }
+}
+
+extension MalformedCall {
+    fileprivate static func notOneOf(_ words: [String], in field: String) -> Self {
+        Self(.invalidRequest("\(field) takes some of \(words.joined(separator: ", ")), with commas.", field: field))
+    }
+}

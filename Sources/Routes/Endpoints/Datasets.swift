@@ -1,0 +1,265 @@
+import API
+import Coding
+import Coordinator
+import Cryptography
+import Datasets
+import HTTPServer
+import ShardMessages
+import Tables
+
+/// Datasets: adding them, and reading their progress, their answer tables and their graphs.
+extension Endpoints {
+    /// A filtered page of rows ends after this many reads of the shards, even if it is short: 12,000 rows at most.
+    private static let readsPerPage: Int = 6
+    private static let previewRows: Int = 8
+    /// A page of rows also ends at this size.
+    private static let bytesPerPage: Int = 4 << 20
+
+    private static let askRule: String =
+        "ask takes some of \(Question.allCases.map(\.rawValue).joined(separator: ", ")), with commas."
+
+    package var datasets: [Route] {
+        [
+            Route(custom: AddDataset.self, handler: add),
+            Route(PreviewDataset.self, handler: preview),
+            Route(ListDatasets.self) { _, call in
+                let after = String(decoding: call.page.cursor ?? [], as: UTF8.self)
+                guard after.isEmpty || DatasetName(after) != nil else { throw MalformedCall.invalidCursor }
+                let (records, hasMore) = try await call.run(QueryCall.datasets(after: after, limit: call.page.limit))
+                return API.Page(
+                    items: try await access(call).summaries(of: records),
+                    nextCursor: hasMore ? records.last.map { Base64URL.encode($0.name.text.utf8) } : nil)
+            },
+            Route(ShowDataset.self) { try await summary(of: $0.name, $1, patiently: false) },
+            Route(custom: ExportDataset.self, handler: export),
+            Route(custom: ListDatasetRows.self, handler: listRows),
+            Route(custom: ExportDatasetGraph.self) { operation, call in
+                let format: GraphFormat = operation.format ?? .graphml
+                let record: DatasetRecord = try await readable(operation.name, call).record
+                var graph = FollowGraph(of: record, asOf: operation.asOf, with: access(call))
+                graph.isWithin = operation.within
+                return .stream(format.contentType) { [graph] in try await graph.write(format, to: $0) }
+            },
+            Route(custom: ExportDatasetChanges.self) { operation, call in
+                let format: TableFormat = operation.format ?? .csv
+                let record: DatasetRecord = try await readable(operation.name, call).record
+                let changes = try await DatasetChanges(of: record, since: operation.since, with: access(call))
+                return .stream(format.contentType) { try await changes.write(format, to: $0) }
+            },
+            Route(ChangeDataset.self) { operation, call in
+                guard let questions = operation.ask.map(Question.list) ?? [] else {
+                    throw MalformedCall(.invalidFields(Self.askRule, field: "ask"))
+                }
+                var change = DatasetChange(questions: questions)
+                (change.maxConnections, change.maxAgeSeconds) = (operation.maxConnections, operation.maxAgeSeconds)
+                (change.everySeconds, change.details) = (operation.everySeconds, operation.details)
+                try change.take(from: operation.from, source: operation.source) { .invalidFields($0, field: $1) }
+                try await access(call).apply(change, to: operation.name)
+                return try await summary(of: operation.name, call, patiently: true)
+            },
+            Route(RecheckDataset.self) { operation, call in
+                let record: DatasetRecord = try await access(call).record(named: operation.name)
+                let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
+                return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
+            }.withOptionalBody,
+            Route(PutNote.self) { operation, call in
+                let record: DatasetRecord = try await access(call).record(named: operation.name)
+                guard let account = AccountID(operation.accountID) else {
+                    throw HTTPProblem.notFound("The path must end with the account's id, as in the column accountID.")
+                }
+                let note: RowNote = try await access(call).changeNote(
+                    about: account, in: record, contacted: operation.contacted, text: operation.note)
+                var answer = DatasetNote()
+                answer.contactedAt = note.contactedAt?.date
+                answer.note = note.text
+                return answer
+            },
+            Route(DeleteDataset.self) { operation, call in
+                try await access(call).remove(operation.name)
+                return Done()
+            },
+        ]
+    }
+
+    func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
+
+    private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
+        guard let name = DatasetName(operation.name) else {
+            throw MalformedCall(
+                .invalidFields("The name is invalid: \(DatasetName.fieldFormat).", field: "name").closing())
+        }
+        guard let questions = Question.list(operation.ask ?? Question.dm.rawValue) else {
+            throw MalformedCall(.invalidRequest(Self.askRule, field: "ask").closing())
+        }
+        guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
+        var upload = DatasetUpload(name: name, questions: questions)
+        (upload.title, upload.about, upload.replaces) = (operation.title, operation.about, operation.replace)
+        upload.choices = ReadingChoices(
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
+            encoding: operation.encoding, headerRow: operation.headerRow
+        )
+        upload.lane = operation.priority ?? .normal
+        (upload.settings.maxConnections, upload.settings.maxAgeSeconds) = (
+            operation.maxConnections, operation.maxAgeSeconds
+        )
+        upload.settings.everySeconds = operation.everySeconds
+        upload.settings.details = operation.details ? true : nil
+        try upload.settings.take(from: operation.from, source: operation.source) {
+            HTTPProblem.invalidRequest($0, field: $1).closing()
+        }
+        let stored: (hasReplaced: Bool, notes: ReadingNotes)
+        do {
+            stored = try await upload.store(file.bytes, with: access(call))
+        } catch let error as TableError {
+            throw HTTPProblem(error).closing()
+        } catch let refusal as Refusal {
+            throw HTTPProblem(refusal, trace: call.trace.traceID).closing()
+        }
+        do {
+            var dataset: Dataset = try await summary(of: name, call, patiently: true)
+            dataset.reading = FileReading(stored.notes)
+            return Answer(stored.hasReplaced ? 200 : 201, dataset)
+        } catch let refusal as Refusal {
+            throw refusal.afterAChange
+        }
+    }
+
+    private func preview(_ operation: PreviewDataset, _ call: Call) async throws -> DatasetPreview {
+        guard let file = call.rows else { throw MalformedCall(.invalidRequest("The body must be the file.")) }
+        let choices = ReadingChoices(
+            column: operation.column, idColumn: operation.idColumn, sheet: operation.sheet,
+            encoding: operation.encoding, headerRow: operation.headerRow
+        )
+        let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
+        var preview: DatasetPreview = DatasetPreview()
+        do {
+            let whole: TableLayout = try await TableReader.read(file.bytes, options) { layout, rows in
+                for user in rows.compactMap(\.user) {
+                    preview.byPlatform[user.screenName.platform.rawValue, default: 0] += 1
+                }
+                (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
+                (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
+                preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
+                    .with {
+                        $0.cells = row.cells.map(\.text)
+                        $0.account = row.user?.screenName.folded
+                        $0.doubtful = row.isDoubtful ? true : nil
+                    }
+                }
+            }
+            preview.reading = FileReading(whole.notes)
+        } catch let error as TableError {
+            // A preview gets a truncated file, so an error after the first rows is expected.
+            if preview.rows.isEmpty { throw HTTPProblem(error).closing() }
+        }
+        return preview
+    }
+
+    private func summary(of name: DatasetName, _ call: Call, patiently: Bool) async throws -> Dataset {
+        let record: DatasetRecord = try await access(call).record(named: name, patiently: patiently)
+        guard let dataset = try await access(call).summaries(of: [record], patiently: patiently).first else {
+            throw Self.replacedMeanwhile
+        }
+        return dataset
+    }
+
+    /// Checks that all shards of a dataset answer before a stream starts. Later, an error could not be reported
+    /// clearly.
+    private func readable(_ name: DatasetName, _ call: Call) async throws -> (record: DatasetRecord, rows: Int) {
+        let record: DatasetRecord = try await access(call).record(named: name)
+        guard case let progress?? = try await access(call).progress(of: [record]).first else {
+            throw Self.replacedMeanwhile
+        }
+        return (record, progress.rows)
+    }
+
+    private static let replacedMeanwhile: HTTPProblem = .unavailable("The dataset has just been replaced or deleted.")
+
+    private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
+        let format: TableFormat = operation.format ?? .csv
+        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        let (record, count) = try await readable(operation.name, call)
+        try filter.requireColumns(in: record)
+        if format == .xlsx, !filter.needsVerdicts, count >= TableLimits.sheetRows {
+            throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
+        }
+        let rows = DatasetRows(of: record, with: access(call))
+        return .stream(format.contentType) { try await rows.writeTable(format, keeping: filter, to: $0) }
+    }
+
+    private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {
+        var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        filter.text = operation.q?.lowercased()
+        let record: DatasetRecord = try await access(call).record(named: operation.name)
+        try filter.requireColumns(in: record)
+        let table = AnswerTable(of: record)
+        let keys: [String] = TableWriter.keys(for: table.headings)
+        var rows = DatasetRows(of: record, from: try RowCursor.row(call.page.cursor, of: record), with: access(call))
+        var (items, bytes, next): ([[UInt8]], Int, Int?) = ([], 0, nil)
+        for _ in 0..<Self.readsPerPage where next == nil {
+            for (number, row) in try await rows.next(patiently: false) ?? [] where next == nil {
+                guard let row = filter.shown(row) else { continue }
+                guard items.count < call.page.limit, bytes < Self.bytesPerPage else {
+                    next = number
+                    continue
+                }
+                items.append(TableWriter.jsonObject(keys: keys, cells: table.cells(of: row)))
+                bytes += items[items.count - 1].count
+            }
+        }
+        let cursor: String? = (next ?? rows.position).map {
+            Base64URL.encode(RowCursor(dataset: record.id, row: $0).encoded())
+        }
+        return .json { json in
+            json.key(named: "items")
+            json.raw([UInt8(ascii: "[")] + items.joined(separator: [UInt8(ascii: ",")]) + [UInt8(ascii: "]")])
+            json.field("nextCursor", orNull: cursor)
+        }
+    }
+}
+
+/// The cursor of a listing of rows. It includes the dataset's id, so that it is invalid after `--replace`.
+private struct RowCursor: PackedRecord {
+    let dataset: DatasetID
+    let row: Int
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(dataset: coder.next(\.dataset), row: coder.next(\.row))
+    }
+
+    static func row(_ bytes: [UInt8]?, of record: DatasetRecord) throws(MalformedCall) -> Int {
+        guard let bytes else { return 0 }
+        guard let cursor = try? Self(encoded: bytes), cursor.dataset == record.id else { throw .invalidCursor }
+        return cursor.row
+    }
+}
+
+extension MalformedCall {
+    fileprivate static let invalidCursor: MalformedCall = MalformedCall(
+        .invalidRequest("cursor must be a nextCursor of this listing.", field: "cursor"))
+}
+
+extension RowFilter {
+    init(only: String?, changedSince: Timestamp?) throws(MalformedCall) {
+        self.init(only: only.flatMap(Answers.init))
+        self.changedSince = changedSince
+        guard (only == nil) == (self.only == nil) else {
+            throw MalformedCall(.invalidRequest("only takes some of \(Answers.words), with commas.", field: "only"))
+        }
+    }
+}
+
+extension DatasetChange {
+    /// Takes the values of `from` and `source`. Senders need the question `dm`.
+    ///
+    /// - Parameter problem: makes the answer to a value that cannot be used, from a sentence and the field's name.
+    fileprivate mutating func take(from: String?, source: String?, problem: (String, String) -> HTTPProblem) throws {
+        do { if let from { senders = try Senders(list: from, isForDataset: true) } } catch {
+            throw MalformedCall(problem("from \(error).", "from"))
+        }
+        do { if let source { group = try DatasetGroup(link: source) } } catch {
+            throw MalformedCall(problem("source \(error).", "source"))
+        }
+        if senders?.all.isEmpty == false, !questions.contains(.dm) { questions.insert(.dm, at: 0) }
+    }
+}

@@ -1,0 +1,236 @@
+import API
+import Coordinator
+import Datasets
+import HTTPServer
+import ShardMessages
+import Synchronization
+import Tables
+
+/// The cluster's statistics, limits and metrics.
+extension Endpoints {
+    package var figures: [Route] {
+        [
+            Route(ShowStats.self) { _, call in
+                let report: StatisticsReport = try await statistics(call)
+                var stats: Stats = Stats(report)
+                let sentences: [String] =
+                    environment.registry().map { WaitingReasons(registry: $0, totals: report.statistics.totals).all }
+                    ?? []
+                if !sentences.isEmpty { stats.waitingFor = sentences }
+                return stats
+            },
+            Route(ShowProgress.self, handler: progress),
+            Route(ListLimits.self) { _, call in
+                try await call.run(AuthenticationCall(as: .operator))
+                return try Page(call.page, of: limits(environment.settings())) { limit in
+                    .with {
+                        $0.name = limit.name
+                        $0.value = Double(limit.value)
+                        $0.unit = limit.unit
+                        $0.source = limit.source
+                    }
+                }
+            },
+            Route(custom: ShowMetrics.self) { _, call in
+                if let caller = call.caller == .nobody ? environment.ownCaller : call.caller {
+                    await bringUpToDate(call.made(by: caller))
+                }
+                return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
+            },
+        ]
+    }
+
+    /// The cluster's totals and recent rates.
+    package func statistics(_ call: Call) async throws -> StatisticsReport {
+        let statistics: ClusterStatistics = try await call.run(QueryCall.statistics())
+        let totals = statistics.totals
+        let rate = rates.rate(
+            grants: totals.leasesGranted, results: totals.resultsAccepted,
+            at: environment.monotonicMilliseconds())
+        return StatisticsReport(
+            statistics: statistics, rate: rate, store: environment.store(), now: environment.now())
+    }
+
+    /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
+    private func bringUpToDate(_ call: Call) async {
+        async let statistics = try? call.run(QueryCall.statistics())
+        async let cluster = try? call.run(ClusterCall())
+        if let statistics = await statistics {
+            gauges.show(statistics, environment.store(), at: environment.now())
+        }
+        let view = await cluster
+        guard let figures = environment.figures() else { return }
+        clusterGauges.show(figures)
+        if let known = environment.registry() { clusterGauges.show(lastBackup: known.lastBackupAt) }
+        if let view { clusterGauges.show(view, by: figures.node) }
+    }
+
+    /// Each limit, and how it was measured or derived.
+    private func limits(_ settings: ClusterSettings) -> [(name: String, value: Int, unit: String, source: String)] {
+        let service = ServiceSettings()
+        return [
+            ("users", 1_000_000, "users", "measured; limited by disk space"),
+            (
+                "clients", HTTPLimits().connections, "clients a node at once",
+                "one connection each; an offline client needs only a row"
+            ),
+            ("nodes", 400, "members", "twice the largest size at which placement was measured"),
+            ("replicas", CommonLimits.replicaCounts.upperBound, "replicas of a shard", "a write waits for a majority"),
+            ("bucketSize", service.bucketSize, "users", "platform: 180 look-ups in 15 minutes"),
+            ("maxOutstanding", service.maxOutstanding, "leases", "service default: two and a half hours of windows"),
+            (
+                "shards", CommonLimits.shardCounts.upperBound, "shards",
+                "chosen at founding; more groups would add load to an idle node"
+            ),
+            ("screenName", XPlatform.longestName, "characters", "platform"),
+            ("handle", BlueskyPlatform.longestName, "characters", "a domain name"),
+            ("did", BlueskyPlatform.longestID, "characters", "four times a did:plc"),
+            ("usersPerRequest", CommonLimits.usersPerRequest, "rows", "100 buckets"),
+            ("rowsPerReport", HTTPLimits.rowsPerReport, "rows", "100 buckets"),
+            ("usersBody", HTTPLimits.usersBody, "bytes", "rows per request with the longest handles and DIDs"),
+            ("resultsBody", HTTPLimits.resultsBody, "bytes", "180 rows at 60 bytes, with notes"),
+            (
+                "partsPerList", Limits.partsPerList, "parts",
+                "a million names in pages of 100; a part may fill the body of a report"
+            ),
+            ("smallBody", HTTPLimits.smallBody, "bytes", "a few fields"),
+            ("importLine", TableLimits.lineBytes, "bytes", "a row is 80 bytes"),
+            ("fileCell", TableLimits.cellBytes, "bytes", "the longest cell of Excel"),
+            ("fileRow", TableLimits.rowBytes, "bytes", "a row of a dataset fits one entry of the log"),
+            ("fileHeadings", TableLimits.headingBytes, "bytes", "all headings fit one entry of the log"),
+            ("fileColumns", TableLimits.columns, "columns", "a wide survey has some hundred"),
+            ("fileRows", TableLimits.rows, "rows", "ten full sheets; a list of users has no limit"),
+            ("filePage", TableLimits.pageBytes, "bytes", "one JSON value; a page of 1,000 users has 1 MiB"),
+            ("fileUnpacked", TableLimits.unpackedBytes, "bytes", "gzip, or a sheet; a million rows have 200 MiB"),
+            (
+                "fileUnpackedRatio", TableLimits.unpackedRatio, "times",
+                "of the packed size, past 64 MiB; tables have 30"
+            ),
+            ("jsonDepth", JSONLimits.depth, "levels", "bodies need 4; bounds a parser's stack"),
+            ("head", HTTPLimits.headBytes, "bytes", "request line and fields"),
+            ("connections", HTTPLimits().connections, "connections", "16 KiB each: 64 MiB"),
+            (
+                "connectionsPerSource", HTTPLimits().connectionsPerSource, "connections",
+                "a quarter of them; beyond it the longest idle connection is closed"
+            ),
+            (
+                "connectionsPerClient", HTTPLimits().connectionsPerClient, "connections",
+                "processes that share an identity, a few each"
+            ),
+            (
+                "longPollsPerSource", HTTPLimits.longPollsPerSource, "waiting requests",
+                "a quarter of them; beyond it the longest wait is answered"
+            ),
+            (
+                "longPollsPerClient", HTTPLimits.longPollsPerClient, "waiting requests",
+                "processes that share an identity, a few each"
+            ),
+            ("requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s", "setting"),
+            (
+                "registrationsPerMinutePerSource", settings.registrationsPerMinutePerSource, "registrations/min",
+                "setting"
+            ),
+            (
+                "unreportedUsersPerSource", settings.unreportedUsersPerSource, "users/h",
+                "setting; besides, twice what the network reports"
+            ),
+            ("longPoll", CommonLimits.longestWaitSeconds, "seconds", "half of what proxies commonly wait"),
+            ("pageItems", CommonLimits.pageItems, "items", "a page of users is some 100 KiB"),
+        ]
+    }
+}
+
+extension ShardCounts {
+    var byState: [String: Int] {
+        [
+            "unmarked": unmarked, "pending": pending, "bucketed": bucketed, "leased": leased, "done": done,
+            "failed": failed,
+        ]
+    }
+}
+
+extension Stats {
+    init(_ report: StatisticsReport) {
+        self.init()
+        let totals = report.statistics.totals
+        let tasks = totals.tasks
+        users = totals.users
+        tasksByState = tasks.byState
+        tasksByState["deleted"] = tasks.deleted
+        clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
+        leasesLive = totals.leasesLive
+        grantsPerSecond = report.rate.grantsPerSecond
+        resultsPerSecond = report.rate.resultsPerSecond
+        databaseStatementsPerUser = report.perUser(report.store.statements)
+        databaseBytesPerUser = report.perUser(report.store.bytesWritten)
+        fsyncsPerUser = report.perUser(report.store.fsyncs)
+        oldestWaitingSeconds = report.now.seconds(since: tasks.oldestWaiting)
+    }
+}
+
+/// Storage counters since the node started.
+package struct StoreFigures: Sendable {
+    package var statements: Int64 = 0
+    /// Rows written, changed and deleted.
+    package var rows: Int64 = 0
+    var bytesWritten: Int64 = 0
+    package var fsyncs: Int64 = 0
+    /// Results stored by this node's shards; the divisor of the per-user figures.
+    package var results: Int64 = 0
+
+}
+
+/// The answer of `GET /v1/stats`, and what the dashboard shows.
+package struct StatisticsReport: Sendable {
+    package var statistics: ClusterStatistics
+    var rate: RateMeter.Rate
+    package var store: StoreFigures
+    package var now: Timestamp
+
+    /// Divides `figure` by the results stored since the node started; 0 if there are none.
+    func perUser(_ figure: Int64) -> Double {
+        store.results == 0 ? 0 : Double(figure) / Double(store.results)
+    }
+}
+
+/// Computes rates from totals sampled at irregular times.
+final class RateMeter: Sendable {
+    struct Rate: Sendable {
+        var grantsPerSecond = 0.0
+        var resultsPerSecond = 0.0
+    }
+
+    private struct Sample {
+        var grants: UInt64
+        var results: UInt64
+        var milliseconds: Int64
+    }
+
+    private struct State {
+        var last: Sample?
+        var rate = Rate()
+    }
+
+    /// Minimum sampling interval in milliseconds. Earlier calls get the previous rate, so that several dashboards do
+    /// not shorten each other's interval.
+    private static let window: Int64 = 1000
+    private let state = Mutex(State())
+
+    func rate(grants: UInt64, results: UInt64, at milliseconds: Int64) -> Rate {
+        state.withLock { state in
+            let sample = Sample(grants: grants, results: results, milliseconds: milliseconds)
+            if let last = state.last {
+                let elapsed = milliseconds - last.milliseconds
+                guard elapsed >= Self.window else { return state.rate }
+                state.rate.grantsPerSecond = Self.rate(last.grants, grants, elapsed)
+                state.rate.resultsPerSecond = Self.rate(last.results, results, elapsed)
+            }
+            state.last = sample
+            return state.rate
+        }
+    }
+
+    private static func rate(_ before: UInt64, _ after: UInt64, _ milliseconds: Int64) -> Double {
+        after > before ? Double(after - before) * 1000 / Double(milliseconds) : 0
+    }
+}

@@ -1,0 +1,160 @@
+import API
+import Coding
+import Coordinator
+import HTTPServer
+import NIOHTTP1
+import ShardMessages
+
+/// Taking, showing, renewing and giving back leases.
+extension Endpoints {
+    var leases: [Route] {
+        [
+            Route(custom: RequestLeases.self, at: .callersHome, timeout: .longPoll) {
+                try await grant($0.request, $1)
+            },
+            Route(custom: ListLeases.self, at: .callersHome) { _, call in
+                let leases: [LeaseRecord] = try await call.run(LeasesCall())
+                let page = try Page(call.page, of: Array(leases.indices), \.self)
+                return .json {
+                    $0.write(
+                        "items", page.items.map { leases[$0] }, now: environment.now(), registry: environment.registry()
+                    )
+                    $0.field("nextCursor", orNull: page.nextCursor)
+                }
+            },
+            Route(custom: ShowLease.self, at: .lease) { operation, call in
+                let lease: LeaseRecord = try await call.run(LeaseCall.show(leaseID(operation.lease, call)))
+                return .json { $0.members(of: lease, now: environment.now(), registry: environment.registry()) }
+            },
+            Route(RenewLease.self, at: .lease) { operation, call in
+                let deadline: Timestamp = try await call.run(LeaseCall.renew(leaseID(operation.lease, call)))
+                return .with { $0.deadline = deadline.date }
+            },
+            Route(GiveBackLease.self, at: .lease) { operation, call in
+                try await call.run(LeaseCall.giveBack(leaseID(operation.lease, call)))
+                return Done()
+            },
+        ]
+    }
+
+    /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts
+    /// the fault.
+    func leaseID(_ text: String, _ call: Call) async throws -> LeaseID {
+        if let lease = LeaseID(text) { return lease }
+        try await call.run(AuthenticationCall(counting: .unknownBucket))
+        throw HTTPProblem.leaseGone
+    }
+
+    private func grant(_ request: LeaseRequest, _ call: Call) async throws -> Answer {
+        var order = LeaseOrder(
+            service: request.service.flatMap { ServiceName($0) } ?? .dmcheck, count: request.count ?? 1,
+            waitSeconds: request.waitSeconds ?? 0, key: try idempotencyKey(call),
+            source: call.peer.source)
+        order.leaseSeconds = request.leaseSeconds
+        order.maxUsers = request.maxUsers
+        let grant: LeaseAnswer = try await order.waitSeconds > 0 ? longPoll(call, order) : call.run(order)
+        let coolDownEnd: Timestamp? =
+            grant.refusingShards.isEmpty ? nil : await endOfCoolDown(after: grant, in: order.service, call)
+        let users = grant.leases.reduce(0) { $0 + $1.users.count }
+        let answer = Answer.json(capacity: 512 + 64 * users) {
+            $0.field("requested", grant.requested)
+            $0.field("granted", grant.leases.count)
+            $0.field("cap", grant.cap)
+            $0.field("outstanding", grant.outstanding)
+            $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
+            $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
+            if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
+        }
+        guard let seconds = grant.retryAfterSeconds else { return answer }
+        return answer.with("Retry-After", String(seconds))
+    }
+
+    /// When an idle caller can get the users that it has given back. This only explains an empty answer, so a shard that
+    /// cannot be read does not fail the request.
+    private func endOfCoolDown(after grant: LeaseAnswer, in service: ServiceName, _ call: Call) async -> Timestamp? {
+        guard let registry = environment.registry(), registry.stateVersion >= StateVersion.reach,
+            grant.outstanding == 0, case .client(let client, _) = call.caller,
+            let restrictions = try? await call.made(by: .node).run(
+                all: grant.refusingShards.map { QueryCall.restrictions(in: $0) })
+        else { return nil }
+        let now: Timestamp = environment.now()
+        return restrictions.joined().filter { $0.client == client && $0.service == service && $0.until > now }.map(
+            \.until
+        ).min()
+    }
+
+    /// Waits for work. An interrupted poll has no effect, so the client can retry on another node at once.
+    private func longPoll(_ call: Call, _ order: LeaseOrder) async throws -> LeaseAnswer {
+        let performer = environment.performer
+        let (result, wasEvicted) = await environment.longPolls.wait(for: call.caller, from: call.peer.source) {
+            await performer.result(of: order, for: call.caller)
+        }
+        if wasEvicted, case .failure(.timeout(.notApplied)) = result {
+            // The long poll was ended early to make room for others. Ask once more without waiting.
+            var now = order
+            now.waitSeconds = 0
+            return try await call.run(now)
+        }
+        if case .failure(.timeout(.notApplied)) = result, PeerPresence.current?.isGone == true {
+            throw HTTPProblem.unavailable(
+                "The wait was cut short: the node is shutting down, or the client has closed its side.")
+        }
+        return try result.get()
+    }
+
+    /// Parses the key: 1 to 64 visible ASCII characters. An invalid key is reported only after authentication.
+    private func idempotencyKey(_ call: Call) throws -> Reservation.Key? {
+        guard let key = call.idempotencyKey, let body = call.json else { return nil }
+        guard (1...64).contains(key.utf8.count), key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+            throw MalformedCall(
+                .invalidRequest(
+                    "Idempotency-Key must be 1 to 64 visible ASCII characters.", field: "Idempotency-Key"))
+        }
+        return Reservation.Key(key: key, body: body.canonicalDigest)
+    }
+}
+
+/// Leases are written without their model, because every user passes through here. A test compares the two.
+extension JSONWriter {
+    fileprivate mutating func write(_ name: StaticString, _ leases: [LeaseRecord], now: Timestamp, registry: Registry?)
+    {
+        array(name) { for lease in leases { $0.object { $0.members(of: lease, now: now, registry: registry) } } }
+    }
+
+    /// - Parameters:
+    ///   - now: decides whether the lease is dead or slow.
+    ///   - registry: this node's copy, which may be a moment behind.
+    fileprivate mutating func members(of lease: LeaseRecord, now: Timestamp, registry: Registry?) {
+        let half = (lease.grantedAt.milliseconds + lease.deadline.milliseconds) / 2
+        field("id", lease.id.description)
+        field("service", lease.service.text)
+        field("grantedAt", time: lease.grantedAt)
+        field("deadline", time: lease.deadline)
+        field("state", now > lease.deadline ? "dead" : "open")
+        field("slow", !lease.reported && now.milliseconds > half)
+        field("attempt", lease.attempt)
+        field("schema", lease.schema.rawValue)
+        field("maxConnections", ifPresent: lease.lists?.maxConnections)
+        if let direction = registry?.service(lease.service)?.direction { field("direction", direction.rawValue) }
+        if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
+        if let registry, registry.stateVersion >= StateVersion.accounts { field("takesIDs", true) }
+        if let registry, registry.stateVersion >= StateVersion.jobs { field("takesCounts", true) }
+        var nextParts = (lease.lists?.nextParts ?? []).makeIterator()
+        array("users") {
+            for index in lease.users.indices {
+                $0.object {
+                    $0.members(of: lease.users[index])
+                    if let part = nextParts.next(), part > 0 { $0.field("nextPart", part) }
+                    if index < lease.wantsProfiles.count, lease.wantsProfiles[index] { $0.field("wantsProfile", true) }
+                }
+            }
+        }
+        field("remaining", lease.users.count)
+    }
+
+    @inline(__always)
+    package mutating func members(of user: ShardMessages.UserReference) {
+        field("screenName", plain: user.screenName.ascii)
+        if let account = user.accountID { field("accountID", plain: account.ascii) }
+    }
+}

@@ -1,0 +1,169 @@
+import API
+import Coordinator
+import HashRing
+import ShardMessages
+
+/// Listing users; and the record, events, relations and deletion of one.
+extension Endpoints {
+    var users: [Route] {
+        [
+            Route(ListUsers.self) { operation, call in
+                let services = targetServices(operation.service)
+                let filter = UserFilter(
+                    service: services.all[0],
+                    state: operation.state,
+                    lane: operation.priority, prefix: operation.prefix?.lowercased(),
+                    possiblyRenamed: operation.possiblyRenamed)
+                let listing = UserListing(call: call, services: services, filter: filter)
+                return Page(try await listing.page(call.page), UserRow.init)
+            },
+            Route(ShowUser.self, handler: show),
+            Route(ListUserEvents.self) { operation, call in
+                let found: AccountLocation = try await call.run(
+                    AccountCall(name: operation.screenName, search: .withoutUser))
+                return Page(try await call.list(.events(of: found.key)), API.Event.init)
+            },
+            Route(ListRelations.self) { operation, call in
+                let found: AccountLocation = try await call.run(
+                    AccountCall(name: operation.screenName, search: .withoutID))
+                let filter = RelationFilter(service: operation.service, asOf: operation.asOf)
+                let page = try await call.run(
+                    RelationsCall(of: .account(found, operation.direction), filter: filter, page: call.page))
+                return Page(page) { API.Relation($0, of: found.listOwner) }
+            },
+            Route(ShowOwner.self, handler: owner),
+            Route(DeleteUser.self, handler: delete),
+            Route(UnblockUser.self) { operation, call in
+                let command: Command = .graph(.block(operation.screenName, false))
+                if knowsAccounts {
+                    try await call.run(BroadcastCall(command))
+                } else {
+                    try await call.run(CommandCall(command, to: .user(operation.screenName)))
+                }
+                return Done()
+            },
+        ]
+    }
+
+    /// Whether the cluster's state version identifies accounts by id. This node's copy of the registry may lag
+    /// slightly.
+    var knowsAccounts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.accounts }
+
+    private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
+        let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutUser))
+        var record: ShardMessages.UserRecord = try await call.run(
+            UserCall(name: found.key, asOf: operation.asOf, allowsPartial: operation.partial))
+        for key in found.keys.dropFirst() {
+            do {
+                let alias: ShardMessages.UserRecord = try await call.run(QueryCall.user(key))
+                if alias.user.accountID == record.user.accountID { record.addHistory(of: alias) }
+            } catch let refusal as Refusal where operation.partial || refusal == Refusal(.unknownUser) {
+                // The alias was deleted meanwhile, or its shard is down.
+            }
+        }
+        if let moment = operation.asOf {
+            record.verdicts.removeAll { $0.validFrom > moment || $0.validTo.map { $0 <= moment } == true }
+        }
+        return API.UserRecord(record)
+    }
+
+    private func owner(_ operation: ShowOwner, _ call: Call) async throws -> NameOwner {
+        let seen: Mention? = try await call.run(AccountCall(name: operation.screenName, search: .withoutID)).lastSeen
+        let account: AccountID? = try await account(seen?.account, named: operation.screenName, call)
+        return .with {
+            $0.isKnown = seen != nil || account != nil
+            $0.accountID = account?.text
+            $0.screenName = seen?.name?.folded
+            $0.lastSeenAt = seen.flatMap { $0.at.milliseconds > 0 ? $0.at.date : nil }
+        }
+    }
+
+    /// The id that the shards know for a name, or else that of a dataset's sender, which need not be a user.
+    private func account(_ known: AccountID?, named name: ScreenName, _ call: Call) async throws -> AccountID? {
+        if let known { known } else { try await access(call).sender(named: name) }
+    }
+
+    /// Deletes the account under all its names. The shards would find its other users by themselves, but later.
+    private func delete(_ operation: DeleteUser, _ call: Call) async throws -> Done {
+        let name: ScreenName = operation.screenName
+        let found: AccountLocation = try await call.run(AccountCall(name: name, search: .withoutID))
+        // The account may be deleted already. Every shard knows its names and its id then.
+        if operation.block, knowsAccounts { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
+        let account: AccountID? = try await account(found.account, named: name, call)
+        for key in found.keys {
+            try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: account))
+        }
+        return Done()
+    }
+}
+
+extension UserRow {
+    fileprivate init(_ item: UserListItem) {
+        self.init()
+        screenName = item.user.screenName.folded
+        accountID = item.user.accountID?.text
+        state = item.state.rawValue
+        priority = (item.lane ?? .normal).name
+        attempt = item.attempt
+        reason = item.failure?.name
+    }
+}
+
+extension API.UserRecord {
+    fileprivate init(_ record: ShardMessages.UserRecord) {
+        self.init()
+        let key: ScreenName = record.user.screenName
+        screenName = (key.isID ? record.currentName ?? key.withoutVariant : key).folded
+        currentName = record.currentName?.folded
+        accountID = record.user.accountID?.text
+        addedAt = record.addedAt.date
+        possiblyRenamed = record.possiblyRenamed
+        accountMismatches = record.accountMismatches.map { mismatch in
+            .with {
+                $0.accountID = mismatch.account.text
+                $0.client = mismatch.client.description
+                $0.lease = mismatch.lease.description
+                $0.at = mismatch.at.date
+            }
+        }
+        tasks = record.tasks.map { task in
+            .with {
+                $0.service = task.service.text
+                $0.state = task.state.rawValue
+                $0.priority = task.lane.name
+                $0.attempt = task.attempt
+                $0.reason = task.failure?.name
+            }
+        }
+        verdicts = record.verdicts.map(Detailed.init)
+        relations = record.relations.map { API.Relation($0, of: record.user.screenName) }
+        depth = record.depth
+        if !record.missingShards.isEmpty { missingShards = record.missingShards.sorted().map(\.description) }
+    }
+}
+
+extension API.Relation {
+    /// A relation as seen from one of its ends.
+    fileprivate init(_ relation: ShardMessages.Relation, of user: ScreenName) {
+        self.init()
+        service = relation.service.text
+        screenName = (relation.from == user ? relation.to : relation.from).folded
+        direction = (relation.from == user ? RelationDirection.out : .in).rawValue
+        validFrom = relation.validFrom.date
+        validTo = relation.validTo?.date
+        client = relation.client.description
+        lease = relation.lease.description
+    }
+}
+
+extension API.Event {
+    init(_ event: EventRecord) {
+        self.init()
+        at = event.at.date
+        kind = event.kind
+        fields["service"] = event.service.map { .string($0.text) }
+        fields["client"] = event.client.map { .string($0.description) }
+        fields["lease"] = event.lease.map { .string($0.description) }
+        for detail in event.details { fields[detail.name] = detail.value.json }
+    }
+}

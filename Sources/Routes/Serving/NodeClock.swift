@@ -1,0 +1,46 @@
+import Coordinator
+import NIOCore
+import ShardMessages
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
+/// The runtime's source of time. Tests replace it.
+package protocol NodeClock: Sendable {
+    /// The current monotonic and wall-clock time.
+    func now() -> Moment
+    /// Returns when the monotonic clock has reached `deadline`; throws when the task is cancelled.
+    func sleep(until deadline: Duration) async throws
+    /// Runs `action` on `loop` at `deadline`, unless the returned function is called first.
+    func schedule(
+        at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
+    ) -> @Sendable () -> Void
+}
+
+/// The machine's clocks.
+package struct SystemClock: NodeClock {
+    private let origin = ContinuousClock.now
+
+    package init() {}
+
+    package func now() -> Moment {
+        Moment(
+            monotonic: ContinuousClock.now - origin,
+            wall: Timestamp(milliseconds: Int64((Date().timeIntervalSince1970 * 1000).rounded(.down)))
+        )
+    }
+
+    package func sleep(until deadline: Duration) async throws {
+        try await ContinuousClock().sleep(until: origin + deadline)
+    }
+
+    package func schedule(
+        at deadline: Duration, on loop: any EventLoop, _ action: @escaping @Sendable () -> Void
+    ) -> @Sendable () -> Void {
+        let timer = loop.scheduleTask(in: TimeAmount(origin + deadline - .now), action)
+        return { timer.cancel() }
+    }
+}

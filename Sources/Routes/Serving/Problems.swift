@@ -1,0 +1,59 @@
+import API
+import Coordinator
+import HTTPServer
+import Tables
+
+// What the node's errors look like in HTTP.
+
+extension HTTPProblem {
+    /// A file that cannot be read or written: `413` past a limit, `503` for a fault of this node, otherwise `422`.
+    package init(_ error: TableError) {
+        let detail = "The file cannot be used: \(error)."
+        self =
+            if error.isLocal {
+                .unavailable(detail)
+            } else if error.isTooLarge {
+                .tooLarge(detail)
+            } else {
+                .invalidFields(detail, field: error.field)
+            }
+    }
+
+    /// A refusal of the coordinator.
+    package init(_ refusal: Refusal, trace: String) {
+        self =
+            switch refusal {
+            case .invalidRequest(let field, let detail): .invalidRequest(detail, field: field)
+            case .invalidFields(let field, let detail): .invalidFields(detail, field: field)
+            case .unauthenticated: .unauthenticated
+            case .forbidden(let detail): HTTPProblem(slug: .forbidden, detail: detail)
+            case .identityTaken(let field):
+                HTTPProblem(
+                    slug: .identityTaken,
+                    detail: "This client id is already registered with another secret or screen name.", field: field)
+            case .inviteRequired:
+                HTTPProblem(slug: .inviteRequired, detail: "Registering needs an invite that is valid and not used up.")
+            case .quarantined(let reason): HTTPProblem(slug: .quarantined, detail: reason)
+            case .leaseNotYours: HTTPProblem(slug: .leaseNotYours, detail: "This lease belongs to another client.")
+            case .notFound(let detail): .notFound(detail)
+            case .conflict(let detail): HTTPProblem(slug: .conflict, detail: detail)
+            case .leaseGone: .leaseGone
+            case .idempotencyMismatch:
+                HTTPProblem(
+                    slug: .idempotencyMismatch, detail: "This Idempotency-Key was sent before with a different body.")
+            // Volunteers tell a throttle from a limit on requests by the word "throttled".
+            case .rateLimited(let seconds):
+                .rateLimited(
+                    "This client is throttled, because too many of its leases expired or it asked too often.",
+                    retryAfterSeconds: seconds)
+            case .unavailable(let outcome, let seconds):
+                .unavailable(
+                    "The shard has no leader at the moment, or its leader is overloaded.", retryAfterSeconds: seconds,
+                    outcome: outcome)
+            case .timeout(let outcome):
+                HTTPProblem(
+                    slug: .timeout, detail: "The request was not answered within its deadline.", outcome: outcome)
+            case .internalError: .internalError(trace: trace)
+            }
+    }
+}

@@ -1,0 +1,210 @@
+import Coding
+import ShardStore
+
+/// Computes which checks the datasets need for a user, and the user's progress in each. It writes nothing.
+///
+/// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has
+/// an answer that meets the dataset's terms.
+struct DatasetNeeds: ShardPart {
+    let stores: Stores
+
+    private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
+    private var answers: AnswerReader { AnswerReader(stores: stores) }
+    private var currentName: CurrentName { CurrentName(stores: stores) }
+
+    func service(for question: Question, about user: UserRow) -> Service? {
+        user.name.flatMap { context.service(answering: question, on: $0.platform) }
+    }
+
+    func wants(_ question: Question, about user: UserRow, with findings: Findings, in part: DatasetPart) throws -> Bool
+    {
+        guard let last = findings.decision else { return true }
+        guard let terms = part.terms, let service = service(for: question, about: user) else {
+            return findings.state != .done
+        }
+        let isInDoubt: Bool =
+            findings.state != .done && !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional])
+        return try isInDoubt
+            || !terms.freshness(for: question, on: service.platform, recheckedUpTo: part.staleUpTo).accepts(last.at)
+            || last.row.isSkipped(butFits: terms.maxConnections(in: service))
+            // An alias skipped the list as too long, because it did not know this dataset's higher limit.
+            || last.row.list != nil
+                && identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
+            || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
+            || expectsProfile(with: last, to: question, in: part) && datasets.profiles.profile(of: user.uid) == nil
+                && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
+            || question == part.questions.first && service.platform == .bluesky
+                && GroupMembers(stores: stores).needsCheck(user.uid, after: last, in: part)
+            || isBackWithoutProfile(user, after: last, to: question, in: part)
+    }
+
+    /// Whether a check of an alias shows that the account has returned since its profile was erased. The user then
+    /// needs its own check, because aliases do not share profiles.
+    private func isBackWithoutProfile(
+        _ user: UserRow, after result: Observation, to question: Question, in part: DatasetPart
+    ) throws -> Bool {
+        guard context.hasReach, user.marks.contains(.aliases), part.detailsSince != nil,
+            question == part.questions.first, try datasets.profiles.profile(of: user.uid) == nil,
+            let last = try answers.lastCheck(of: user)
+        else { return false }
+        return !last.isAbsent && last.checkedAt ?? .never > result.at
+    }
+
+    /// Whether this result should have had a profile. A dataset that lacks a profile repeats its first question.
+    private func expectsProfile(with result: Observation, to question: Question, in part: DatasetPart) -> Bool {
+        part.detailsSince != nil && question == part.questions.first && result.row.showsProfile
+    }
+
+    /// The datasets that have the user and ask the question.
+    func parts(asking question: Question, about user: UserRow) throws -> [DatasetPart] {
+        try datasets.tables.accounts(of: user.uid).compactMap { datasets.unlessDropped($0.dataset) }
+            .filter { $0.questions.contains(question) }
+    }
+
+    /// The limit for a user's list: the highest that any of its datasets, or a crawl, allows. So one dataset's limit
+    /// never skips a list that another needs. `nil` if only the service's limit applies.
+    func maxConnections(for user: UserRow, in service: Service) throws -> Int? {
+        guard let question = Question(answeredBy: service) else { return nil }
+        let ofAliases: [DatasetPart] = try identities.aliases(of: user).flatMap(\.state.datasets)
+            .compactMap(datasets.unlessDropped).filter { $0.questions.contains(question) }
+        let limits: [Int] = try (parts(asking: question, about: user) + ofAliases).map {
+            $0.terms?.maxConnections(in: service) ?? service.settings.maxConnections
+        }
+        let depth: Int = try graph.lists.owner(graph.ownerID(user.uid, service.name))?.depth ?? 0
+        return limits.max().map { depth < ListOwner.outsideCrawl ? max($0, service.settings.maxConnections) : $0 }
+    }
+
+    // MARK: Rows
+
+    /// Whether a new row with the user's name must wait for a check of who owns the name now. It must, unless the name
+    /// was recently seen with the user's id. An unused name is checked again too, if the dataset has a `maxAge`.
+    func isNameInDoubt(of user: UserRow, for terms: DatasetTerms) throws -> Bool {
+        guard let name = user.name, !name.isID else { return false }
+        guard user.account != nil else {
+            return try terms.maxAgeSeconds(on: name.platform) != nil
+                && nameObservations.lastCheck(of: user)?.found == false
+        }
+        let mention: Mention = try currentName.mention(of: user)
+        guard mention.name == name, mention.at.milliseconds > 0 else { return true }
+        return !terms.questions.allSatisfy { terms.freshness(for: $0, on: name.platform).accepts(mention.at) }
+    }
+
+    /// Whether a row's user is not the account that the row names. That happens when a revert takes back the id or name
+    /// that linked them.
+    func isLost(_ row: RowUser, at user: UserRow) throws -> Bool {
+        if let id = row.user?.accountID ?? row.writtenName?.id {
+            return user.account.map { !id.isSameAccount(as: $0) } ?? (row.writtenName != nil)
+        }
+        guard let name = row.writtenName, name != user.ownName else { return false }
+        return try !currentName.allNames(of: user).contains(name)
+    }
+
+    // MARK: Counts
+
+    /// How a dataset counts a user whose first row there is `firstRow`.
+    func count(of user: UserRow, in part: DatasetPart, firstRow: Int) throws -> (Standing, AccountFigures) {
+        try identities.isCountedElsewhere(user, in: part.id)
+            ? (.countedElsewhere, AccountFigures()) : ownCount(of: user, in: part, firstRow: firstRow)
+    }
+
+    func ownCount(of user: UserRow, in part: DatasetPart, firstRow: Int) throws -> (Standing, AccountFigures) {
+        var standing = Standing(on: user.name?.platform ?? .first)
+        var figures = AccountFigures()
+        let isUnusual: Bool =
+            context.hasJobs && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
+        let row: RowUser? = isUnusual ? try datasets.tables.rowUser(firstRow, of: part.id) : nil
+        if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
+        let read: [Question: Findings] = try part.questions.reduce(into: [:]) {
+            $0[$1] = try observations.findings(of: user, on: $1)
+        }
+        let lastCheck: QuestionAnswer? = try context.hasReach ? answers.lastCheck(of: user, read: read) : nil
+        for question in part.questions {
+            let findings: Findings = read[question] ?? Findings()
+            // If an earlier answer is fresh enough, this dataset does not wait for a check that another dataset has
+            // started.
+            let isOrdered: Bool =
+                user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
+            if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
+                standing.note(findings, for: question, inDetail: context.hasJobs)
+            }
+            guard row?.binding != .unbound else { continue }
+            var newer: QuestionAnswer? = try identities.aliasAnswer(
+                about: user, to: question, after: findings.decision?.at)
+            if let lastCheck, lastCheck.isAbsent,
+                let answer = newer ?? findings.decision.map(QuestionAnswer.init(presenceIn:))
+            {
+                newer = lastCheck.absence(replacing: answer) ?? newer
+            }
+            if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
+            guard context.hasJobs else { continue }
+            if let at = newer?.checkedAt ?? findings.decision?.at, at < part.terms?.asked(question) ?? at,
+                try !wants(question, about: user, with: findings, in: part)
+            {
+                figures.noteReuse(ofAnswerAt: at)
+            }
+            if let last = findings.decision, expectsProfile(with: last, to: question, in: part),
+                try datasets.profiles.profile(of: user.uid)?.isEmpty == true
+            {
+                figures.withoutDetails = 1
+            }
+            if question != .dm { figures[question] = try coverage(of: user, question, findings, newer) }
+        }
+        return (standing, figures)
+    }
+
+    /// The coverage of a user's list. Aliases share only a list's length, so the other figures come from the user's own
+    /// last list.
+    private func coverage(of user: UserRow, _ question: Question, _ findings: Findings, _ newer: QuestionAnswer?) throws
+        -> Coverage
+    {
+        var coverage = Coverage()
+        let row = findings.decision?.row
+        let service = service(for: question, about: user)
+        if (newer?.verdict ?? row?.verdict) == .skipped {
+            coverage.skippedLists = 1
+            coverage.expected = row?.details.listSize ?? row?.details.maxConnections.map { $0 + 1 } ?? 0
+        } else if let length = newer?.length {
+            coverage.read = length
+            coverage.hidden = row?.details.hidden ?? 0
+            coverage.expected = max(row?.details.listSize ?? 0, length + coverage.hidden)
+        } else if newer == nil, let row, let list = row.list, let service {
+            let id = ListID(owner: graph.ownerID(user.uid, service.name), number: list.number)
+            coverage.read = max(0, try graph.lists.list(id)?.size ?? 0)
+            coverage.hidden = row.details.hidden ?? 0
+            // An older volunteer does not send the profile's count.
+            coverage.expected = row.details.listSize ?? coverage.read + coverage.hidden
+        }
+        return coverage
+    }
+}
+
+extension ObservationRow {
+    /// Whether the account's list was skipped under a lower `maxConnections` than `limit`, and may be short enough for
+    /// `limit`.
+    func isSkipped(butFits limit: Int) -> Bool {
+        verdict == .skipped && details.maxConnections ?? 0 < limit && details.listSize ?? 0 <= limit
+    }
+}
+
+extension Standing {
+    /// Notes a question that has failed or waits.
+    ///
+    /// - Parameter inDetail: whether to store which question has failed.
+    mutating func note(_ findings: Findings, for question: Question, inDetail: Bool) {
+        if findings.state == .failed {
+            proxy |= Bit.failed | (inDetail ? Bit.failed(question) : 0)
+        } else {
+            proxy |= Bit.waits(for: question)
+            if !findings.undecided.isEmpty || findings.conditional != nil { proxy |= Bit.undecided }
+        }
+    }
+}
+
+extension Standing: ColumnProxy {
+    package var columnValue: Int { proxy }
+
+    package init?(columnValue: Int) {
+        self.init(proxy: columnValue)
+        guard proxy >= 0, proxy & Bit.verdict == 0 || verdict != nil else { return nil }
+    }
+}

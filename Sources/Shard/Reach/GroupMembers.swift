@@ -1,0 +1,137 @@
+/// Keeps a dataset's rows in line with its group: it adds the members that are new, and finds those that have left.
+///
+/// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
+/// again, and ``GroupMembership`` then decides whether it has left.
+struct GroupMembers: ShardPart {
+    let stores: Stores
+
+    private var tables: ReachTables { datasets.reach }
+
+    /// Marks users as seen in a reading of the group. Returns those that already have a row in the dataset.
+    func see(_ uids: [Int64], in id: DatasetID, reading: Timestamp, by client: ClientID) throws -> [Int64] {
+        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+        let members: [Int64] = try uids.filter { try datasets.tables.contains($0, in: id) }
+        for uid in members {
+            try tables.confirmJoining(of: uid, in: id, by: client)
+            try noteMember(uid, in: id, reading: reading, from: WorkSource(client: client, at: context.now))
+        }
+        return members
+    }
+
+    private func noteMember(_ uid: Int64, in id: DatasetID, reading: Timestamp, from source: WorkSource) throws {
+        var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
+        if membership.hasLeft {
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
+        }
+        membership.seen = max(membership.seen, reading)
+        membership.hasLeft = false
+        try tables.save(membership, of: uid, in: id)
+    }
+
+    /// Adds a row for each member that has none. Deleted accounts are skipped.
+    func add(_ rows: [DatasetRow], to id: DatasetID, reading: Timestamp, by client: ClientID) throws {
+        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+        for var row in rows {
+            guard let named = row.user, try !isDeleted(named) else { continue }
+            let known: UserRow? =
+                if case .known(let uid) = row.binding {
+                    try users.find(uid: uid)
+                } else {
+                    try users.find(UserKeys(stores: stores).user(forRow: named).screenName)
+                }
+            if let known, known.account == nil || known.account == named.accountID,
+                try !see([known.uid], in: id, reading: reading, by: client).isEmpty
+            {
+                continue
+            }
+            // After a restore, the catalog may hand out a row number that is already used.
+            while try datasets.tables.rowUser(row.number, of: id) != nil { row.number += 1 }
+            guard let uid = try DatasetMarking(stores: stores).append(row, to: id) else { continue }
+            try tables.save(ReachTables.Membership(seen: reading, joined: reading), of: uid, in: id)
+            let source = WorkSource(client: client, at: context.now)
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
+        }
+    }
+
+    /// Whether the member was deleted. If its id was unknown then, only the tombstone of its name shows that.
+    func isDeleted(_ member: UserReference) throws -> Bool {
+        let name: ScreenName = member.screenName
+        return try graph.hides(name, member.accountID)
+            || users.tombstones.generation(of: name) > 0 && users.find(name) == nil
+                && !graph.deleted.sparesIDs(graph.key(name))
+    }
+
+    /// Whether the account was missing from the last complete reading, and it is not yet decided whether it has left.
+    private func isMissing(_ uid: Int64, from part: DatasetPart) throws -> Bool {
+        guard let group = part.terms?.group, group.ending == .whole else { return false }
+        let membership = try tables.membership(of: uid, in: part.id) ?? ReachTables.Membership()
+        return !membership.hasLeft && membership.seen < group.reading
+    }
+
+    /// Whether only a new check can tell if the account has left the group or is gone.
+    func needsCheck(_ uid: Int64, after last: Observation, in part: DatasetPart) throws -> Bool {
+        guard let readAt = part.groupReadAt,
+            Freshness.needsCheck(afterReadingAt: readAt, checkedAt: last.at, showedProfile: last.row.showsProfile)
+        else { return false }
+        return try isMissing(uid, from: part)
+    }
+
+    /// Decides whether an account that is missing from the group has left it, once its check has finished.
+    func update(_ user: UserRow, in part: DatasetPart) throws {
+        guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
+        guard user.name?.platform == .bluesky, let kind = group.kind else { return }
+        let sender: Int? = part.terms?.senders?.position(ofOwnerOf: kind, on: .bluesky)
+        let isMissing: Bool = try isMissing(user.uid, from: part)
+        guard try isMissing || sender != nil && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
+            return
+        }
+        let keeping = TieKeeping(stores: stores)
+        let ties: ReachTables.StoredTies? = try sender == nil ? nil : keeping.freshTies(of: user, in: part)
+        var membership =
+            try tables.membership(of: user.uid, in: part.id)
+            ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
+        let evidence = GroupMembership.Evidence(
+            listing: isMissing ? .missing : .notReached, presence: try presence(of: user, in: part),
+            ownerTies: sender.map { GroupMembership.OwnerTies(ties?.ties, of: kind, ownerAt: $0) } ?? .unavailable,
+            isTypedIn: membership.isAdded)
+        if evidence.showsMember, let ties {
+            return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
+        }
+        // The result is stored once for each reading, when the account's check has finished.
+        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else { return }
+        membership.seen = group.reading
+        membership.hasLeft = decided.hasLeft
+        try tables.save(membership, of: user.uid, in: part.id)
+        guard membership.hasLeft else { return }
+        try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id, source: group.readBy)
+    }
+
+    private func presence(of user: UserRow, in part: DatasetPart) throws -> GroupMembership.Presence {
+        guard let question = part.questions.first else { return .notChecked }
+        let findings: Findings = try observations.findings(of: user, on: question)
+        guard findings.state == .done, let last = findings.decision, try !needsCheck(user.uid, after: last, in: part)
+        else { return .notChecked }
+        return GroupMembership.Presence(showsProfile: last.row.showsProfile, verdict: last.row.verdict)
+    }
+
+    private func isTypedIn(_ uid: Int64, in id: DatasetID) throws -> Bool {
+        guard let row = try datasets.tables.firstRow(of: uid, in: id) else { return false }
+        return try datasets.tables.rowUser(row, of: id)?.user?.accountID == nil
+    }
+
+    /// Marks a user that has taken over rows as seen in the last reading. Otherwise it would look as if it had left.
+    func noteAdoption(of uid: Int64, into part: DatasetPart) throws {
+        guard let group = part.terms?.group, group.ending != nil, try tables.membership(of: uid, in: part.id) == nil
+        else { return }
+        try tables.save(ReachTables.Membership(seen: group.reading), of: uid, in: part.id)
+    }
+
+    func flag(of uid: Int64, with answer: AccountAnswer, in part: DatasetPart) throws -> AnswerFlag? {
+        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else {
+            return nil
+        }
+        let isNew: Bool = membership.joined.map { $0 > group.previousReading } ?? false
+        return GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
+            .flag(showsProfile: answer.showsProfile)
+    }
+}

@@ -1,0 +1,93 @@
+import Coding
+import ShardStore
+import TrustRules
+
+/// A shard's copy of which clients in the cluster are trusted or quarantined. All of it is in memory.
+final class TrustStatuses {
+    static let table = "CREATE TABLE trust_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
+    static let rootsTable: String =
+        "CREATE TABLE root_statuses(client INTEGER PRIMARY KEY, status BLOB NOT NULL) STRICT;"
+
+    private(set) var quarantined: Set<ClientID> = []
+    private(set) var contested: Set<ClientID> = []
+    private(set) var majority: Set<ClientID> = []
+    private var seen: [ClientID: (at: Timestamp, isWorker: Bool)] = [:]
+    private var trusted: [ServiceName: Set<ClientID>] = [:]
+    private var vouched: [ClientID: RootStatus] = [:]
+    private var everVouched: Set<ClientID> = []
+    private var earned: [ServiceName: Set<ClientID>] = [:]
+    private let sql: StatementCache
+
+    init(_ sql: StatementCache) throws {
+        self.sql = sql
+        try sql.forEach("SELECT client, status FROM trust_statuses") { try index($0.record(1), of: $0[0]) }
+        try sql.forEach("SELECT client, status FROM root_statuses") { try index(root: $0.record(1), of: $0[0]) }
+    }
+
+    func isVouched(_ client: ClientID) -> Bool { vouched[client] != nil && !quarantined.contains(client) }
+
+    /// The comparisons with partners that were vouched for and are now quarantined. They were counted as known answers.
+    func withFallenRoots(among partners: [ClientAgreement]) -> Agreement {
+        partners.reduce(into: Agreement()) {
+            if everVouched.contains($1.client), quarantined.contains($1.client) { $0 += $1.agreement }
+        }
+    }
+
+    func crew(of service: ServiceName, at now: Timestamp) -> Crew {
+        let roots: Set<ClientID> = Set(vouched.keys.filter(isVouched))
+        let hasRoot: Bool = roots.contains { vouched[$0]?.isPresent(in: service, at: now) == true }
+        let relied: Set<ClientID> = hasRoot ? earned[service] ?? [] : trusted(for: service)
+        return Crew(hasRoot: hasRoot, vouched: roots, trusted: relied.union(roots), quarantined: quarantined)
+    }
+
+    /// The number of clients that have registered or worked within the last `seconds`. Those that a camp has quarantined stay in it,
+    /// so that a minority cannot remove newcomers one by one.
+    func crewSize(at now: Timestamp, within seconds: Int = Limits.presenceSeconds) -> Int {
+        let since: Timestamp = now.adding(seconds: -seconds)
+        let outvoted: Set<ClientID> = contested.intersection(quarantined)
+        return outvoted.count + seen.count { $0.value.at > since && !quarantined.contains($0.key) }
+    }
+
+    /// The number of clients that have asked for work lately.
+    func workers(at now: Timestamp) -> Int {
+        let since: Timestamp = now.adding(seconds: -Limits.presenceSeconds)
+        return seen.count { $0.value.isWorker && $0.value.at > since && !quarantined.contains($0.key) }
+    }
+
+    /// Whether only clients of a camp stand behind a verdict.
+    func areContested(_ clients: some Collection<ClientID>) -> Bool {
+        !contested.isEmpty && !clients.isEmpty && clients.allSatisfy(contested.contains)
+    }
+
+    /// Returns whether the client is newly vouched for.
+    func set(_ status: RootStatus, of client: ClientID) throws -> Bool {
+        try sql.run("REPLACE INTO root_statuses VALUES(?, ?)", client, status.encoded())
+        for service in Array(earned.keys) { earned[service]?.remove(client) }
+        let wasVouched: Bool = vouched.removeValue(forKey: client) != nil
+        index(root: status, of: client)
+        return !wasVouched && status.vouchedAt != nil
+    }
+
+    private func index(root status: RootStatus, of client: ClientID) {
+        if status.vouchedAt != nil { vouched[client] = status }
+        if status.wasVouched { everVouched.insert(client) } else { everVouched.remove(client) }
+        if status.camp == .contested { contested.insert(client) } else { contested.remove(client) }
+        if status.camp == .majority { majority.insert(client) } else { majority.remove(client) }
+        seen[client] = status.seenAt.map { ($0, status.hasAskedForWork) }
+        for service in status.earnedFor { earned[service, default: []].insert(client) }
+    }
+
+    func trusted(for service: ServiceName) -> Set<ClientID> { trusted[service] ?? [] }
+
+    func set(_ status: TrustStatus, of client: ClientID) throws {
+        try sql.run("INSERT OR REPLACE INTO trust_statuses VALUES(?, ?)", client, status.encoded())
+        quarantined.remove(client)
+        for service in Array(trusted.keys) { trusted[service]?.remove(client) }
+        index(status, of: client)
+    }
+
+    private func index(_ status: TrustStatus, of client: ClientID) {
+        if status.isQuarantined { quarantined.insert(client) }
+        for service in status.trustedFor { trusted[service, default: []].insert(client) }
+    }
+}

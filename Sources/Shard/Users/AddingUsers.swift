@@ -1,0 +1,130 @@
+import Coding
+
+/// Adds users and known answers, and marks or rechecks the users that an operator names.
+struct AddingUsers: ShardPart {
+    let stores: Stores
+
+    private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var erasure: Erasure { Erasure(stores: stores) }
+    private var discovery: Discovery { Discovery(stores: stores) }
+    private var keys: UserKeys { UserKeys(stores: stores) }
+
+    /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
+    /// service's are added but not marked.
+    func add(_ references: [UserReference], mark marking: Marking?, replacingAccounts: Bool) throws -> Outcome {
+        if let marking, let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let markingQueue = try marking.map { try queues.queue($0) }
+        let markingPlatform = marking.map { context.platform(of: $0.service) }
+        var fresh = 0
+        var tally = UserTally()
+
+        var returned: [NameState] = []
+        for case (let row, var reference) in references.enumerated() {
+            if let id = reference.screenName.id { reference.accountID = id }
+            let platform = reference.screenName.platform
+            let queue = platform == markingPlatform ? markingQueue : nil
+            let isUnsuitable = markingQueue != nil && queue == nil
+            let generation = try users.tombstones.generation(of: reference.screenName) + 1
+            guard try erasure.allowsAdding(reference, hasTombstone: generation > 1, returned: &returned) else {
+                tally.blocked.append(row)
+                continue
+            }
+            let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
+            let uid = users.nextUID
+            var isNew: Bool = try users.add(reference, last: key, generation: generation, wasDeleted: generation > 1)
+            let isPassedOn: Bool = try !isNew && !replacingAccounts && keys.freeFormerName(for: reference)
+            if isPassedOn { isNew = try users.add(reference, last: key, generation: generation, wasDeleted: false) }
+            if isNew {
+                tally.added += 1
+                if isUnsuitable { tally.unsuitable += 1 }
+                if let queue {
+                    try tasks.append(uid: uid, to: queue, previous: nil)
+                    fresh += 1
+                    tally.marked += 1
+                }
+                continue
+            }
+            guard var user = try users.find(reference.screenName) else { continue }
+            if let account = reference.accountID {
+                guard let joined = try mismatches.joined(user, account, replacing: replacingAccounts) else {
+                    tally.accountMismatches.append(row)
+                    continue
+                }
+                user = joined
+            }
+            tally.existing += 1
+            if isUnsuitable { tally.unsuitable += 1 }
+            if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
+        }
+        if let marking { queues.move(fresh, from: .unmarked, to: .pending, in: marking.service) }
+        try erasure.announce(returned)
+        return .added(tally)
+    }
+
+    /// Adds known answers, or corrects them. One without an account id takes that of the user on the list.
+    func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
+        if let refusal = context.refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
+        guard context.hasVersion3 else { return .refused(.unknownService) }
+        try trust.known.noteUse(in: service)
+        var tally = UserTally()
+        for case (let row, var answer) in answers.enumerated() {
+            guard try !graph.isBlocked(answer.user) else {
+                tally.blocked.append(row)
+                continue
+            }
+            answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
+            if try trust.known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
+        }
+        return .added(tally)
+    }
+
+    /// Marks users for a service.
+    func mark(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
+        if let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let queue = try queues.queue(marking)
+        var tally = MarkTally()
+        let platform = context.platform(of: marking.service)
+        for name in names {
+            guard let user = try users.find(name) else {
+                tally.unknown.append(name)
+                continue
+            }
+            guard name.platform == platform else {
+                tally.unsuitable.append(name)
+                continue
+            }
+            if try markAsSeed(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
+        }
+        return .marked(tally)
+    }
+
+    /// Creates new tasks for users whose task has ended. An unfinished task is kept.
+    func recheck(_ names: [ScreenName], _ marking: Marking) throws -> Outcome {
+        if let refusal = context.refusal(for: marking) { return .refused(refusal) }
+        let queue = try queues.queue(marking)
+        var tally = RecheckTally()
+        let platform = context.platform(of: marking.service)
+        for name in names {
+            guard let user = try users.find(name) else {
+                tally.unknown.append(name)
+                continue
+            }
+            guard name.platform == platform else {
+                tally.unsuitable.append(name)
+                continue
+            }
+            if graph.isInUse, context.hasRoots { try users.mark(user.uid, .rechecked) }
+            try datasets.noteOrder(for: user, in: marking.service)
+            if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
+        }
+        return .rechecked(tally)
+    }
+
+    /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
+    private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+        try discovery.lowerDepth(of: user.uid, in: marking.service, to: 0)
+        try datasets.noteOrder(for: user, in: marking.service)
+        return try marker.mark(user, marking, queue)
+    }
+}

@@ -1,0 +1,103 @@
+import Coding
+import HashRing
+
+/// A request to a user shard to grant a bucket.
+package struct GrantOrder: Hashable, Sendable, NumberedRecord {
+    /// The id of the new lease. It makes the order idempotent.
+    package var lease: LeaseID
+    package var client: ClientID
+    /// The hash that later calls on the lease are checked against.
+    package var secret: SecretHash
+    package var service: ServiceName
+    package var lane: Lane
+    /// Users that the client's window still allows, at least 1.
+    package var allowance: Int
+    /// The shard that receives the lease's events.
+    package var home: ShardID
+    /// The slot that asked.
+    package var slot: SlotID
+    /// The order is void once the shard's time has passed this.
+    package var notAfter: Timestamp
+    /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
+    package var isProven: Bool
+    /// The ``Source/network`` that the client asks from.
+    package var network: Source
+    /// Whether the client looks accounts up by their ids.
+    package var isByID: Bool
+    /// The length that the client has asked for.
+    package var seconds: Int?
+
+    package init(
+        lease: LeaseID, client: ClientID, secret: SecretHash, service: ServiceName, lane: Lane, allowance: Int,
+        home: ShardID, slot: SlotID, notAfter: Timestamp, isProven: Bool, network: Source = .local,
+        isByID: Bool = false
+    ) {
+        self.lease = lease
+        self.client = client
+        self.secret = secret
+        self.service = service
+        self.lane = lane
+        self.allowance = allowance
+        self.home = home
+        self.slot = slot
+        self.notAfter = notAfter
+        self.isProven = isProven
+        self.network = network
+        self.isByID = isByID
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        var order = try Self(
+            lease: coder.field(1, \.lease), client: coder.field(2, \.client), secret: coder.field(3, \.secret),
+            service: coder.field(4, \.service), lane: coder.field(5, \.lane), allowance: coder.field(6, \.allowance),
+            home: coder.field(7, \.home), slot: coder.field(8, \.slot), notAfter: coder.field(9, \.notAfter),
+            isProven: coder.field(10, \.isProven), network: coder.field(70, \.network),
+            isByID: coder.field(110, \.isByID))
+        order.seconds = try coder.field(120, \.seconds)
+        try coder.require(order.seconds.map { (1...Int(Int32.max)).contains($0) } ?? true, "seconds of a lease")
+        return order
+    }
+}
+
+/// A lease and the deadline that the leader saw: a renewal in between makes the command a no-op for it.
+package struct LeaseDeadline: Hashable, Sendable, NumberedRecord {
+    package var lease: LeaseID
+    /// The deadline that the leader saw.
+    package var deadline: Timestamp
+
+    package init(lease: LeaseID, deadline: Timestamp) {
+        self.lease = lease
+        self.deadline = deadline
+    }
+
+    package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
+        try Self(lease: coder.field(1, \.lease), deadline: coder.field(2, \.deadline))
+    }
+}
+
+/// A cool-down or a throttle: a rule that keeps a client from waiting work until a known time.
+package struct Restriction: Hashable, Sendable, PackedRecord {
+    package var client: ClientID
+    /// The service of a cool-down; `nil` for a throttle, which applies to all services.
+    package var service: ServiceName?
+    /// For a cool-down: the waiting users that the client does not get.
+    package var users: Int
+    /// When the client can get work again.
+    package var until: Timestamp
+
+    package init(client: ClientID, service: ServiceName? = nil, users: Int, until: Timestamp) {
+        self.client = client
+        self.service = service
+        self.users = users
+        self.until = until
+    }
+
+    /// The most cool-downs, and the most throttles, that one shard reports. It bounds the size of the statistics.
+    package static let mostReported: Int = 100
+
+    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(
+            client: coder.next(\.client), service: coder.next(\.service), users: coder.next(\.users),
+            until: coder.next(\.until))
+    }
+}

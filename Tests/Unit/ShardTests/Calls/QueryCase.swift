@@ -1,0 +1,172 @@
+import ShardMessages
+
+enum QueryCase: CallCase {
+    case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork
+    case lease, mayRenew, mayReport, leaseAsGranted, leases, users, user, events, counts, export, relations
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
+
+    init(_ value: Query) {
+        switch value {
+        case .authenticate: self = .authenticate
+        case .mayLease: self = .mayLease
+        case .mayRegister: self = .mayRegister
+        case .mayUnregister: self = .mayUnregister
+        case .client: self = .client
+        case .clients: self = .clients
+        case .activity: self = .activity
+        case .slots: self = .slots
+        case .openWork: self = .openWork
+        case .lease: self = .lease
+        case .mayRenew: self = .mayRenew
+        case .mayReport: self = .mayReport
+        case .leaseAsGranted: self = .leaseAsGranted
+        case .leases: self = .leases
+        case .users: self = .users
+        case .user: self = .user
+        case .events: self = .events
+        case .counts: self = .counts
+        case .relations: self = .relations
+        case .export: self = .export
+        case .outbox: self = .outbox
+        case .dataset: self = .dataset
+        case .job: self = .job
+        case .account: self = .account
+        case .past: self = .past
+        case .audit: self = .audit
+        case .statistics: self = .statistics
+        case .appliedIndex: self = .appliedIndex
+        case .digest: self = .digest
+        }
+    }
+
+    var samples: [Query] {
+        let (client, lease, hash, pages) = (Sample.client, Sample.lease, Sample.hash, Sample.pages)
+        return switch self {
+        case .authenticate: [.authenticate(client, hash)]
+        case .mayLease: Sample.reservations.map { .mayLease($0) }
+        case .mayRegister: Sample.registrations.map { .mayRegister(client, $0) }
+        case .mayUnregister: Sample.causes.map { .mayUnregister(client, by: $0) }
+        case .client: Sample.clients.map { .client($0) }
+        case .clients: pages.map { .clients($0) }
+        case .activity:
+            [
+                .activity(client, from: nil, to: nil, pages[0]),
+                .activity(client, from: Sample.moments[1], to: nil, pages[1]),
+                .activity(client, from: nil, to: Timestamp(milliseconds: 0), pages[2]),
+            ]
+        case .slots: Sample.clients.map { .slots($0) }
+        case .openWork: [.openWork]
+        case .lease: [.lease(lease, client, hash)]
+        case .mayRenew: [.mayRenew(lease, client, hash)]
+        case .mayReport:
+            [
+                .mayReport(lease, client, hash, rows: Sample.results, release: true),
+                .mayReport(lease, client, hash, rows: [], release: false),
+            ]
+        case .leaseAsGranted: [.leaseAsGranted(lease, client)]
+        case .leases: [.leases([], client), .leases([lease, lease], client)]
+        case .users:
+            TaskState.allCases.map { .users(UserFilter(service: .dmcheck, state: $0, prefix: ""), pages[0]) }
+                + Lane.allCases.map { .users(UserFilter(service: Sample.service, lane: $0, prefix: "ab"), pages[1]) }
+                + [.users(UserFilter(service: .dmcheck, possiblyRenamed: true), pages[2])]
+        case .user: ([nil] + Sample.moments).map { .user(Sample.longName, asOf: $0) }
+        case .events: pages.map { .events(Sample.longName, $0) }
+        case .counts: [.counts(Sample.service)]
+        case .relations:
+            zip([RelationQuery.Scope.all, .from(Sample.longName), .to(Sample.longName)], pages).map {
+                .relations(RelationQuery($0, RelationFilter(service: Sample.service, asOf: Sample.moment), $1))
+            }
+        case .export: pages.map { .export(.dmcheck, $0) }
+        case .outbox: [.outbox(target: Sample.shard, after: UInt64.max, limit: 100)]
+        case .job: [.job(JobID(proxy: 1)), .job(JobID(proxy: .max))]
+        case .account: AccountSample.queries.map { .account($0) }
+        case .past: DatasetSample.pastQueries.map { .past($0) }
+        case .dataset: DatasetSample.queries.map { .dataset($0) }
+        case .audit: RevertSample.queries.map { .audit($0) }
+        case .statistics: [.statistics]
+        case .digest: [.digest]
+        case .appliedIndex: [.appliedIndex]
+        }
+    }
+}
+
+enum QueryResultCase: CallCase {
+    case refused, authenticated, mayLease, registration, client, clients, activity, slots, openWork
+    case lease, leases, mayReport, users, user, events, counts, export, relations
+    case job, account, past, dataset, audit, outbox, statistics, digest, appliedIndex
+
+    init(_ value: QueryResult) {
+        switch value {
+        case .refused: self = .refused
+        case .authenticated: self = .authenticated
+        case .mayLease: self = .mayLease
+        case .registration: self = .registration
+        case .client: self = .client
+        case .clients: self = .clients
+        case .activity: self = .activity
+        case .slots: self = .slots
+        case .openWork: self = .openWork
+        case .lease: self = .lease
+        case .leases: self = .leases
+        case .mayReport: self = .mayReport
+        case .users: self = .users
+        case .user: self = .user
+        case .events: self = .events
+        case .counts: self = .counts
+        case .relations: self = .relations
+        case .export: self = .export
+        case .outbox: self = .outbox
+        case .dataset: self = .dataset
+        case .job: self = .job
+        case .account: self = .account
+        case .past: self = .past
+        case .audit: self = .audit
+        case .statistics: self = .statistics
+        case .appliedIndex: self = .appliedIndex
+        case .digest: self = .digest
+        }
+    }
+
+    var samples: [QueryResult] {
+        switch self {
+        case .refused: RefusalCase.allSamples.map { .refused($0) }
+        case .authenticated: [.authenticated]
+        case .mayLease: Sample.reserveAnswers.map { .mayLease($0) }
+        case .registration: [.registration(generation: 0), .registration(generation: UInt64.max)]
+        case .client: Sample.clientRecords.map { .client($0) }
+        case .clients: Self.listings(Sample.clientRecords).map { .clients($0) }
+        case .activity: Self.listings(Sample.events).map { .activity($0) }
+        case .slots: [.slots([]), .slots(Sample.asks)]
+        case .openWork:
+            [.openWork(OpenWork(undecided: [], ending: [], outbox: [], jobs: false)), .openWork(Sample.openWork)]
+        case .lease: Sample.leases.map { .lease($0) }
+        case .leases: [.leases([]), .leases(Sample.leases)]
+        case .mayReport: ReceiptStateCase.allSamples.flatMap(Self.previews).map { .mayReport($0) }
+        case .users: Self.listings(Sample.listItems).map { .users($0) }
+        case .user: [.user(Sample.userRecord)]
+        case .events: Self.listings(Sample.events).map { .events($0) }
+        case .counts: [.counts(ShardCounts()), .counts(Sample.counts)]
+        case .relations: Self.listings([Sample.relation]).map { .relations(RelationPage($0, knowsName: true)) }
+        case .export: Self.listings(Sample.exportRows).map { .export($0) }
+        case .outbox: EventCase.allSamples.map { .outbox(first: .max, events: [$0]) } + [.outbox(first: 0, events: [])]
+        case .job: [.job(nil), .job(JobProgress())]
+        case .account: AccountSample.matches.map { .account($0) }
+        case .past: [.past(DatasetSample.past)]
+        case .dataset: DatasetSample.results.map { .dataset($0) }
+        case .audit: RevertSample.results.map { .audit($0) }
+        case .statistics: [.statistics(ShardStatistics()), .statistics(Sample.statistics)]
+        case .appliedIndex: [.appliedIndex(900)]
+        case .digest: [.digest([]), .digest([UInt8](0...255))]
+        }
+    }
+
+    private static func previews(_ state: ReportReceipt.State) -> [ReportPreview] {
+        [[], [0, 1, 1049]].map {
+            ReportPreview(receipt: OutcomeCase.receipt(state), rows: $0, isOver: $0.isEmpty)
+        }
+    }
+
+    private static func listings<Item>(_ items: [Item]) -> [Listing<Item>] {
+        [Listing(items: items, next: nil), Listing(items: [], next: []), Listing(items: items, next: [1, 2])]
+    }
+}
