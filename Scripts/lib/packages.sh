@@ -45,24 +45,60 @@ expand_in() {
     printf '#include <%s>\n%s\n' "$1" "${2:-}" | "$(c_compiler)" -E -P -x c "${options[@]}" - 2>/dev/null | tail -n 1
 }
 
-# Fails if SQLite or OpenSSL is too old. Otherwise the compiler would say so many minutes later, and less clearly.
+# name_for MANAGER PACKAGE: prints that manager's name for a package.
+name_for() {
+    local dnf pacman
+    read -r dnf pacman _ <<<"${other_names[$2]:-$2 $2}"
+    case $1 in
+        dnf) echo "$dnf" ;;
+        pacman) echo "$pacman" ;;
+        *) echo "$2" ;;
+    esac
+}
+
+# offered_version MANAGER PACKAGE: prints the first two numbers of the version that it would install, if it can tell.
+offered_version() {
+    local name cache=()
+    name=$(name_for "$1" "$2")
+    # Without root, dnf would download its lists a second time.
+    [[ $(id -u) -eq 0 ]] || cache=(--cacheonly)
+    case $1 in
+        apt-get) LC_ALL=C apt-cache policy "$name" | sed -n 's/^ *Candidate: //p' ;;
+        dnf) dnf --quiet "${cache[@]}" repoquery --latest-limit 1 --queryformat '%{version}\n' "$name" ;;
+        pacman) LC_ALL=C pacman -Si "$name" | sed -n 's/^Version *: //p' ;;
+    esac 2>/dev/null </dev/null | sed -nE '1s/^([0-9]+:)?([0-9]+\.[0-9]+).*/\2/p' || true
+}
+
+# require_version MANAGER LIBRARY LOWEST PACKAGE HEADER MACRO: the macro has the installed library's version as text.
+require_version() {
+    local manager=$1 library=$2 lowest=$3 source='this machine has' found
+    if found=$(expand_in "$5" "$6"); then
+        found=${found//\"/} && found=${found#"$library "}
+    elif [[ -n $manager ]]; then
+        source="$manager offers" found=$(offered_version "$manager" "$4")
+    elif c_compiler >/dev/null; then
+        fail "the C compiler cannot read $5"
+    fi
+    [[ $found =~ ^([0-9]+)\.([0-9]+) ]] || return 0
+    ((BASH_REMATCH[1] * 1000 + BASH_REMATCH[2] >= ${lowest%.*} * 1000 + ${lowest#*.})) \
+        || fail "$source $library ${found%% *}, and dmcheck needs $lowest or later; use a newer system, such as Debian 12 or" \
+            "Ubuntu 22.04, or name a newer copy in PKG_CONFIG_PATH"
+}
+
+# require_library_versions MANAGER: fails if SQLite or OpenSSL is too old, or will be once that manager has installed it.
+# Without a manager they must be there already. The compiler would say so many minutes later, and less clearly.
 # SQLite 3.37 added strict tables, and OpenSSL 3.0 the functions that make keys.
 require_library_versions() {
-    c_compiler >/dev/null || return 0
-    local found remedy='use a newer system, such as Debian 12 or Ubuntu 22.04, or name a newer copy in PKG_CONFIG_PATH'
-    found=$(expand_in sqlite3.h 'SQLITE_VERSION_NUMBER SQLITE_VERSION') || fail "the C compiler cannot read sqlite3.h"
-    ((${found%% *} >= 3037000)) || fail "this machine has SQLite ${found#* }, and dmcheck needs 3.37 or later; $remedy"
-    found=$(expand_in openssl/opensslv.h 'OPENSSL_VERSION_MAJOR OPENSSL_VERSION_TEXT') \
-        || fail "the C compiler cannot read openssl/opensslv.h"
-    # Before 3.0 there was no such macro.
-    [[ $found =~ ^[0-9] ]] || fail "this machine has ${found#* }, and dmcheck needs OpenSSL 3.0 or later; $remedy"
+    [[ " ${needed_packages[*]} " == *' libsqlite3-dev '* ]] || return 0
+    require_version "$1" SQLite 3.37 libsqlite3-dev sqlite3.h SQLITE_VERSION
+    require_version "$1" OpenSSL 3.0 libssl-dev openssl/opensslv.h OPENSSL_VERSION_TEXT
 }
 
 # missing_packages MANAGER: prints those of `needed_packages` that are not installed, by that manager's names.
 missing_packages() {
-    local package dnf pacman sign
+    local package sign
     for package in "${needed_packages[@]}"; do
-        read -r dnf pacman sign <<<"${other_names[$package]:-$package $package $package}"
+        read -r _ _ sign <<<"${other_names[$package]:-$package $package $package}"
         if [[ $1 == apt-get ]]; then
             [[ $(dpkg-query --show --showformat='${Status}' "$package" 2>/dev/null) != *'ok installed'* ]] || continue
         elif [[ $sign == *.h ]]; then
@@ -70,11 +106,7 @@ missing_packages() {
         elif command -v "$sign" >/dev/null; then
             continue
         fi
-        case $1 in
-            dnf) echo "$dnf" ;;
-            pacman) echo "$pacman" ;;
-            *) echo "$package" ;;
-        esac
+        name_for "$1" "$package"
     done
 }
 
@@ -89,16 +121,18 @@ install_missing() {
             pacman) command=(pacman -S --needed --noconfirm "${missing[@]}") ;;
             *) fail "missing packages; install what your system has for Debian's ${missing[*]}" ;;
         esac
+        require_library_versions "$manager"
         [[ $(id -u) -eq 0 ]] || fail "missing packages; run: sudo ${command[*]}"
         say "installing ${missing[*]}"
         if [[ $manager == apt-get ]]; then
             local apt=(env DEBIAN_FRONTEND=noninteractive "${command[@]}" -q --no-install-recommends -o DPkg::Lock::Timeout=120)
-            "${apt[@]}" &>/dev/null || { apt-get update -q && "${apt[@]}"; } >/dev/null
+            # A new container has no lists of packages yet.
+            "${apt[@]}" &>/dev/null || { apt-get update -q && require_library_versions "$manager" && "${apt[@]}"; } >/dev/null
         else
             "${command[@]}" >/dev/null
         fi || fail "cannot install the missing packages; this command failed: ${command[*]}"
     fi
-    [[ " ${needed_packages[*]} " != *' libsqlite3-dev '* ]] || require_library_versions
+    require_library_versions ''
 }
 
 # Installs optional packages if possible. If not, says how.
