@@ -1,4 +1,4 @@
-"""Measures how long jobs take against what Bluesky's pace allows: answers.py PROGRAM FOLDER PORT [--json] [JOB ...]
+"""Measures how long jobs take against what Bluesky's pace allows: answers.py PROGRAM FOLDER PORT [--json] [--job JOB ...]
 
 The limit of a job is its fewest requests at ten a second for each volunteer, or the pages of its longest list one after the
 other if that takes longer. Every answer table is compared with what the stand-in knows.
@@ -19,11 +19,17 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).parent.parent / "StandIns"))
+from world import World  # noqa: E402
+
 ROUND_TRIP, PACE, PAGE, BATCH, TIES = 0.3, 10, 100, 25, 30
 # A job may take so many times its limit, and so many seconds more.
 GOAL, START = 1.3, 5
 # With a sender, the start is part of the goal.
 GOAL_WITH_SENDER = 1.2
+# A job on a group may take so many times its fewest requests.
+GOAL_FOR_GROUP_REQUESTS = 1.15
 LATE, LOSS, PATIENCE = 10, 90, 600
 UNITS = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 
@@ -32,13 +38,32 @@ def profile(name, **more):
     return {"did": f"did:plc:{name}", "handle": f"{name}.example", **more}
 
 
-class Sky(ThreadingHTTPServer):
-    """Accounts as recordings show them: one in five is open, one in seven follows over 1,000, one in seven opts out."""
+class StandIn(ThreadingHTTPServer):
+    """Answers after a round trip, and notes when each volunteer has asked."""
 
     daemon_threads, request_queue_size = True, 512
 
-    def __init__(self, count, has_lists, has_sender):
+    def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
+        self.times, self.round_trip = {}, ROUND_TRIP
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, *_):
+        """A volunteer that is killed hangs up."""
+
+    def requests(self):
+        """Each volunteer may start a second's worth at once, and then keeps the pace."""
+        for times in self.times.values():
+            if any(late - early <= 10 for early, late in zip(times, times[11 * PACE + 2 :])):
+                sys.exit("a volunteer has exceeded the pace")
+        return sum(map(len, self.times.values()))
+
+
+class Sky(StandIn):
+    """Accounts as recordings show them: one in five is open, one in seven follows over 1,000, one in seven opts out."""
+
+    def __init__(self, count, has_lists, has_sender):
+        super().__init__()
         chance = random.Random(count)
         self.is_open = {f"writer{n}": chance.random() < 0.2 for n in range(count)}
         self.sizes = {name: min(5000, int(chance.lognormvariate(5.6, 1.2))) * has_lists for name in self.is_open}
@@ -49,11 +74,6 @@ class Sky(ThreadingHTTPServer):
         # A sender is looked up once, and four in five accounts follow it.
         self.followers = {name for name in self.is_open if chance.random() < 0.8} if has_sender else None
         self.fewest += (1 + math.ceil(count / TIES)) * has_sender
-        self.times = {}
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, *_):
-        """A volunteer that is killed hangs up."""
 
     def answer(self, method, query):
         names = [re.sub(r"^did:plc:|\.example$", "", actor) for actor in query.get("actors") or query["actor"]]
@@ -72,13 +92,6 @@ class Sky(ThreadingHTTPServer):
         found = [profile(name, followsCount=self.sizes[name], associated=chat[self.is_open[name]]) for name in names]
         return json.dumps({"profiles": found} if "actors" in query else found[0])
 
-    def requests(self):
-        """Each volunteer may start a second's worth at once, and then keeps the pace."""
-        for times in self.times.values():
-            if any(late - early <= 10 for early, late in zip(times, times[11 * PACE + 2 :])):
-                sys.exit("a volunteer has exceeded the pace")
-        return sum(map(len, self.times.values()))
-
     def compare(self, table):
         with open(table, encoding="utf-8") as file:
             rows = list(csv.DictReader(file))
@@ -91,6 +104,34 @@ class Sky(ThreadingHTTPServer):
             sys.exit(f"{table} differs from the truth")
 
 
+class GroupSky(StandIn):
+    """The sender me.example with its followers, its follows and its list."""
+
+    def __init__(self):
+        super().__init__()
+        self.world = World(seed=1, count=0)
+        self.me = self.world.me
+
+    def add_people(self, count, follow_me=False):
+        people = [self.world.add(f"p{len(self.world.accounts)}", self.world.any_setting()) for _ in range(count)]
+        for person in people:
+            person.is_hidden = self.world.chance(0.14)
+            if follow_me:
+                person.follows.add(self.me)
+        return people
+
+    def answer(self, method, query):
+        return json.dumps(self.world.answer(method.removeprefix("app.bsky."), query))
+
+    def compare(self, table, members):
+        with open(table, encoding="utf-8") as file:
+            columns = ("accountID", "verdict", "canWrite", "why", "via", "followsYou", "youFollow")
+            found = [tuple(row[column] for column in columns) for row in csv.DictReader(file)]
+        shown = [one for one in members if not one.is_hidden]
+        if found != [(one.did, self.world.verdict(one), *self.world.reach(one, [self.me])) for one in shown]:
+            sys.exit(f"{table} differs from the truth")
+
+
 class Handler(BaseHTTPRequestHandler):
     protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
 
@@ -100,9 +141,10 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         url = urlsplit(self.path)
         _, volunteer, _, method = url.path.split("/")
-        self.server.times.setdefault(volunteer, []).append(time.monotonic())
-        time.sleep(ROUND_TRIP)
+        arrived = time.monotonic()
+        self.server.times.setdefault(volunteer, []).append(arrived)
         body = self.server.answer(method, parse_qs(url.query)).encode()
+        time.sleep(max(0, arrived + self.server.round_trip - time.monotonic()))
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -112,15 +154,11 @@ class Handler(BaseHTTPRequestHandler):
 class Job(ExitStack):
     """A folder, a stand-in and the processes of one measurement."""
 
-    def __init__(self, name, count, has_lists, has_sender=False):
+    def __init__(self, name, sky):
         super().__init__()
-        self.name, self.folder, self.sky = name, FOLDER / name, Sky(count, has_lists, has_sender)
+        self.name, self.folder, self.sky = name, FOLDER / name, sky
         self.callback(self.sky.shutdown)
         self.folder.mkdir()
-        (self.folder / "people.csv").write_text("handle\n" + "".join(f"{name}.example\n" for name in self.sky.sizes))
-        self.source = ["people.csv", "--ask", "dm,followings" if has_lists else "dm", *["--from", "me.example"] * has_sender]
-        # When a time left was stated, and which.
-        self.estimates = []
 
     def start(self, *arguments, name="operator", **streams):
         address = f"http://127.0.0.1:{self.sky.server_port}/{name}"
@@ -137,6 +175,17 @@ class Job(ExitStack):
         text = process.communicate(timeout=PATIENCE)[0]
         return None if process.returncode else text
 
+
+class FileJob(Job):
+    """A job on a file of accounts."""
+
+    def __init__(self, name, count, has_lists, has_sender=False):
+        super().__init__(name, Sky(count, has_lists, has_sender))
+        (self.folder / "people.csv").write_text("handle\n" + "".join(f"{name}.example\n" for name in self.sky.sizes))
+        self.source = ["people.csv", "--ask", "dm,followings" if has_lists else "dm", *["--from", "me.example"] * has_sender]
+        # When a time left was stated, and which.
+        self.estimates = []
+
     def figures(self, took, crew=1, late=0, lost=0, requests_goal=None):
         self.sky.compare(self.folder / "answers.csv")
         limit = max((self.sky.fewest / PACE + late * LATE) / (crew - lost), self.sky.longest * ROUND_TRIP)
@@ -150,8 +199,62 @@ class Job(ExitStack):
             yield f"{self.name}: error of the time left", 100 * abs(stated[1] / (took - stated[0]) - 1), "%", 30
 
 
+class GroupJob(Job):
+    """A job on a group, with a sender."""
+
+    def check(self, *arguments):
+        if self.output("check", "--from", "me.example", *arguments) is None:
+            sys.exit(f"{self.name}: dmcheck check has failed")
+
+    def figures(self, arguments, members, in_turn, beside):
+        """in_turn requests must wait for each other, and the others can be sent beside them."""
+        self.sky.times.clear()
+        began = time.monotonic()
+        self.check(*arguments)
+        took, requests, fewest = time.monotonic() - began, self.sky.requests(), in_turn + beside
+        self.sky.compare(self.folder / "answers.csv", members)
+        limit = max(fewest / PACE, in_turn * ROUND_TRIP)
+        return [
+            (f"{self.name}: time", took, "s", None),
+            (f"{self.name}: time to the limit", took / limit, "times", GOAL_WITH_SENDER),
+            (f"{self.name}: requests", requests, "", None),
+            (f"{self.name}: requests to the fewest", requests / fewest, "times", GOAL_FOR_GROUP_REQUESTS),
+        ]
+
+
+def own_followers(name, is_update=False):
+    """6,000 followers and 800 follows. Before the update, 100 more follow."""
+    with GroupJob(name, GroupSky()) as job:
+        sky, world, me = job.sky, job.sky.world, job.sky.me
+        people = sky.add_people(6000, follow_me=True)
+        me.follows.update(people[::15] + sky.add_people(400))
+        for person in people[5::500]:
+            person.blocks.add(me)
+        if is_update:
+            sky.round_trip = 0
+            job.check("-o", "answers.csv")
+            sky.round_trip = ROUND_TRIP
+            sky.add_people(100, follow_me=True)
+        members = world.shown(world.followers(me), me)
+        # The sender is looked up, and then the owner of the group.
+        in_turn, beside = 2 + math.ceil(len(members) / PAGE), math.ceil(len(me.follows) / PAGE)
+        return job.figures(["--update" if is_update else "-o", "answers.csv"], members, in_turn, beside)
+
+
+def list_with_sender(name):
+    """A list of 3,000, of whom one in four follows the sender."""
+    with GroupJob(name, GroupSky()) as job:
+        members = job.sky.add_people(3000)
+        job.sky.world.members.members.update(members)
+        for person in members[::4]:
+            person.follows.add(job.sky.me)
+        # The sender, the owner of the list and the list are looked up.
+        in_turn, beside = 3 + math.ceil(len(members) / PAGE), math.ceil(sum(not one.is_hidden for one in members) / TIES)
+        return job.figures(["https://bsky.app/profile/me.example/lists/members", "-o", "answers.csv"], members, in_turn, beside)
+
+
 def check(name, count, has_lists, has_sender=False):
-    with Job(name, count, has_lists, has_sender) as job:
+    with FileJob(name, count, has_lists, has_sender) as job:
         began = time.monotonic()
         process = job.start("check", *job.source, "-o", "answers.csv", stderr=subprocess.PIPE)
         for line in process.stderr:
@@ -163,7 +266,7 @@ def check(name, count, has_lists, has_sender=False):
 
 
 def crew(name, size, late=0, lost=0):
-    with Job(name, 60 * size, True) as job:
+    with FileJob(name, 60 * size, True) as job:
         job.start("start", "--http", f"127.0.0.1:{PORT}", "--peer", f"127.0.0.1:{PORT + 1}")
         end = time.monotonic() + PATIENCE
         while job.output("dataset", "add", *job.source, "--replace") is None and time.monotonic() < end:
@@ -190,6 +293,9 @@ JOBS = {
     "verdicts": lambda name: check(name, 5000, False),
     "sender": lambda name: check(name, 5000, False, has_sender=True),
     "lists": lambda name: check(name, 60, True),
+    "own-followers": own_followers,
+    "own-update": lambda name: own_followers(name, is_update=True),
+    "list-sender": list_with_sender,
     "crew-1": lambda name: crew(name, 1),
     "crew-4": lambda name: crew(name, 4),
     "crew-20": lambda name: crew(name, 20),
@@ -199,9 +305,12 @@ JOBS = {
 }
 PROGRAM, FOLDER, PORT = sys.argv[1], Path(sys.argv[2]), int(sys.argv[3])
 is_json, figures = "--json" in sys.argv, []
-for chosen in [word for word in sys.argv[4:] if word in JOBS] or JOBS:
+for option, word in zip(sys.argv, sys.argv[1:]):
+    if option == "--job" and word not in JOBS:
+        sys.exit(f"there is no job '{word}'; the jobs are {', '.join(JOBS)}")
+for chosen in [job for job in JOBS if job in sys.argv[4:]] or JOBS:
     for title, value, unit, goal in JOBS[chosen](chosen):
-        limit = {} if goal is None else {"goal": f"at most {goal:.1f}", "holds": value <= goal}
+        limit = {} if goal is None else {"goal": f"at most {round(goal, 2)}", "holds": value <= goal}
         figures.append({"name": title, "value": round(value, 2), "unit": unit, **limit})
         if not is_json:
             remark = f"{limit['goal']}: {'holds' if limit['holds'] else 'MISSED'}" if limit else ""

@@ -7,12 +7,15 @@ than in reality. The list "members" of me.example has every second account.
 Tests steer it by these calls:
 
     GET  /truth?from=A,B   every account, with the right cells for these senders
+    GET  /members?of=A     the ids on a whole list of A's followers, in its order; without A, those on the list "members"
     GET  /log              the requests to the platform since the last such call
     POST /month            lets a month pass: accounts come, go, and change their names, settings, follows and blocks
-    POST /set?actor=A&...  sets handle, setting, status or is_hidden of an account; follows=B and unfollows=B
+    POST /set?actor=A&...  sets handle, setting, status, is_hidden or follows_count of an account; follows=B and unfollows=B
     POST /fail?text=T      requests whose address has the text T get status 500 from now on; without a text, none do
     POST /end?after=N      lists end without an error after N accounts; without N, they are whole again
+                           With &only=followers, follows or items, the other kinds of list stay whole.
     POST /hang?after=N     of the next requests for ties, those after the first N get no answer; without N, all do again
+                           With &text=T, this holds for the requests whose address has the text T.
 """
 
 import json
@@ -34,6 +37,8 @@ class Account:
     setting: str = "unset"
     status: str = "active"
     is_hidden: bool = False
+    # What the profile says in place of the true count.
+    follows_count: str = ""
     follows: set = field(default_factory=set)
     blocks: set = field(default_factory=set)
     block_lists: list = field(default_factory=list)
@@ -64,7 +69,7 @@ class RefusalError(Exception):
 
 class World:
     def __init__(self, seed, count):
-        self.random = random.Random(seed)
+        self.seed, self.random = seed, random.Random(seed)
         self.accounts, self.by_actor, self.months = [], {}, 0
         self.me, self.friend = self.add("me", "none"), self.add("friend", "following")
         self.senders = [self.me, self.friend]
@@ -85,7 +90,7 @@ class World:
             for one in self.block_lists
         ]
         self.members = AccountList(self.me, "members", CURATELIST, set())
-        self.people, self.list_end = [], None
+        self.people, self.list_ends = [], {}
         for _ in range(count):
             self.add_person()
 
@@ -145,6 +150,19 @@ class World:
                 person.is_hidden = not person.is_hidden
         for _ in range(len(self.people) // 10):
             self.add_person()
+        self.change_other_groups()
+
+    def change_other_groups(self):
+        draw = random.Random(f"{self.seed} {self.months}").random
+        for person in self.people:
+            if draw() < 0.15:
+                person.follows ^= {self.friend}
+            if draw() < 0.15:
+                self.members.members ^= {person}
+            if draw() < 0.05:
+                self.me.follows ^= {person}
+            if draw() < 0.03:
+                self.friend.blocks ^= {person}
 
     # The truth
 
@@ -160,6 +178,17 @@ class World:
 
     def shown(self, accounts, owner):
         return [one for one in accounts if one.status == "active" and not self.has_block(one, owner)]
+
+    def followings(self, owner):
+        return [one for one in self.accounts if one in owner.follows]
+
+    def items(self, named):
+        return self.shown([one for one in self.accounts if one in named.members], named.owner)
+
+    def verdict(self, account):
+        if account.status != "active":
+            return "suspended" if account.status == "suspended" else "nonexistent"
+        return "protected" if account.is_hidden else "dm" if account.setting == "all" else "non_dm"
 
     def reach(self, account, senders):
         """The cells canWrite, why, via, followsYou and youFollow."""
@@ -189,6 +218,7 @@ class World:
             {
                 "accountID": one.did,
                 "handle": one.handle,
+                "verdict": self.verdict(one),
                 "isShown": one.status == "active" and not one.is_hidden,
                 "isFollower": one in listed and not one.is_hidden,
                 **dict(
@@ -209,7 +239,8 @@ class World:
         if has_counts:
             # The real count also has accounts that the pages leave out, but far fewer than this world.
             followers = self.shown(self.followers(account), account) if account in self.senders else []
-            shown |= {"followersCount": len(followers), "followsCount": len(account.follows), "postsCount": 1}
+            follows = int(account.follows_count or len(self.shown(account.follows, account)))
+            shown |= {"followersCount": len(followers), "followsCount": follows, "postsCount": 1}
         return shown
 
     def active(self, actor):
@@ -248,7 +279,7 @@ class World:
         return {"relationships": [entry(text) for text in others]}
 
     def page(self, key, accounts, query, item=lambda view: view):
-        accounts = accounts[: self.list_end]
+        accounts = accounts[: self.list_ends.get(key)]
         start, limit = int(query.get("cursor", ["0"])[0]), int(query.get("limit", ["50"])[0])
         more = {"cursor": str(start + limit)} if start + limit < len(accounts) else {}
         return {key: [item(self.view(one)) for one in accounts[start : start + limit]]} | more
@@ -264,14 +295,14 @@ class World:
             named = next((one for one in lists if one.uri == query["list"][0] and one.is_shown), None)
             if named is None:
                 raise RefusalError("List not found")
-            members = self.shown([one for one in self.accounts if one in named.members], named.owner)
+            members = self.items(named)
             about = {"uri": named.uri, "name": named.key, "purpose": named.purpose, "listItemCount": len(members)}
             return {"list": about} | self.page("items", members, query, lambda view: {"subject": view})
         owner = self.active(query["actor"][0])
         if method == "graph.getFollowers":
             return self.page("followers", self.shown(self.followers(owner), owner), query)
         if method == "graph.getFollows":
-            return self.page("follows", self.shown([a for a in self.accounts if a in owner.follows], owner), query)
+            return self.page("follows", self.shown(self.followings(owner), owner), query)
         return self.view(owner, True)
 
     def change(self, query):
@@ -293,7 +324,7 @@ class Server(ThreadingHTTPServer):
     def __init__(self, port, world):
         super().__init__(("127.0.0.1", port), Handler)
         self.world, self.lock = world, threading.Lock()
-        self.log, self.failing, self.ties_left = [], None, None
+        self.log, self.failing, self.hanging, self.answers_left = [], None, None, 0
 
     def handle_error(self, *_):
         """A client that is killed is no fault of the stand-in."""
@@ -301,6 +332,10 @@ class Server(ThreadingHTTPServer):
     def steer(self, path, query):
         if path == "/truth":
             return self.world.truth([self.world.by_actor[actor] for actor in query["from"][0].split(",")])
+        if path == "/members":
+            world = self.world
+            owner = world.by_actor[query["of"][0]] if "of" in query else None
+            return [one.did for one in (world.shown(world.followers(owner), owner) if owner else world.items(world.members))]
         if path == "/log":
             log, self.log = self.log, []
             return log
@@ -311,9 +346,11 @@ class Server(ThreadingHTTPServer):
         elif path == "/fail":
             self.failing = query.get("text", [None])[0]
         elif path == "/end":
-            self.world.list_end = int(query["after"][0]) if "after" in query else None
+            kinds = query.get("only", ["followers", "follows", "items"])
+            self.world.list_ends = dict.fromkeys(kinds, int(query["after"][0])) if "after" in query else {}
         elif path == "/hang":
-            self.ties_left = int(query["after"][0]) if "after" in query else None
+            self.hanging = query.get("text", ["getRelationships"])[0] if "after" in query else None
+            self.answers_left = int(query.get("after", ["0"])[0])
         return {}
 
     def serve(self, address):
@@ -325,9 +362,9 @@ class Server(ThreadingHTTPServer):
         self.log.append(unquote(address))
         if self.failing and self.failing in unquote(address) + "&":
             return 500, {"error": "InternalServerError"}
-        if "getRelationships" in address and self.ties_left is not None:
-            self.ties_left -= 1
-            if self.ties_left < 0:
+        if self.hanging and self.hanging in unquote(address):
+            self.answers_left -= 1
+            if self.answers_left < 0:
                 return None
         try:
             return 200, self.world.answer(url.path.removeprefix("/xrpc/app.bsky."), query)
