@@ -16,7 +16,7 @@ jobs:
       image: swift:6.3-bookworm
       # Namespaces and small disks: without them the chaos run leaves some faults out.
       options: --privileged
-    timeout-minutes: 90
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
       # Scripts/dev/lint gets biome and tsc with it.
@@ -27,7 +27,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
       # Ends before the job does, so that its files can still be uploaded.
       - name: test
-        timeout-minutes: 70
+        timeout-minutes: 210
         run: Scripts/test
       - name: files of a failed chaos run
         if: failure() || cancelled()

@@ -13,19 +13,47 @@ on:
         default: ""
       seconds:
         description: seconds for each simulated scenario
-        default: "480"
+        default: "360"
 
 permissions:
   contents: read
 
+env:
+  # The program that is shipped is tested, because a compiler's bug can show only there.
+  DMCHECK_OPTIMISED: "yes"
+
+# The jobs keep GitHub's time limit of six hours: on a slow machine, the build alone takes over one. The scripts end what hangs.
 jobs:
+  test:
+    runs-on: ubuntu-latest
+    container:
+      # Debian has Chromium as a package; Ubuntu has only a snap.
+      image: swift:6.3-bookworm
+      # Namespaces and small disks: without them the chaos run leaves some faults out.
+      options: --privileged
+    steps:
+      - uses: actions/checkout@v4
+      # Scripts/dev/lint gets biome and tsc with it.
+      - run: apt-get update -q && apt-get install -y -q bzip2 curl
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: Scripts/test
+      - name: files of a failed chaos run
+        if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: chaos-test
+          path: .cluster-chaos-*/
+          include-hidden-files: true
+          if-no-files-found: ignore
   chaos:
     runs-on: ubuntu-latest
     container:
       image: swift:6.3
       # Namespaces and small disks: without them some faults are left out.
       options: --privileged
-    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update -q && apt-get install -y -q iproute2 libfaketime
@@ -47,13 +75,12 @@ jobs:
   simulation:
     runs-on: ubuntu-latest
     container: swift:6.3
-    timeout-minutes: 350
     steps:
       - uses: actions/checkout@v4
-      # About thirty scenarios of eight minutes each take four hours, however fast the machine is.
+      # About thirty scenarios of six minutes each take three hours, however fast the machine is.
       - name: as many seeds as fit
         env:
-          BUDGET: ${{ inputs.seconds || '480' }}
+          BUDGET: ${{ inputs.seconds || '360' }}
           DMCHECK_TRACES: .build/traces
           # Other seeds every time.
           RUN: ${{ github.run_number }}
@@ -69,7 +96,6 @@ jobs:
   upgrade:
     runs-on: ubuntu-latest
     container: swift:6.3
-    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:
@@ -82,7 +108,6 @@ jobs:
     runs-on: ubuntu-latest
     # Debian has Chromium as a package; Ubuntu has only a snap.
     container: swift:6.3-bookworm
-    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: Scripts/dev/test-browser --screenshots .build/screenshots
@@ -93,11 +118,16 @@ jobs:
           path: .build/screenshots/
           include-hidden-files: true
           if-no-files-found: ignore
+  spreadsheets:
+    runs-on: ubuntu-latest
+    container: swift:6.3-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: Scripts/dev/test-spreadsheets
   # The only job that meets a real platform.
   bluesky:
     runs-on: ubuntu-latest
     container: swift:6.3
-    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - run: Scripts/dev/test-bluesky
@@ -107,7 +137,6 @@ jobs:
       image: swift:6.3-bookworm
       # debootstrap and the tests need mounts and namespaces.
       options: --privileged
-    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       # Scripts/dev/test-hosts gets Kubernetes with it.
@@ -120,10 +149,26 @@ jobs:
       - run: Scripts/dev/test-package packages/*.deb packages/*.tar.gz
       - run: Scripts/dev/test-image packages/*.image.tgz
       - run: Scripts/dev/test-hosts
+  # The way of macOS and Windows: only Docker and the clone.
+  docker:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - run: docker build -t localhost/dmcheck -f cluster/Containerfile .
+      - run: docker save --output image.tar localhost/dmcheck && sudo Scripts/dev/test-image image.tar
+      - name: Docker itself checks a list in a mounted folder, against a stand-in
+        run: |
+          python3 Tests/Tools/StandIns/groups.py 8000 >/dev/null &
+          curl --silent --retry 30 --retry-connrefused --retry-delay 1 --output /dev/null http://127.0.0.1:8000/go/Pack250
+          cd "$(mktemp -d)"
+          printf 'Bluesky\nm0.example\nm1.example\n' >list.csv
+          docker run --rm --network host -e DMCHECK_BLUESKY_URL=http://127.0.0.1:8000 -u "$(id -u):$(id -g)" \
+            -v "${PWD}:/work" -w /work localhost/dmcheck check list.csv -o answers.csv
+          test "$(grep -cE '^m0.example,.*,dm,|^m1.example,.*,non_dm,' answers.csv)" = 2
   figures:
     runs-on: ubuntu-latest
-    container: swift:6.3
-    timeout-minutes: 180
+    # The count of instructions includes the system's libraries, and its goal was set on Debian 12.
+    container: swift:6.3-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update -q && apt-get install -y -q python3 valgrind
@@ -155,7 +200,6 @@ jobs:
     container:
       image: swift:6.3
       options: --privileged
-    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v4
       # Fuzzing continues from the corpus of earlier runs.

@@ -9,6 +9,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # Scripts/test then tests the build that is packaged.
+  DMCHECK_OPTIMISED: "yes"
+
 jobs:
   package:
     strategy:
@@ -22,21 +26,26 @@ jobs:
       image: swift:6.3-bookworm
       # debootstrap and the test need mounts and namespaces.
       options: --privileged
-    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      # Scripts/dev/lint gets biome and tsc with it.
+      - run: apt-get update -q && apt-get install -y -q bzip2 curl
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
       - name: build
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           Scripts/package --dir packages --image ${{ github.event_name == 'push' && '--tag "$GITHUB_REF_NAME"' || '' }}
+      - run: Scripts/test
       - name: download the previous release, if there is one
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          apt-get update -q
           apt-get install -y -q gh
           if tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' HEAD^) && gh release view "$tag"; then
             gh release download "$tag" --pattern '*_${{ matrix.architecture }}.deb' --dir previous
@@ -60,7 +69,7 @@ jobs:
     if: github.event_name == 'push'
     needs: package
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 60
     permissions:
       contents: write
       packages: write
