@@ -35,7 +35,9 @@ check_base_port() {
 
 # Sets `tool` to a program that knows `local ACTION`: the one built here, DMCHECK_BIN, or the one that made the cluster.
 find_tool() {
-    for tool in "$root/.build/release/dmcheck" "${DMCHECK_BIN:-}" "$(cat "${dir:-}/.program" 2>/dev/null)"; do
+    local built
+    mapfile -t built < <(built_programs)
+    for tool in "${built[@]}" "${DMCHECK_BIN:-}" "$(cat "${dir:-}/.program" 2>/dev/null)"; do
         if [[ $("$tool" local --help 2>/dev/null) == *"$1"* ]]; then return 0; fi
     done
     return 1
@@ -45,8 +47,8 @@ find_tool() {
 exec_local() {
     if ! find_tool "$1"; then
         [[ ! $1 =~ kill-node|cluster-down|cluster-status ]] || fail "dmcheck is not built; build it, or set DMCHECK_BIN"
-        build_product dmcheck
-        tool=$root/.build/release/dmcheck
+        build_product debug dmcheck
+        tool=$root/.build/debug/dmcheck
     fi
     DMCHECK_BIN=${binary:-${DMCHECK_BIN:-$tool}} exec "$tool" local "$@"
 }

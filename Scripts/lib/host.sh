@@ -34,7 +34,7 @@ read_host_arguments() {
     # The name in the ssh configuration may stand for another.
     [[ -n $advertise ]] || advertise=$(ssh "${ssh_options[@]}" -G "$host" 2>/dev/null </dev/null | sed -n 's/^hostname //p')
     [[ $advertise =~ ^[A-Za-z0-9:][A-Za-z0-9.:_-]*$ ]] || wrong_usage "--advertise is a host's name or address, not '$advertise'"
-    tool=${DMCHECK_BIN:-$root/.build/release/dmcheck}
+    tool=${DMCHECK_BIN:-$(built_programs | sed -n 1p)}
     [[ -n ${DMCHECK_BIN:-} || -x $tool ]] || tool=$(command -v dmcheck) || fail "dmcheck is not built; install it, or set DMCHECK_BIN"
 }
 

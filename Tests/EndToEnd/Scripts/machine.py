@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-BASICS = "bash basename cat chmod cp date dirname env grep head ln mkdir mktemp realpath rm sed sleep tail tee timeout xargs".split()
+BASICS = "bash basename cat chmod cp date dirname env grep head ln ls mkdir mktemp realpath rm sed sleep tail tee timeout xargs".split()
 
 
 class MachineTest(unittest.TestCase):
@@ -48,4 +48,4 @@ class MachineTest(unittest.TestCase):
 
 
 def built_program():
-    return os.environ.get("DMCHECK_BIN", str(ROOT / ".build/release/dmcheck"))
+    return os.environ.get("DMCHECK_BIN", str(ROOT / ".build/debug/dmcheck"))

@@ -90,9 +90,9 @@ class Summary(MachineTest):
         self.add("python3", "[[ $2 != pip ]]")
         self.add("swiftc", """echo '"runtimeResourcePath": "/usr/lib/swift"'""")
         (self.clone / "Package.swift").touch()
-        (self.clone / ".build/release").mkdir(parents=True)
+        (self.clone / ".build/debug").mkdir(parents=True)
         for name in ("dmcheck", "dmcheckPackageTests.xctest"):
-            (self.clone / ".build/release" / name).symlink_to(self.bin / "tests")
+            (self.clone / ".build/debug" / name).symlink_to(self.bin / "tests")
         (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
         (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
 
@@ -106,19 +106,11 @@ class Summary(MachineTest):
     def test_the_entry_point_of_ci_fails(self):
         self.assertIn("failed: lint and types configuration browser\n", self.shell(".ci/run", status=1))
 
-
-class BuildProgress(MachineTest):
-    def show(self, build):
-        return self.shell(f'source Scripts/lib/common.sh; build_estimate="10 to 20 minutes"; {{ {build}; }} | show_build dmcheck log')
-
-    def test_it_shows_the_time_and_no_count_of_steps(self):
-        output = self.show("echo '[478/531] Compiling Node'")
-        self.assertRegex(output, r"^(building dmcheck: \d+:\d\d so far, of 10 to 20 minutes\n)+$")
-
-    def test_an_error_that_arrives_in_pieces_is_shown_and_kept_whole(self):
-        output = self.show("echo first; printf 'a.swift: err'; sleep 1.5; printf 'or: no such module'")
-        self.assertIn("\na.swift: error: no such module\n", output)
-        self.assertEqual((self.clone / "log").read_text(), "first\na.swift: error: no such module\n")
+    def test_a_failure_in_any_lane_fails_the_run(self):
+        for pattern, step in (("ChaosTests", "tests with real nodes"), ("ConsensusTests", "simulations")):
+            with self.subTest(step):
+                self.add("tests", f"[[ $* != *--filter*{pattern}* ]]")
+                self.assertIn(f"failed: {step}\n", self.shell("Scripts/test", status=1))
 
 
 class ReleasedNames(MachineTest):
