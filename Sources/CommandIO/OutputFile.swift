@@ -1,3 +1,4 @@
+import CheckClient
 import Files
 import Foundation
 

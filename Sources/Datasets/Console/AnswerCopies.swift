@@ -36,7 +36,11 @@ package actor AnswerCopies {
     private var entries: [Entry] = []
 
     /// - Parameter mayBeBehind: `false` for a download.
-    package func copy(of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess)
+    package init() {}
+
+    package func copy(
+        of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess
+    )
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now

@@ -271,3 +271,7 @@ extension Dataset.Coverage {
         skippedLists = coverage.skippedLists
     }
 }
+
+extension [VerdictCount] {
+    package var byName: [String: Int] { reduce(into: [:]) { $0[$1.verdict.name] = $1.count } }
+}

@@ -119,7 +119,9 @@ struct CheckInput: Sendable {
                 try await body(zip(rows, members).map { InputRow(table: $0, member: $1) })
             }
         }
-        try await roster?.forEachNewcomer { members in
+        var place: Int = 0
+        while let (members, end) = try await roster?.newcomers(after: place) {
+            place = end
             try await body(
                 members.map { member in
                     let cells: [Cell] = member.cells(under: layout.headings, accountColumn: layout.accountColumn)
@@ -132,7 +134,8 @@ struct CheckInput: Sendable {
     /// Refuses an updated table whose next reading would find other accounts than were written.
     func requireSameReading(of updated: ScratchFile, name: String) async throws {
         var found: Int = 0
-        let read: TableLayout? = try? await TableReader.read(FileChunks(rewinding: updated.number), options) { _, rows in
+        let read: TableLayout? = try? await TableReader.read(FileChunks(rewinding: updated.number), options) {
+            _, rows in
             found += rows.count { $0.user != nil }
         }
         guard found != accounts + newLines.count || read?.accountColumn != layout.accountColumn else { return }

@@ -49,6 +49,7 @@ struct CheckOutput: Sendable {
         }
         if plan.isLikeInput {
             advice = try await validatedCopy().note
+            if !input.newLines.isEmpty { try await requireRoomForNewcomers() }
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
             let kept: String =
                 layout.shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
@@ -149,17 +150,23 @@ struct CheckOutput: Sendable {
             return answers.count(where: plan.filter.dropsAsDoubtful)
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
-        guard !input.newLines.isEmpty else { return try await writeCopy(answer: answer, to: write) }
-        let written: ScratchFile = try .nameless(in: input.options.scratchFolder)
-        _ = try await writeCopy(answer: answer) { bytes in
-            try written.write(bytes)
-            try await write(bytes)
-        }
-        try await input.requireSameReading(of: written, name: plan.source.name)
+        try await writeCopy(answer: answer, to: write)
         return 0
     }
 
-    private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Int {
+    /// Tries the newcomers of an update in a temporary copy, so that a refusal comes before any look-up.
+    private func requireRoomForNewcomers() async throws {
+        let trial: ScratchFile = try .nameless(in: input.options.scratchFolder)
+        try await writeCopy(
+            answer: { _, row in
+                let answer: AccountAnswer? =
+                    row.member?.answer ?? row.table.earlierAnswer ?? row.table.user.map { AccountAnswer(user: $0) }
+                return AnswerRow(ownCells: row.table.cells, answer: answer)
+            }, to: trial.write)
+        try await input.requireSameReading(of: trial, name: plan.source.name)
+    }
+
+    private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws {
         let copy: AnsweredCopy = try await makeCopy()
         try await forEachBatch(answer: answer) { rows in
             for (row, answers) in rows {
@@ -169,12 +176,13 @@ struct CheckOutput: Sendable {
                     continue
                 }
                 // A legacy code page cannot encode most letters of display names and bios.
-                let own: [Cell] = row.table.cells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
+                let own: [Cell] = row.table.cells.map {
+                    copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("")
+                }
                 try await copy.append(own, with: cells.map { $0 ?? Cell("") }, write)
             }
         }
         try await copy.finish(write)
-        return 0
     }
 
     private func writeNewTable(_ format: TableFormat, answer: Answer, to write: ([UInt8]) async throws -> Void)

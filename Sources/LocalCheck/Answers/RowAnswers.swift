@@ -63,7 +63,9 @@ struct RowAnswers {
     /// The row as the node has it. A row that keeps its earlier answer is not in the node, and has no answer here.
     private func checked(_ row: TableRow, as lookedUp: AnswerRow?) throws -> AnswerRow {
         let column: Int = input.layout.accountColumn
-        guard var answered = lookedUp ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
+        guard
+            var answered = lookedUp
+                ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
             answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
         else { throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again") }
         let name: String? = answered.answer?.user.screenName.withoutVariant.folded.lowercased()
@@ -81,7 +83,9 @@ struct RowAnswers {
             return AnswerRow(
                 ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
         }
-        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else { return row }
+        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else {
+            return row
+        }
         answer.verdict = member.answer.verdict
         answer.checkedAt = member.answer.checkedAt
         answer.flags.formUnion(member.answer.flags)
@@ -98,7 +102,7 @@ struct RowAnswers {
             membership =
                 departures.membership(of: row, presence: isChecked ? presence : .notChecked, ties: ties)
                 ?? GroupMembership(hasLeft: membership.hasLeft)
-        } else if input.layout.isOfGroup, row.table.isTypedIn {
+        } else if !input.isOfPages, input.layout.isOfGroup, row.table.isTypedIn {
             // Once a typed row has its answer, a later update could not tell it from a member that has left.
             membership = GroupMembership(isAdded: true)
         }
@@ -114,7 +118,8 @@ struct RowAnswers {
         guard let answer = answered.answer else { return }
         let platform: Platform = answer.user.screenName.platform
         let isRenewed: Bool = stored?.answer?.verdict != nil
-        if platform == .x, !isRenewed, row.member?.ties == nil || answer.checkedAt != row.member?.answer.checkedAt {
+        let isFromPage: Bool = row.member?.ties != nil && answer.checkedAt == row.member?.answer.checkedAt
+        if platform == .x, !isRenewed, !isFromPage {
             // The row was not looked up, so it keeps the answer that was paid for earlier.
             if answer.verdict != nil { answered.reach = row.table.earlierReach ?? Reach() }
             return

@@ -1,4 +1,5 @@
 import ShardMessages
+import Tables
 
 import struct Values.AccountGroup
 
@@ -32,6 +33,9 @@ struct Departures: Sendable {
         self.unconfirmed = unconfirmed
         hasReadTies = true
     }
+
+    /// Whether only a check can decide the row's membership.
+    func mayHaveLeft(_ row: InputRow) -> Bool { membership(of: row, presence: .notChecked, ties: nil) == nil }
 
     /// The row's membership after the reading; `nil` if it cannot be decided.
     ///

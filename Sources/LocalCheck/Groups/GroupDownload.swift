@@ -4,6 +4,7 @@ import Datasets
 import Foundation
 import Node
 import ShardMessages
+import Synchronization
 import Tables
 
 import enum Values.Platform
@@ -97,8 +98,12 @@ struct GroupDownload: Sendable {
         return try MemberTies(with: senders, from: bluesky, besidePages: path)
     }
 
-    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupReport {
-        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure as PlatformFailure {
+    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupReport
+    {
+        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure
+            as PlatformFailure
+        {
             // Answers that were paid for are written, also if the credit ends before the group does.
             guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
             else { throw failure }
@@ -106,7 +111,9 @@ struct GroupDownload: Sendable {
         }
     }
 
-    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupProgress {
+    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupProgress
+    {
         // Look the group up even if pages are saved, since it may have been deleted or made private.
         let beginning: GroupProgress = try await reading.begin(group.kind)
         if pages.progress?.group.source != beginning.group.source { try pages.discard() }
@@ -120,24 +127,27 @@ struct GroupDownload: Sendable {
         }
         reading.seen = Set(try pages.numbers())
         var progress: GroupProgress = start
-        var logged: ContinuousClock.Instant = .now
+        let logged = Mutex<ContinuousClock.Instant>(.now)
+        @Sendable func show(_ line: String) {
+            Terminal.progress(line)
+            guard !Terminal.showsProgress, logged.withLock({ .now - $0 > Self.logInterval }) else { return }
+            logged.withLock { $0 = .now }
+            tell(line)
+        }
         let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
         defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
-        await ties?.begin(beginning.group, besidePages: path)
+        await ties?.begin(beginning.group, isFirstPage: pages.progress == nil)
         while let (entries, checksums) = try await reading.next(&progress, withVerdicts: withAnswers) {
             let now = Timestamp(Date())
             let members: [Member] = entries.compactMap { Member($0, readAt: now, withVerdict: withAnswers) }
             try pages.add(lines(of: members), checksums, reaching: progress)
             try await roster?.add(members)
             try await ties?.add(members)
-            let line: String =
-                "\(progress.members + progress.hidden)\(progress.group.size.map { " of \($0)" } ?? "") members read"
-            Terminal.progress(line)
-            guard !Terminal.showsProgress, .now - logged > Self.logInterval else { continue }
-            logged = .now
-            tell(line)
+            show("\(progress.members + progress.hidden)\(progress.group.size.map { " of \($0)" } ?? "") members read")
         }
-        if let ties, let roster { await roster.take(try ties.finish(roster)) }
+        guard let ties, let roster else { return progress }
+        let count: Int = progress.members
+        await roster.take(try ties.finish(roster) { show("follows and blocks of \($0) of \(count) members read") })
         return progress
     }
 

@@ -5,7 +5,7 @@ package struct GroupReport: Encodable, Sendable {
     package let title: String
     package let members: Int
     /// Members that are left out because they have opted out.
-    let hidden: Int
+    package let hidden: Int
     /// The platform's count, which includes accounts that are gone.
     package let expected: Int?
     let isCutShort: Bool

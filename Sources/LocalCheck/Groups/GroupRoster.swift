@@ -65,14 +65,16 @@ extension Member {
 
     /// Its cells under the headings of a table. A heading that a page cannot fill gets an empty cell.
     func cells(under headings: [String], accountColumn: Int) -> [Cell] {
-        headings.indices.map { column in
-            let texts: [AnswerColumn?: String?] = [.displayName: profile?.displayName, .bio: profile?.bio]
-            return Cell(column == accountColumn ? cell : (texts[AnswerColumn(rawValue: headings[column])] ?? "") ?? "")
+        headings.enumerated().map { column, heading in
+            if column == accountColumn { return Cell(cell) }
+            if heading == AnswerColumn.displayName.rawValue { return Cell(profile?.displayName ?? "") }
+            return Cell(heading == AnswerColumn.bio.rawValue ? profile?.bio ?? "" : "")
         }
     }
 }
 
 extension AccountProfile: PackedRecord {
+    @usableFromInline
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var profile = AccountProfile()
         for text in [\Self.displayName, \.bio] { profile[keyPath: text] = try coder.next { $0[keyPath: text] } }
@@ -128,22 +130,13 @@ actor GroupRoster {
         try rows.map { row in try row.user.flatMap { try find($0, read: member) } }
     }
 
-    /// Passes on the members without a row, in the group's order.
-    nonisolated func forEachNewcomer(_ body: ([Member]) async throws -> Void) async throws {
-        var place: Int = 0
-        while true {
-            let page: [(place: Int, member: Member)] = try await newcomers(after: place)
-            guard let last = page.last else { return }
-            try await body(page.map(\.member))
-            place = last.place
-        }
-    }
-
-    private func newcomers(after place: Int) throws -> [(place: Int, member: Member)] {
-        try sql.all(
+    /// The next members without a row, in the group's order, and the place of the last one; `nil` at the end.
+    func newcomers(after place: Int) throws -> (members: [Member], end: Int)? {
+        let page: [(place: Int, member: Member)] = try sql.all(
             "SELECT number, member FROM members WHERE number > ? AND number NOT IN found ORDER BY number LIMIT ?",
             place, Self.pageSize
         ) { (try $0[0], try member(in: $0)) }
+        return page.last.map { (page.map(\.member), $0.place) }
     }
 
     /// Finds a member by id. The name is used only if there is no id, because names can change owners.
@@ -157,7 +150,7 @@ actor GroupRoster {
 
     private func member(in row: StoredRow) throws -> Member {
         var member = try Member(encoded: row[1] as [UInt8])
-        if let knownTies, let id = member.answer.user.accountID { member.ties = knownTies.all(of: id.text) }
+        if let knownTies, let id = member.answer.user.accountID { member.ties = knownTies.complete(for: id.text) }
         return member
     }
 }

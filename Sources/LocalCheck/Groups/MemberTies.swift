@@ -18,7 +18,7 @@ struct KnownTies: Sendable {
     fileprivate var owner: (position: Int, follows: Set<UInt64>)?
 
     /// `nil` unless the member's ties with all senders are known.
-    func all(of id: String) -> Ties? {
+    func complete(for id: String) -> Ties? {
         let bits: UInt64 = bits(of: id)
         func field(_ number: Int) -> Int { Int(bits >> (number * Self.width)) & (1 << Self.width - 1) }
         guard field(0).nonzeroBitCount == senders else { return nil }
@@ -81,19 +81,23 @@ actor MemberTies {
     }
 
     private static func folder(besidePages pages: String) -> String { pages + ".ties" }
-    private static func usedMark(besidePages pages: String) -> String { pages + ".used" }
 
     /// Makes the next run read all ties again. Saved pages that it reuses then no longer tell who follows a sender.
     static func forget(besidePages pages: String) {
-        _ = FileManager.default.createFile(atPath: usedMark(besidePages: pages), contents: nil)
         try? FileManager.default.removeItem(atPath: folder(besidePages: pages))
     }
 
     /// If the group is a sender's followers, begins to read that sender's follows, where that takes fewer requests than ties.
-    func begin(_ group: FoundGroup, besidePages pages: String) {
+    ///
+    /// - Parameter isFirstPage: whether no page is saved. Saved pages count only if their run was interrupted.
+    func begin(_ group: FoundGroup, isFirstPage: Bool) {
+        let mark: String = path + ".begun"
+        if isFirstPage { _ = FileManager.default.createFile(atPath: mark, contents: nil) }
+        // About a quarter of the counted followers are gone or have opted out, and need no ties.
+        let tieRequests: Int = (group.size ?? 0) * 3 / 4 / CommonLimits.tiesPerRequest
         guard case .followers(let id) = group.source, let owner = senders.firstIndex(where: { $0.actor == id }),
-            let count = group.ownerFollows, !FileManager.default.fileExists(atPath: Self.usedMark(besidePages: pages)),
-            count / group.pageSize < (group.size ?? 0) / CommonLimits.tiesPerRequest
+            let count = group.ownerFollows, count / group.pageSize < tieRequests,
+            FileManager.default.fileExists(atPath: mark)
         else { return }
         let list = FoundGroup(source: .followings(id: id), title: "", size: count, lookups: 0, pageSize: group.pageSize)
         follows = (owner, Task { [groups, path] in try await Self.read(list, from: groups, into: path + ".follows") })
@@ -110,11 +114,18 @@ actor MemberTies {
     }
 
     /// Reads what the members of the complete roster still lack, such as those of an interrupted run.
-    func finish(_ roster: GroupRoster) async throws -> KnownTies {
+    ///
+    /// - Parameter progress: is told how many members have been passed.
+    func finish(_ roster: GroupRoster, progress: @Sendable (Int) -> Void) async throws -> KnownTies {
         try await drain()
         if let (owner, reading) = follows { known.owner = try await reading.value.map { (owner, $0) } }
         follows = nil
-        try await roster.forEachNewcomer { [self] in try await add($0) }
+        var place: Int = 0
+        while let page = try await roster.newcomers(after: place) {
+            try await add(page.members)
+            place = page.end
+            progress(place)
+        }
         try await drain()
         return known
     }
@@ -158,6 +169,7 @@ actor MemberTies {
         -> Set<UInt64>?
     {
         let pages = try SavedPages<GroupProgress>(at: path)
+        if pages.progress?.group.source != list.source { try pages.discard() }
         var progress: GroupProgress = pages.progress ?? GroupProgress(list)
         var reading = GroupReading(from: groups, terms: BlueskyPlatform.terms, limit: nil, isPatient: false) { _ in }
         reading.seen = Set(try pages.numbers())

@@ -85,7 +85,8 @@ package struct CheckPlan: Sendable {
             file.close(isUsed: isStale || summary?.isAnswered == true && file.group?.interruption == nil)
         }
         if table == nil { plan.source = file.source } else { plan.source.limit = file.source.limit }
-        input = try await table?.merge(file, senders: senders) ?? CheckInput(ofGroup: file)
+        input =
+            if let table { try await table.merge(file, senders: senders) } else { try await CheckInput(ofGroup: file) }
         summary = try await CheckRun(plan, of: file, groupInput: input, senders: senders).run()
         file.forgetTies()
         try summary?.show(asJSON: json, onStandardOutput: plan.output != nil && plan.output != "-")

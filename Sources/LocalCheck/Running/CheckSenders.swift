@@ -1,6 +1,8 @@
 import CheckClient
 import CommandIO
+import Datasets
 import Foundation
+import Routes
 import ShardMessages
 
 import enum Values.CommonLimits

@@ -1,6 +1,7 @@
 import Consensus
 import Coordinator
 import Cryptography
+import Datasets
 import Foundation
 import HashRing
 import Logging

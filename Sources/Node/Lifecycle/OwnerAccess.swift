@@ -1,4 +1,5 @@
 import Coordinator
+import Datasets
 import HTTPServer
 import Logging
 import NIOPosix

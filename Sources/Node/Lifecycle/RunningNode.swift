@@ -174,6 +174,9 @@ package final class RunningNode: Sendable {
         logger.notice(
             "serving",
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
+        #if DEBUG
+            logger.notice("this is the quick build, which is several times slower under load; Scripts/install builds the optimised program")
+        #endif
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),
             datasets: services.environment.datasets(for: .node), socket: socket, host: services.host,

@@ -233,8 +233,3 @@ package actor CoordinatorHost: CallPerforming {
         deliver(.input(.tick))
     }
 }
-
-extension HTTPProblem {
-    /// Names the damaged file and the way to recover.
-    init(damage: any Error) { self.init(slug: .internalError, detail: "\(damage)", outcome: .unknown) }
-}

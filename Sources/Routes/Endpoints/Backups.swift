@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import Cryptography
+import Datasets
 import HTTPServer
 import HashRing
 import NIOCore

@@ -46,10 +46,6 @@ extension MalformedCall {
     static let tooManyUsers = Self(.tooLarge("One request may carry at most \(CommonLimits.usersPerRequest) users."))
 }
 
-extension [VerdictCount] {
-    var byName: [String: Int] { reduce(into: [:]) { $0[$1.verdict.name] = $1.count } }
-}
-
 // MARK: Pages
 
 extension Call {

@@ -1,6 +1,7 @@
 import API
 import Coding
 import Coordinator
+import Datasets
 import HTTPServer
 import NIOHTTP1
 import ShardMessages

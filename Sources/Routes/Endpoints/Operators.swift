@@ -35,7 +35,7 @@ extension Endpoints {
 }
 
 extension Operator {
-    init(_ record: OperatorRecord) {
+    package init(_ record: OperatorRecord) {
         self.init()
         name = record.name
         createdAt = record.createdAt.date
@@ -45,7 +45,7 @@ extension Operator {
 }
 
 extension API.OperatorToken {
-    init(_ created: OperatorToken, for owner: String) {
+    package init(_ created: OperatorToken, for owner: String) {
         self.init()
         name = owner
         token = created.text

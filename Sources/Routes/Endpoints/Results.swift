@@ -1,6 +1,7 @@
 import API
 import Coding
 import Coordinator
+import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
@@ -228,11 +229,12 @@ private struct ListFields {
     private(set) var isComplete = true
 
     func part(on platform: Platform) -> ShardMessages.ListPart {
-        ShardMessages.ListPart(related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
+        ShardMessages.ListPart(
+            related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
     }
 
     /// The user for a list entry. An entry without a valid name is identified by its id; with neither, it is left out.
-    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> Checks
+    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> ShardMessages
         .UserReference?
     {
         if let account = entry.account, account.platform != platform { return nil }

@@ -1,5 +1,6 @@
 import API
 import Coordinator
+import Datasets
 import HashRing
 import ShardMessages
 

@@ -1,5 +1,6 @@
 import Coordinator
 import HTTPServer
+import NIOCore
 import NIOPosix
 import Networking
 import Synchronization

@@ -2,6 +2,7 @@ import API
 import Coordinator
 import HTTPServer
 import Tables
+import Values
 
 // What the node's errors look like in HTTP.
 
@@ -56,4 +57,9 @@ extension HTTPProblem {
             case .internalError: .internalError(trace: trace)
             }
     }
+}
+
+extension HTTPProblem {
+    /// Names the damaged file and the way to recover.
+    package init(damage: any Error) { self.init(slug: .internalError, detail: "\(damage)", outcome: .unknown) }
 }

@@ -125,7 +125,12 @@ struct DatasetNeeds: ShardPart {
             let isOrdered: Bool =
                 user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
             if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
-                standing.note(findings, for: question, inDetail: context.hasJobs)
+                if findings.state == .failed {
+                    standing.noteFailure(of: question, inDetail: context.hasJobs)
+                } else {
+                    standing.noteWait(
+                        for: question, isUndecided: !findings.undecided.isEmpty || findings.conditional != nil)
+                }
             }
             guard row?.binding != .unbound else { continue }
             var newer: QuestionAnswer? = try identities.aliasAnswer(
@@ -183,28 +188,5 @@ extension ObservationRow {
     /// `limit`.
     func isSkipped(butFits limit: Int) -> Bool {
         verdict == .skipped && details.maxConnections ?? 0 < limit && details.listSize ?? 0 <= limit
-    }
-}
-
-extension Standing {
-    /// Notes a question that has failed or waits.
-    ///
-    /// - Parameter inDetail: whether to store which question has failed.
-    mutating func note(_ findings: Findings, for question: Question, inDetail: Bool) {
-        if findings.state == .failed {
-            proxy |= Bit.failed | (inDetail ? Bit.failed(question) : 0)
-        } else {
-            proxy |= Bit.waits(for: question)
-            if !findings.undecided.isEmpty || findings.conditional != nil { proxy |= Bit.undecided }
-        }
-    }
-}
-
-extension Standing: ColumnProxy {
-    package var columnValue: Int { proxy }
-
-    package init?(columnValue: Int) {
-        self.init(proxy: columnValue)
-        guard proxy >= 0, proxy & Bit.verdict == 0 || verdict != nil else { return nil }
     }
 }

@@ -12,6 +12,7 @@ extension StoredRow {
 extension ShardID: ColumnProxy {}
 extension Lane: ColumnProxy {}
 extension Verdict: ColumnProxy {}
+extension Standing: ColumnProxy {}
 extension DatasetID: ColumnProxy {}
 extension OwnerID: ColumnProxy {}
 extension ReviewStage: ColumnProxy {}

@@ -97,8 +97,10 @@ struct GroupMembers: ShardPart {
         if evidence.showsMember, let ties {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
-        // The result is stored once for each reading, when the account's check has finished.
-        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else { return }
+        // A departure is stored once and then kept, so only an account that had not left is judged, after its check.
+        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else {
+            return
+        }
         membership.seen = group.reading
         membership.hasLeft = decided.hasLeft
         try tables.save(membership, of: user.uid, in: part.id)

@@ -42,7 +42,7 @@ package struct AccountFigures: Hashable, Sendable, PackedRecord {
 
     package init() {}
 
-    package internal(set) subscript(question: Question) -> Coverage {
+    package subscript(question: Question) -> Coverage {
         get {
             switch question {
             case .dm: Coverage()

@@ -69,6 +69,24 @@ package struct Standing: Hashable, Sendable, CodedByProxy {
     /// Whether a result waits for another client to confirm it.
     package var needsSecondClient: Bool { proxy & Bit.undecided != 0 }
     package var isOtherAccount: Bool { proxy & Bit.otherAccount != 0 }
+
+    /// Notes a question that has failed.
+    ///
+    /// - Parameter inDetail: whether to store which one it is.
+    package mutating func noteFailure(of question: Question, inDetail: Bool) {
+        proxy |= Bit.failed | (inDetail ? Bit.failed(question) : 0)
+    }
+
+    package mutating func noteWait(for question: Question, isUndecided: Bool) {
+        proxy |= Bit.waits(for: question) | (isUndecided ? Bit.undecided : 0)
+    }
+
+    package var columnValue: Int { proxy }
+
+    package init?(columnValue: Int) {
+        self.init(proxy: columnValue)
+        guard proxy >= 0, proxy & Bit.verdict == 0 || verdict != nil else { return nil }
+    }
 }
 
 /// The counts of a dataset, in one shard or in all. They are kept up to date, so reading them takes constant time.

@@ -175,7 +175,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
     }
 
-    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness {
+    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness
+    {
         Freshness(maxAgeSeconds: maxAgeSeconds(on: platform), askedAt: asked(question), recheckedUpTo: recheckedUpTo)
     }
 
@@ -204,7 +205,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
 extension DatasetTerms {
     /// The current version of the senders or the group, whichever a lease of this kind reads.
-    fileprivate func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
+    package func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
         kind == .senders ? senders?.edition : group?.edition
     }
 }

@@ -155,26 +155,3 @@ package struct ReadinessMessage: Hashable, Sendable, NumberedRecord {
         try Self(ready: coder.field(1, \.ready))
     }
 }
-
-/// A log entry that cannot be decoded. The replica halts, because skipping the entry would make replicas diverge.
-package struct UnreadableEntry: Error, CustomStringConvertible {
-    /// A flipped bit can look like a command of a later version.
-    private static let ifDamaged: String =
-        "; if there was no downgrade, node.db is damaged: let this node join again under a new name"
-
-    package let cause: CodingError
-
-    /// What is wrong, and what to do.
-    package var description: String {
-        switch cause {
-        case .unknownVersion(let version):
-            "the log holds a command of version \(version): start the version of the program that wrote it, or a later one"
-                + Self.ifDamaged
-        case .unknownCase:
-            "the log holds a command that this program does not know: start the version that wrote it, or a later one"
-                + Self.ifDamaged
-        case .malformed, .cutShort, .leftOver:
-            "the log holds an entry that cannot be read (\(cause)): let this node join again under a new name"
-        }
-    }
-}

@@ -185,7 +185,7 @@ extension Sequence<OutboxEvent> {
 
 extension [GraphEvent.Settlement] {
     /// Counts one name.
-    fileprivate mutating func add(_ stop: DiscoveryStop?, of origin: GraphEvent.Origin) {
+    package mutating func add(_ stop: DiscoveryStop?, of origin: GraphEvent.Origin) {
         if let last, last.origin == origin, last.stop == stop {
             self[count - 1].count += 1
         } else {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandIO
+import Datasets
 import LocalCheck
 import ShardMessages
 import Tables

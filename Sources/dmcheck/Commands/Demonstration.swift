@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Foundation
+import LocalCheck
 import LocalCluster
 
 import enum Values.Platform

@@ -3,7 +3,6 @@ import CheckClient
 import CommandIO
 import Foundation
 import Node
-import Routes
 
 struct OperatorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

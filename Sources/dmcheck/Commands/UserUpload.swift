@@ -1,6 +1,7 @@
 import CheckClient
 import CommandIO
 import Foundation
+import Routes
 import ShardMessages
 import Tables
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Datasets
 import Foundation
 import Tables
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandIO
 import Datasets
 import LocalCheck
 import ShardMessages

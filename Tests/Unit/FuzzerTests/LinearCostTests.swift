@@ -1,6 +1,7 @@
 import Foundation
 import FuzzedDecoders
 import HTTPServer
+import Routes
 import Testing
 
 @Suite("No input costs more than linear time", .serialized, .timeLimit(.minutes(10)))

@@ -1,6 +1,7 @@
 import Foundation
 import HashRing
 import SeededRandom
+import Shard
 import ShardMessages
 import Testing
 

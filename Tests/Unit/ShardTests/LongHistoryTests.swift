@@ -1,5 +1,6 @@
 import HashRing
 import SeededRandom
+import Shard
 import ShardMessages
 import Testing
 

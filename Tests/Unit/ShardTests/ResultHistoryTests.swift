@@ -1,5 +1,6 @@
 import Foundation
 import HashRing
+import Shard
 import ShardMessages
 import Testing
 

@@ -1,6 +1,7 @@
 import CheckClient
 import CommandIO
 import Foundation
+import Node
 import Pages
 import Testing
 import dmcheck

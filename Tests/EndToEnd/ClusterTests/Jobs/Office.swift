@@ -2,6 +2,7 @@ import Coordinator
 import Foundation
 import NIOCore
 import NIOHTTP1
+import Node
 import TestSupport
 import Testing
 import Values

@@ -1,4 +1,5 @@
 import Coordinator
+import Routes
 import ShardMessages
 import Testing
 

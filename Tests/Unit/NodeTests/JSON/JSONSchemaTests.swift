@@ -1,4 +1,5 @@
 import HTTPServer
+import Routes
 import Testing
 
 import enum API.ProblemKind

@@ -1,6 +1,7 @@
 import Coordinator
 import HTTPServer
 import NIOCore
+import Routes
 import Synchronization
 import Testing
 

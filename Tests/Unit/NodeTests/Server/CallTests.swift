@@ -1,5 +1,6 @@
 import Coordinator
 import HTTPServer
+import Routes
 import ShardMessages
 import Synchronization
 import Testing

@@ -1,6 +1,7 @@
 import API
 import Foundation
 import HTTPServer
+import Routes
 import Testing
 
 @Suite("The node follows the descriptions of its operations", .timeLimit(.minutes(1)))

@@ -1,5 +1,6 @@
 import HTTPServer
 import NIOHTTP1
+import Routes
 import Testing
 
 /// Invariant I11 over HTTP, against a whole node.

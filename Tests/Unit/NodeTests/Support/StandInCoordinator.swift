@@ -1,6 +1,7 @@
 import Coordinator
 import Datasets
 import HashRing
+import Routes
 import ShardMessages
 import Synchronization
 

@@ -1,4 +1,5 @@
 import Coding
+import Shard
 import ShardMessages
 import Testing
 

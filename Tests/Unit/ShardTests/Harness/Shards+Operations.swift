@@ -1,4 +1,5 @@
 import HashRing
+import Shard
 import ShardMessages
 
 func name(_ text: String) -> ScreenName {

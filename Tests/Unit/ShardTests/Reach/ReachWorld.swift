@@ -1,4 +1,5 @@
 import HashRing
+import Shard
 import ShardMessages
 import ShardStore
 import Testing

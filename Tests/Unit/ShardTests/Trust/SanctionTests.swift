@@ -1,3 +1,4 @@
+import Shard
 import ShardMessages
 import Testing
 
