@@ -19,7 +19,7 @@ class Choice(BuildTest):
     def setUp(self):
         super().setUp()
         (self.clone / "Package.swift").touch()
-        self.add("program", 'echo "ran $0"')
+        self.add("program", '[[ $* != "local --help" ]] || echo free-base-port pids; [[ $1 == local ]] || echo "ran $0"')
         self.add("swift", 'mkdir -p ".build/$5"; cp bin/program ".build/$5/dmcheck"')
 
     def built(self):
