@@ -149,7 +149,7 @@ final class UpgradeTests {
         try await node.call(.GET, "/v1/users/refused", status: [404])
     }
 
-    /// Nodes of both versions add, recheck and replace a dataset alike. Its terms must wait for the upgrade.
+    /// Nodes of both versions add, recheck and replace a dataset alike. What the old version lacks must wait for the upgrade.
     private func checkOldDatasets(at node: Member) async throws {
         // The volunteers' counts stay as they are, because these accounts are on Bluesky.
         let file = "handle,did\nsame.example,\nmixed\(lastClient).example,did:plc:mixed\(lastClient)\n"
@@ -158,13 +158,16 @@ final class UpgradeTests {
         }
         try await node.call(.POST, "/v1/datasets/mixed/rechecks", [:])
         for path in ["", "/export", "/graph"] { try await node.call(.GET, "/v1/datasets/mixed\(path)") }
-        guard node.version == .new else { return }
+        let hasSenders = oldStateVersion >= StateVersion.reach
+        guard hasSenders || node.version == .new else { return }
         for change in [["from": "me.example"], ["source": "https://bsky.app/profile/me.example/followers"]] as [JSON] {
-            try await node.call(.PATCH, "/v1/datasets/mixed", change, status: [409])
+            try await node.call(.PATCH, "/v1/datasets/mixed", change, status: hasSenders ? [200] : [409])
         }
-        try await node.call(.PUT, "/v1/datasets/other?from=me.example", csv: file, status: [409])
         try await node.call(
-            .PUT, "/v1/datasets/mixed/notes/did:plc:mixed\(lastClient)", ["contacted": true], status: [409])
+            .PUT, "/v1/datasets/other?from=me.example&replace=true", csv: file, status: hasSenders ? [200, 201] : [409])
+        try await node.call(
+            .PUT, "/v1/datasets/mixed/notes/did:plc:mixed\(lastClient)", ["contacted": true],
+            status: hasSenders ? [200] : [409])
         guard oldStateVersion < StateVersion.jobs else { return }
         try await node.call(.PATCH, "/v1/datasets/mixed", ["everySeconds": 60], status: [409])
         try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])

@@ -148,10 +148,12 @@ struct RecordedFramesTests {
 
     private func messages(_ registry: Registry) throws -> [PeerMessage] {
         let tally = SourceTally(source: Source(rawValue: 300), wanted: 1, returned: 2, shown: 3, reported: 400)
+        let dataset = DatasetID(rawValue: 77)
         let calls: [CallBody] = [
             .command(shard, .outboxDelivered(target: shard, through: 300), admits: true), .query(shard, .statistics),
             .registry(entry: nil), .registry(entry: [1, 2]), .sources(shard, [tally, tally]), .sources(shard, []),
-            .drain(toward: shard), .report,
+            .drain(toward: shard), .report, .query(shard, .dataset(.reach(.activity([dataset])))),
+            .command(shard, .dataset(.reach(.lease(ClientID(rawValue: 7)))), admits: false),
         ]
         let ids = (1...4).map { [ReplicaID($0)] }
         let leadership = NodeReport.Leadership(
@@ -165,11 +167,18 @@ struct RecordedFramesTests {
         ]
         let outcomes: [RegistryOutcome] =
             [.done, .current, .refused(.noInvite)] + registry.services.suffix(2).map { .service($0, created: true) }
+        var troubled = NodeReport(
+            replicas: [], clockOffsetMilliseconds: 1, programVersion: "1.2",
+            stalls: [.init(group: .shard(shard), replica: ReplicaID(3), seconds: 40)])
+        troubled.condition.isDiskStalled = true
+        troubled.condition.digesting = [.shard(shard)]
+        troubled.condition.unheard = [other]
         let answers: [CallAnswer] =
             outcomes.map { .registry($0, version: 8) } + [
                 .outcome(.refused(.throttled(retryAfterSeconds: 300))), .found(.refused(.notYours)), .room(300),
                 .drained, .report(NodeReport(replicas: replicas, clockOffsetMilliseconds: -9)),
                 .lost(Loss(reason: .overloaded, outcome: .unknown)), .notLeader(node), .notLeader(nil),
+                .report(troubled),
             ]
         let leads: [Announcement.LedGroup] = [
             .init(group: .registry, term: 1, ready: [], jobs: false, confirmed: nil),

@@ -61,7 +61,7 @@ struct PreviousVersionTests {
     }
 
     @Test("all versions are recorded")
-    func found() { #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: ["1d2dc0b", "2122aee"])) }
+    func found() { #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: ["1d2dc0b", "2122aee", "655db8a"])) }
 
     @Test("record this version", .enabled(if: RecordedVersion.new != nil))
     func record() throws {
@@ -125,13 +125,18 @@ private struct Recording: Codable {
     static func write(_ version: RecordedVersion) throws {
         var recording = Recording()
         let machine = try machine(path: nil)
-        let entries = try workload()
+        let world = try ReachWorld(["amy": .init(), "ben": .init(setting: "all"), "cleo": .init()], shards: 1)
+        try checkUsers(in: world)
+        try checkFollowers(in: world)
+        let snapshotIndex = log(of: world.shards).count
+        try checkFollowersAgain(in: world)
+        let entries = log(of: world.shards)
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome
             recording.log.append(Exchange(request: Data(entry), answer: Data(outcome.encoded())))
-            if index == entries.count * 2 / 3 { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
+            if index == snapshotIndex { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
         }
-        recording.reads = try finalQueries.map {
+        recording.reads = try (userQueries + datasetQueries(in: world)).map {
             Exchange(request: Data($0.encoded()), answer: Data(try machine.query($0).encoded()))
         }
         let encoder = JSONEncoder()
@@ -139,12 +144,10 @@ private struct Recording: Codable {
         try encoder.encode(recording).write(to: version.file("recording.json"))
     }
 
-    /// A log with both platforms, and random work without and with redundancy.
-    private static func workload() throws -> [[UInt8]] {
-        let shards = try Shards(seed: 5)
-        try shards.configure(Question.dm.service(on: .bluesky)) {
-            $0 = Service(name: $0.name, schema: .verdict, platform: .bluesky, state: .active, settings: $0.settings)
-        }
+    /// Random work without and with redundancy, and both platforms.
+    private static func checkUsers(in world: ReachWorld) throws {
+        let shards = world.shards
+        for volunteer in [world.trusted, world.colleague] { try world.vouch(volunteer, .withdrawn) }
         for redundancy in [1, 2] {
             try shards.configure {
                 $0.settings.bucketSize = 8
@@ -165,13 +168,68 @@ private struct Recording: Codable {
             for lease in try shards.lease(volunteer, count: 10) { try shards.report(volunteer, lease, verdict) }
             try shards.deliver()
         }
+    }
+
+    /// Two vouched volunteers that have no part in the random work.
+    private static let readers = [Volunteer(8), Volunteer(9)]
+
+    /// Two months of a dataset with senders, a group and notes.
+    private static func checkFollowers(in world: ReachWorld) throws {
+        var capability = Capability(usersPerWindow: 1_000_000)
+        capability.byID = true
+        for reader in readers {
+            try world.shards.register(reader, capability)
+            try world.vouch(reader, .given)
+        }
+        world.accounts["dan"] = .init(followsSender: false, isFollowedBySender: true)
+        try world.add(from: ["me", "you"], group: .followers(of: "did:plc:me"), typed: ["dan"])
+        try world.checkVerdicts(as: readers[0])
+        try world.readTies(as: readers[0], failing: "dan")
+        try world.perform(.note(world.record.name, ReachWorld.id("amy"), contacted: true, text: "hello"))
+        try world.perform(.note(world.record.name, ReachWorld.id("ben"), contacted: nil, text: "later"))
+        world.accounts["cleo"]?.followsSender = false
+        world.accounts["eve"] = .init()
+        try readMonth(["eve", "amy", "ben"], in: world, as: readers[0])
+    }
+
+    /// Goes on with that dataset: a reading that is reverted, a deletion and another reading.
+    private static func checkFollowersAgain(in world: ReachWorld) throws {
+        world.accounts["fay"] = .init()
+        try readMonth(["fay", "amy"], in: world, as: readers[1])
+        try world.revert(readers[1])
+        try world.delete("ben")
+        try world.perform(.note(world.record.name, ReachWorld.id("amy"), contacted: nil, text: "again"))
+        world.accounts["amy"]?.followsSender = false
+        try readMonth(["fay", "eve"], in: world, as: readers[0])
+    }
+
+    private static func readMonth(_ members: [String], in world: ReachWorld, as reader: Volunteer) throws {
+        try world.recheck()
+        try world.readGroup(members, as: reader)
+        try world.checkVerdicts(as: reader)
+        try world.readTies(as: reader)
+    }
+
+    /// The log so far, with a digest after every tenth entry.
+    private static func log(of shards: Shards) -> [[UInt8]] {
         let digest = CommandEnvelope(stamp: Timestamp(milliseconds: 0), seed: RandomSeed(rawValue: 1), command: .digest)
         return shards.logs.values.joined().enumerated().flatMap {
             $0.isMultiple(of: 10) ? [$1, digest.encoded()] : [$1]
         }
     }
 
-    private static var finalQueries: [Query] {
+    private static func datasetQueries(in world: ReachWorld) throws -> [Query] {
+        let (id, name) = (world.id, try world.record.name)
+        let queries: [DatasetQuery] = try [
+            .named(name), .progress([id]), .figures([id]), .rows(id, from: 0, count: 10, asOf: nil),
+            .rows(id, from: 1 << 31, count: 10, asOf: nil), .reach(.offer(readers[0].id)),
+            .reach(.offer(world.stranger.id)), .reach(.activity([id])), .reach(.members(id, uids: Array(1...999))),
+            .reach(.notes(name, ["amy", "ben"].map(ReachWorld.id))),
+        ]
+        return queries.map { .dataset($0) } + [.appliedIndex]
+    }
+
+    private static var userQueries: [Query] {
         let page = Page(limit: 300)
         let users = (["ada.example.org"] + stride(from: 0, to: 240, by: 8).map { "user\($0)" }).map(name)
         let whole: [Query] = [

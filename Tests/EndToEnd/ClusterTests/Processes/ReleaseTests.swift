@@ -40,7 +40,9 @@ extension RealNodes {
         }
 
         @Test("all releases are recorded")
-        func recorded() { #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4", "2122aee"])) }
+        func recorded() {
+            #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]))
+        }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
         /// counted.
@@ -51,7 +53,10 @@ extension RealNodes {
             try await unpack(opened.file, of: release, daysLater: opened.daysLater)
             try await serve { api in
                 for row in try Self.table("answers.tsv", of: release) {
-                    let found = try await api.operate(.GET, row[0]).json
+                    // Several lines of JSON were recorded as an array.
+                    let lines = try await api.operate(.GET, row[0]).text.split(separator: "\n")
+                    let values = try lines.map { try JSON(text: String($0)) }
+                    let found = values.count == 1 ? values[0] : .array(values)
                     #expect(try found.extends(JSON(text: row[1])), "\(row[0]) gives \(found)")
                 }
                 #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
@@ -95,6 +100,28 @@ extension RealNodes {
                 try await eventually("both accounts wait again") {
                     try await api.operate(.GET, "/v1/datasets/job").json["waiting"].int == 2
                 }
+            }
+        }
+
+        @Test(
+            "its dataset's next month goes on with the senders, the source and the notes",
+            arguments: releases.filter { !["b5d8cf4", "1b3b64f", "84331f4", "2122aee"].contains($0) },
+            ["folder.tar.gz", "backup.gz"])
+        func nextMonth(release: String, file: String) async throws {
+            func id(_ letter: Character) -> String { "did:plc:" + String(repeating: letter, count: 24) }
+            try await unpack(file, of: release, daysLater: 31)
+            try await serve { api in
+                #expect(try await api.operate(.POST, "/v1/datasets/followers/rechecks", [:]).status == 200)
+                var leases: [String: JSON] = [:]
+                try await eventually("the vouched volunteer is to read the senders and the source") {
+                    let lease = try await Self.client(5, at: api).call(.POST, "/v1/private-leases", [:]).json["lease"]
+                    if let kind = lease["kind"].string { leases[kind] = lease }
+                    return leases["senders"] != nil && leases["members"] != nil
+                }
+                #expect(leases["senders"]?["senders"] == [.string(id("s")), .string(id("t"))])
+                #expect(leases["members"]?["source"].string == "https://bsky.app/profile/\(id("s"))/followers")
+                let note = try await api.operate(.PUT, "/v1/datasets/followers/notes/\(id("n"))", ["contacted": true])
+                #expect(note.json["note"] == "not yet")
             }
         }
 

@@ -86,8 +86,10 @@ enum DatasetSample {
     }
 
     static var results: [DatasetResult] {
-        var answer = AccountAnswer(
-            user: Sample.users[0], flags: Set(AnswerFlag.allCases).subtracting([.doubtful, .new, .left, .added]))
+        // A recorded sample must not gain the flags that are added later.
+        let oldFlags = Set(AnswerFlag.allCases.prefix { $0 != .new }).subtracting([.doubtful])
+        var answer = AccountAnswer(user: Sample.users[0], flags: oldFlags)
+        let member = AccountAnswer(user: Sample.users[0], flags: [.doubtful, .new, .left, .added])
         (answer.verdict, answer.since, answer.previousVerdict) = (.dm, Sample.moment, .nonDM)
         (answer.followings, answer.checkedAt) = (0, Sample.moment)
         var progress = DatasetProgress()
@@ -100,6 +102,7 @@ enum DatasetSample {
             .figures([DatasetFigures(scheduledAt: Sample.moment)]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),
             .follows(Listing(items: [piece], next: [1])), .asked(Listing(items: [answer], next: nil)),
+            .asked(Listing(items: [member], next: nil)),
         ]
     }
 }
