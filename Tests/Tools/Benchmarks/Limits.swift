@@ -4,10 +4,20 @@ import NIOCore
 enum Limits {
     /// Users stored: the size for which the goals are given.
     static let users = 1_000_000
-    /// Users stored when instructions are counted. Callgrind slows the node down about fifty times.
+    /// Users stored when instructions are counted: so many that no shard runs out of whole buckets.
     static let countedUsers = 100_000
-    /// The most instructions for each checked user: 18,212, and the 5 % that checksums may cost.
-    static let instructionsPerUser = 1.05 * 18_212
+    /// Buckets before the count. Nearly every shard has then prepared its statements.
+    static let warmingBuckets = 48
+    /// Buckets whose instructions are counted: enough to even out the random choice of shards.
+    static let countedBuckets = 128
+    /// How many times slower than real time the counted node's clock runs. Its first checkpoint is due after half a
+    /// second, which is then a quarter of an hour: later than the end of the count, even on a slow machine.
+    static let clockSlowness = 2000
+    /// The time limit of the count, which takes about half a minute.
+    static let countingSeconds = 600
+    /// The most instructions for each checked user: the count of release 0.3.0 on Debian 12, and 3 % more. Two counts of
+    /// one program differ by less than 1 %.
+    static let instructionsPerUser = 1.03 * 17_630
     /// Concurrent volunteers: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.
@@ -20,8 +30,8 @@ enum Limits {
     static let loadShare = 0.55
     /// The time limit of a phase, so that a slow run still ends.
     static let phaseSeconds = 45
-    /// Timeout for a start. The goal is 2 s with a million users.
-    static let readySeconds = 60
+    /// Timeout for a start. The goal is 2 s with a million users, but under callgrind an empty node needs 15 s.
+    static let readySeconds = 180
     /// Timeout for stopping a node, as in the scripts.
     static let stopSeconds = 30
     /// Timeout for background work: marking, compaction and checkpoints.

@@ -138,7 +138,7 @@ extension Run {
     /// full speed.
     func volunteer(
         _ volunteers: [Enrolled], at endpoints: [Endpoint], users: Int, usersPerSecond: Double?,
-        checker: Checker = .verdicts
+        checker: Checker = .verdicts, seconds: Int = Limits.phaseSeconds
     ) async throws -> Outcome {
         let begin = NIODeadline.now() + Limits.handshakes
         let period = usersPerSecond.map { rate in
@@ -153,7 +153,7 @@ extension Run {
                 let endpoint = endpoints[number % endpoints.count]
                 let order = Volunteer.Order(
                     client: enrolled.client, token: enrolled.token, host: "\(endpoint.host):\(endpoint.port)",
-                    begin: begin + offset, users: share, end: begin + .seconds(Int64(Limits.phaseSeconds)),
+                    begin: begin + offset, users: share, end: begin + .seconds(Int64(seconds)),
                     period: period, checker: checker)
                 tasks.addTask { try await endpoint.volunteer(order) }
             }
