@@ -1,13 +1,16 @@
 import Foundation
 
 /// Wall clocks with an offset from a file (libfaketime). Monotonic clocks are not affected.
-struct FakeClocks: Sendable {
-    let library: String
+package struct FakeClocks: Sendable {
+    package let library: String
 
-    static func find() -> FakeClocks? {
-        let folders = ["x86_64-linux-gnu/faketime", "aarch64-linux-gnu/faketime", "faketime"]
-        let files = folders.flatMap { folder in
-            ["/usr/lib", "/usr/local/lib"].map { "\($0)/\(folder)/libfaketimeMT.so.1" }
+    /// - Parameter prefixes: the folders below which libraries are installed.
+    package static func find(below prefixes: [String] = ["/usr", "/usr/local"]) -> FakeClocks? {
+        // Where there is a `lib64`, the libraries in `lib` may be for 32 bits.
+        let files = prefixes.flatMap { prefix in
+            ["lib/x86_64-linux-gnu", "lib/aarch64-linux-gnu", "lib64", "lib"].flatMap { libraries in
+                ["faketime/", "libfaketime/", ""].map { "\(prefix)/\(libraries)/\($0)libfaketimeMT.so.1" }
+            }
         }
         return files.first { FileManager.default.fileExists(atPath: $0) }.map(FakeClocks.init)
     }
