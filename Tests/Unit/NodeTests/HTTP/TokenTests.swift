@@ -37,12 +37,21 @@ struct TokenTests {
         #expect(Caller(authorization: "Bearer 1.\(long.prefix(43))") != .nobody)
     }
 
-    @Test("the hash is SHA-256 and compares by all of its bytes")
+    @Test("the hash is SHA-256")
     func hash() throws {
-        let one = try #require(SecretHash(ofSecret: String(repeating: "a", count: 43).utf8))
-        let other = try #require(SecretHash(ofSecret: String(repeating: "b", count: 43).utf8))
-        #expect(one.matches(one))
-        #expect(!one.matches(other))
-        #expect(one.bytes.prefix(4) == [0x66, 0xD3, 0x4F, 0xBA])
+        let hash = try #require(SecretHash(ofSecret: String(repeating: "a", count: 43).utf8))
+        #expect(hash.bytes.prefix(4) == [0x66, 0xD3, 0x4F, 0xBA])
+    }
+
+    @Test("hashes that differ in any one bit do not match")
+    func comparison() throws {
+        let hash = try #require(SecretHash(ofSecret: Self.secret.utf8))
+        #expect(hash.matches(hash))
+        for bit in 0..<256 {
+            var bytes = hash.bytes
+            bytes[bit / 8] ^= 1 << UInt8(bit % 8)
+            let other = try #require(SecretHash(bytes))
+            #expect(!hash.matches(other), "bit \(bit)")
+        }
     }
 }

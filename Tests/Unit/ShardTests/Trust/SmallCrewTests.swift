@@ -27,6 +27,15 @@ private struct SmallCrew {
 
         /// Whether the vouched volunteer pauses while it has done more than a fifth of the look-ups.
         var isRootScarce: Bool { hasRoot && users >= 20_000 && volunteers <= 12 }
+        /// In percent of the users: the most wrong verdicts that liars may cause. Without a root, those without a flag.
+        var wrongLimit: Double {
+            switch lying {
+            case .always, .faster: hasRoot ? 0.1 : 1
+            case .late, .choosy: hasRoot ? 0.5 : 1
+            // Unchecked, they would spoil 1.7 to 2 %. They are seldom caught, so only a root's checks in a short list help much.
+            case .rarely: hasRoot && users <= 2000 ? 1.2 : 2
+            }
+        }
         var testDescription: String { "\(volunteers) | \(liars) | \(lying) | \(users)" }
     }
 
@@ -169,7 +178,7 @@ private struct SmallCrewTests {
         for users in [2000, 20_000] {
             for (volunteers, liars) in crews {
                 for lying in SmallCrew.Lying.allCases where liars > 0 || lying == .always {
-                    let isQuick: Bool = users == 2000 && lying != .rarely && (volunteers < 12 || lying == .faster)
+                    let isQuick: Bool = users == 2000 && (volunteers < 12 || lying == .faster)
                     guard isFull || isQuick else { continue }
                     cells.append(SmallCrew.Cell(volunteers: volunteers, liars: liars, users: users, lying: lying))
                 }
@@ -190,12 +199,12 @@ private struct SmallCrewTests {
         }
         let shares = [wrong, lookUps, ofRoot].map { 100 * Double($0) / Double(cell.users) / Double(Self.seeds) }
         print("| \(cell.testDescription) |", shares.map { String(format: "%.3f %% |", $0) }.joined(separator: " "))
-        if cell.lying != .rarely { #expect(shares[0] <= ([.late, .choosy].contains(cell.lying) ? 0.5 : 0.1)) }
+        #expect(shares[0] <= cell.wrongLimit)
     }
 
     @Test(
         "without a root, no honest volunteer is quarantined, and few wrong verdicts lack a flag",
-        arguments: cells.filter { $0.liars > 0 })
+        arguments: cells.filter { $0.liars > 0 && (isFull || $0.lying != .rarely) })
     func N14_withoutRoot(_ rooted: SmallCrew.Cell) throws {
         var cell = rooted
         cell.hasRoot = false
@@ -213,7 +222,7 @@ private struct SmallCrewTests {
             String(format: "%.3f %% |", $0 / Double(Self.seeds))
         }
         print("| no root | \(cell.testDescription) |", shares.joined(separator: " "), "\(compared) |")
-        if cell.lying != .rarely { #expect(unflagged / Double(Self.seeds) <= 1) }
+        #expect(unflagged / Double(Self.seeds) <= cell.wrongLimit)
         if cell.lying == .always || cell.lying == .faster { #expect(compared == Self.seeds && worst <= 1) }
     }
 
