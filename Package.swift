@@ -205,7 +205,6 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "Subprocess", package: "swift-subprocess"),
             ],
-            exclude: ["Manual"],
             swiftSettings: strict
         ),
         .executableTarget(

@@ -7,41 +7,50 @@ import Cryptography
 struct Dmcheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck",
-        abstract: "Finds out which accounts on Bluesky and X accept direct messages, and who follows whom.",
+        abstract: "Finds out whom you can write to on Bluesky and X, and who follows whom.",
         discussion: """
-            dmcheck check FILE -o answers.csv
+            Your own followers, without a login:
+              dmcheck check --from you.bsky.social -o followers.csv
 
-            That checks a spreadsheet of accounts, and adds the answers to each row. It needs no set-up. In place \
-            of FILE it takes @names, or the address of followers, a list or a starter pack.
+            Next month, to see who is new and who has left:
+              dmcheck check --from you.bsky.social --update followers.csv
 
-            To share the work among volunteers: "dmcheck start" runs a node, and "dmcheck open" opens its console. \
-            Without a browser, "dmcheck dataset add FILE" gives it a spreadsheet, and "dmcheck work" checks the \
-            Bluesky accounts as a volunteer.
+            In a browser, which remembers whom you have contacted in every campaign:
+              dmcheck start --open
 
-            Operator commands find the cluster by --url, --ca and --token-file, by DMCHECK_URL, DMCHECK_CA and \
-            DMCHECK_TOKEN_FILE, or by the local data folder (--data, DMCHECK_DATA, ./dmcheck-data).
-
-            Exit: 0 done; 1 refused or failed, with one line on standard error; 2 wrong usage.
-            """.withUnbrokenCommands,
+            check also takes a spreadsheet, or the address of a list or a starter pack.
+            Exit: 0 done; 1 refused or failed, with the reason; 2 wrong usage.
+            """,
         version: ProgramVersion.text,
         groupedSubcommands: [
-            CommandGroup(name: "One person's", subcommands: [CheckCommand.self, LoginCommand.self]),
-            CommandGroup(name: "Volunteers'", subcommands: [WorkCommand.self]),
             CommandGroup(
-                name: "Organisers'",
+                name: "Everyday",
                 subcommands: [
-                    StartCommand.self, OpenCommand.self, DatasetCommand.self, InviteCommand.self, ClientCommand.self,
-                    UsersCommand.self, ServiceCommand.self, SettingsCommand.self, CountsCommand.self,
-                    LimitsCommand.self, ExportCommand.self,
+                    CheckCommand.self, StartCommand.self, OpenCommand.self, DatasetCommand.self, LoginCommand.self,
                 ]),
+            CommandGroup(name: "Volunteers'", subcommands: [InviteCommand.self, WorkCommand.self]),
             CommandGroup(
-                name: "Cluster operators'",
+                name: "Operators'",
                 subcommands: [
-                    JoinTokenCommand.self, ClusterSecretCommand.self, NodeCommand.self, ShardCommand.self,
-                    OperatorCommand.self, StatsCommand.self, BackupCommand.self, RestoreCommand.self,
-                    ReadyCommand.self, LocalCommand.self,
+                    ClientCommand.self, UsersCommand.self, ServiceCommand.self, SettingsCommand.self,
+                    CountsCommand.self, LimitsCommand.self, ExportCommand.self, JoinTokenCommand.self,
+                    ClusterSecretCommand.self, NodeCommand.self, ShardCommand.self, OperatorCommand.self,
+                    StatsCommand.self, BackupCommand.self, RestoreCommand.self, ReadyCommand.self, LocalCommand.self,
                 ]),
         ])
+
+    /// In the main help, replaces the list of the operators' commands by their names. The parser could only hide them,
+    /// and they would then be missing from the shells' completions and the manual pages too.
+    static func shortened(_ help: String) -> String {
+        guard let start = help.firstRange(of: "OPERATORS' SUBCOMMANDS:\n")?.upperBound else { return help }
+        let end: String.Index = help[start...].firstRange(of: "\n\n")?.lowerBound ?? help.endIndex
+        let names: [Substring] = help[start..<end].matches(of: /^  ([a-z-]+)/.anchorsMatchLineEndings()).map(\.1)
+        let namesPerLine: Int = 8
+        let lines: [String] = stride(from: 0, to: names.count, by: namesPerLine).map {
+            "  " + names[$0...].prefix(namesPerLine).joined(separator: ", ")
+        }
+        return help[..<start] + lines.joined(separator: ",\n") + help[end...]
+    }
 
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {

@@ -10,8 +10,11 @@ import Values
 
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Run a node.",
+        commandName: "start", abstract: "Run a node. With --open, work in your browser.",
         discussion: """
+            On your own, give --open: the node then checks Bluesky accounts itself, and opens its console in your \
+            browser. Your lists, ticks and notes stay in ./dmcheck-data, so start it in the same folder next time.
+
             With an empty data folder the node founds a new cluster: it creates the authority, its certificate, the \
             keys and an operator token. With --join and a join token it joins an existing cluster instead. After a \
             restart it continues from its folder. It then needs --join only if all other members have new addresses, \

@@ -86,7 +86,7 @@ def ssh():
     start("s3", "rclone", "serve", "s3", "s3", "--addr", "127.0.0.1:9000", "--auth-key", "key,secret")
     remote = {"TYPE": "s3", "PROVIDER": "Rclone", "ENDPOINT": "http://127.0.0.1:9000", "ACCESS_KEY_ID": "key", "SECRET_ACCESS_KEY": "secret"}
     os.environ.update({f"RCLONE_CONFIG_S3_{key}": value for key, value in remote.items()})
-    line = re.search(r"rclone copy [^`\n]*", (ROOT / "Sources/dmcheck/Manual/Operating.md").read_text())[0]
+    line = re.search(r"rclone copy [^`\n]*", (ROOT / "Sources/Manual/Operating.md").read_text())[0]
     line = line.replace("/var/lib", "a/var/lib").replace("BUCKET", "bucket")
     expect("the manual's line copies the backup to S3", lambda: run("sh", "-c", line, check=False).returncode == 0, 20)
     dmcheck("restore", *Path("s3/bucket").glob("*.backup"), "--data", "restored")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from network import PROGRAM, ROOT, People, connect, dmcheck, expect, fail, firewall, log, members, publish, run, start, use
 
-MANUAL: Path = ROOT / "Sources/dmcheck/Manual"
+MANUAL: Path = ROOT / "Sources/Manual"
 DAY: int = 86400
 
 

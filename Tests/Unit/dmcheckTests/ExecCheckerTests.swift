@@ -106,7 +106,7 @@ struct ExecCheckerTests {
     /// The programs on the page for volunteers.
     private static let examples: [String] = {
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../../Sources/dmcheck/Manual/Volunteering.md").standardized
+            .appending(path: "../../../Sources/Manual/Volunteering.md").standardized
         let text = (try? String(contentsOf: page, encoding: .utf8)) ?? ""
         return text.components(separatedBy: "```python\n").dropFirst().compactMap {
             $0.components(separatedBy: "```\n").first

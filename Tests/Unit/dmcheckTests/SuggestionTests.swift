@@ -29,7 +29,7 @@ struct SuggestionTests {
         while let words = commands.popLast() {
             let help = try #require(await CommandLineParsing.ending(of: words + ["--help"])).standardOutput
             let listed = help.split(separator: "SUBCOMMANDS:").dropFirst().joined()
-            commands += listed.matches(of: /\n  ([a-z][a-z-]*)/).map { words + [String($0.1)] }
+            commands += listed.matches(of: /(?:\n  (?=\S)|, (?=[a-z-]+(?:,|\n\n)))([a-z][a-z-]*)/).map { words + [String($0.1)] }
             #expect(!help.contains(/"dmcheck[^"]*\n/), "\(words)")
             #expect(!help.contains("\u{A0}"), "\(words)")
             for block in help.split(separator: "\n\n") where block.hasPrefix("dmcheck ") {
@@ -40,11 +40,14 @@ struct SuggestionTests {
         #expect(examples >= 4)
     }
 
-    @Test("the help has the commands by who uses them")
-    func groups() async throws {
+    @Test("the main help begins with what people come for, and names the operators' commands in a few lines")
+    func mainHelp() async throws {
         let help = try #require(await CommandLineParsing.ending(of: ["--help"])).standardOutput
-        let firsts = help.matches(of: /([A-Z' ]+) SUBCOMMANDS:\n  ([a-z-]+)/).map { "\($0.1) \($0.2)" }
-        #expect(
-            firsts == ["ONE PERSON'S check", "VOLUNTEERS' work", "ORGANISERS' start", "CLUSTER OPERATORS' join-token"])
+        let examples = help.split(separator: "\n").filter { $0.hasPrefix("  dmcheck ") }
+        #expect(examples.map { $0.split(separator: " ")[2] } == ["--from", "--from", "--open"])
+        let operators = try #require(help.firstMatch(of: /OPERATORS' SUBCOMMANDS:\n((?:.+\n)+)/)?.1)
+        #expect(operators.hasPrefix("  client, users, "))
+        #expect(operators.contains("backup, restore"))
+        #expect(help.split(separator: "\n", omittingEmptySubsequences: false).count <= 45)
     }
 }

@@ -39,10 +39,11 @@ struct ManualLinkTests {
         }
     }
 
-    @Test("the README leads to every page")
-    func contents() {
-        #expect(pages.count > 1)
-        for page in pages.dropFirst() { #expect(pages[0].links.contains("Sources/dmcheck/Manual/\(page.name)")) }
+    @Test("the README leads to the manual's index, and that to every page")
+    func contents() throws {
+        #expect(pages[0].links.contains("Sources/Manual/README.md"))
+        let index = try #require(pages.dropFirst().first { $0.name == "README.md" })
+        for page in pages where page.name != index.name { #expect(index.links.contains(page.name)) }
     }
 
     @Test("every alert names the runbook that lists it")

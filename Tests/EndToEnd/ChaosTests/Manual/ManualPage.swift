@@ -3,7 +3,7 @@ import Foundation
 /// The README or a page of the manual, as far as the tests read Markdown.
 struct ManualPage {
     static let root = URL(filePath: #filePath).appending(path: "../../../../..").standardized
-    static let folder = root.appending(path: "Sources/dmcheck/Manual")
+    static let folder = root.appending(path: "Sources/Manual")
 
     let file: URL
     /// The lines outside of fenced blocks.
@@ -11,7 +11,11 @@ struct ManualPage {
     private var fenced: [(language: String, text: String)] = []
 
     init(_ name: String) throws {
-        file = (name == "README.md" ? Self.root : Self.folder).appending(path: name)
+        try self.init(file: (name == "README.md" ? Self.root : Self.folder).appending(path: name))
+    }
+
+    private init(file: URL) throws {
+        self.file = file
         var isFenced = false
         for line in try String(contentsOf: file, encoding: .utf8).components(separatedBy: "\n") {
             let bare = line.drop { $0 == " " }
@@ -29,7 +33,7 @@ struct ManualPage {
     /// The README first.
     static func all() throws -> [ManualPage] {
         let pages = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".md") }
-        return try (["README.md"] + pages.sorted()).map(ManualPage.init)
+        return try [ManualPage("README.md")] + pages.sorted().map { try ManualPage(file: folder.appending(path: $0)) }
     }
 
     var name: String { file.lastPathComponent }

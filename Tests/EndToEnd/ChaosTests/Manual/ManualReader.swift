@@ -8,7 +8,7 @@ final class ManualReader {
     /// The blocks that cannot run in a test, by their beginning. Every other block must be run.
     private static let impossible = [
         "Scripts/install ",  // goes on to run these tests; ScriptTests installs
-        "docker run ",  // needs the image; Scripts/test-image runs it
+        "docker build ",  // needs an engine; the nightly workflow runs it
         "dmcheck login x ",  // needs a browser and an account at X
     ]
 
