@@ -42,6 +42,14 @@ struct RandomWorld {
         Dictionary(uniqueKeysWithValues: try await steer("/truth?from=\(senders)").map { ($0["accountID"], $0) })
     }
 
+    /// The ids on a whole list of the owner's followers, in its order. Without an owner, those on the list "members".
+    func members(of owner: String?) async throws -> [JSON] {
+        try await steer(owner.map { "/members?of=\($0)" } ?? "/members")
+    }
+
+    /// The rows of a file of JSON lines in the folder.
+    func rows(of name: String) -> [JSON] { Files.lines(path(name)).compactMap { try? JSON(text: $0) } }
+
     /// Writes a file with every account, in the forms that people use. One account is there by its name and by its id.
     func writePeople() async throws {
         let cells = try await steer("/truth?from=did:plc:me").enumerated().map { place, account in

@@ -24,7 +24,7 @@ extension RealNodes {
             }
         }
 
-        @Test("2,000 followers take at most 90 requests, and the summary leads with the count")
+        @Test("2,000 followers take at most 30 requests, and the summary leads with the count")
         func ownFollowers() async throws {
             try await RandomWorld.with(seed: 4, accounts: 3100) { world in
                 let followers = try await world.truth(from: "did:plc:me").values.filter { $0["isFollower"] == true }
@@ -32,7 +32,7 @@ extension RealNodes {
                 #expect(Set(rows.map { $0["accountID"] }) == Set(followers.map { $0["accountID"] }))
                 #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
                 #expect(followers.count > 1700)
-                #expect(try await world.requests().count <= 90)
+                #expect(try await world.requests().count <= 30)
                 let open = followers.count { $0["canWrite"] == "yes" }
                 let said = try await world.run("check --from me.example --only canWrite -o ~/open.ndjson").said
                 #expect(said.contains("You can write to \(open) of \(followers.count) accounts"))
@@ -76,6 +76,8 @@ extension RealNodes {
         @Test("a tie that cannot be read is never a no, and the next run reads all ties anew")
         func failure() async throws {
             try await RandomWorld.with(seed: 7, accounts: 60) { world in
+                // With so many follows, the ties take fewer requests.
+                try await world.steer("/set?actor=me.example&follows_count=2000")
                 try await world.steer("/fail?text=others=did:plc:friend%26")
                 let rows = try await world.run("check --from me.example --json", status: 1).rows
                 let failed = rows.filter { $0.flags.contains("failed") }
@@ -90,11 +92,12 @@ extension RealNodes {
             }
         }
 
-        @Test("a run that was killed goes on with the ties that are missing")
+        @Test("a check of a file that was killed goes on with the ties that are missing")
         func interrupted() async throws {
-            try await RandomWorld.with(seed: 8, accounts: 2000) { world in
+            try await RandomWorld.with(seed: 8, accounts: 1300) { world in
+                try await world.writePeople()
                 try await world.steer("/hang?after=20")
-                let first = try world.start("check --from me.example --json")
+                let first = try world.start("check ~/people.csv --from me.example --json")
                 var asked = 0
                 // Two leases are under way at a time, so this request comes after the report on an earlier one.
                 try await eventually(within: .seconds(120), "some ties are read") {
@@ -105,9 +108,11 @@ extension RealNodes {
                 _ = await first.ended()
                 try await world.steer("/hang")
                 _ = try await world.requests()
-                let rows = try await world.run("check --from me.example --json").rows
+                let rows = try await world.run("check ~/people.csv --from me.example --json").rows
                 #expect(try await world.wrongRows(rows, from: "did:plc:me") == [])
-                #expect(try await world.requests().count { $0.contains("getRelationships") } <= rows.count / 30 - 9)
+                let needed = rows.count { $0["followsYou"] != "" }
+                let repeated = try await world.requests().joined().ranges(of: "others=").count
+                #expect(repeated <= needed - 200)
             }
         }
 

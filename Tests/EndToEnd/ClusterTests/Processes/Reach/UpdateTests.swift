@@ -6,10 +6,6 @@ import Testing
 extension RealNodes {
     @Suite("check --update keeps a table of a group current")
     struct UpdateTests {
-        private static func rows(of name: String, in world: RandomWorld) -> [JSON] {
-            Files.lines(world.path(name)).compactMap { try? JSON(text: $0) }
-        }
-
         private static func ids(_ rows: [JSON], flagged flag: String) -> Set<JSON> {
             Set(rows.filter { $0.flags.contains(flag) }.map { $0["accountID"] })
         }
@@ -22,13 +18,13 @@ extension RealNodes {
         func months(seed: Int) async throws {
             try await RandomWorld.with(seed: seed, accounts: 300) { world in
                 try await world.run("check --from me.example -o ~/mine.ndjson")
-                var before = Self.rows(of: "mine.ndjson", in: world)
+                var before = world.rows(of: "mine.ndjson")
                 for _ in 1...3 {
                     try await world.steer("/month")
                     _ = try await world.requests()
                     try await world.run("check --from me.example --update ~/mine.ndjson")
                     let asked = try await world.requests().filter { $0.contains("getProfiles") }
-                    let rows = Self.rows(of: "mine.ndjson", in: world)
+                    let rows = world.rows(of: "mine.ndjson")
                     let (truth, group) = (
                         try await world.truth(from: "did:plc:me"), try await Self.followers(in: world)
                     )
@@ -86,7 +82,7 @@ extension RealNodes {
                 let isMember = try await Self.followers(in: world).contains(joiner["accountID"])
                 for _ in 1...2 {
                     try await world.run("check --from me.example --update ~/mine.ndjson")
-                    let rows = Self.rows(of: "mine.ndjson", in: world)
+                    let rows = world.rows(of: "mine.ndjson")
                     #expect(rows.count == lines.count)
                     #expect(rows.suffix(2).map { $0.flags.contains("added") } == [true, !isMember])
                     #expect(Self.ids(rows, flagged: "left").isEmpty)
@@ -105,7 +101,7 @@ extension RealNodes {
                     .joined(separator: "\n").write(toFile: world.path("mine.ndjson"), atomically: true, encoding: .utf8)
                 try await world.run("check ~/mine.ndjson --from me.example -o ~/mine.ndjson")
                 try await world.run("check --from me.example --update ~/mine.ndjson")
-                let rows = Self.rows(of: "mine.ndjson", in: world)
+                let rows = world.rows(of: "mine.ndjson")
                 #expect(Self.ids(rows, flagged: "added") == ["did:plc:friend"])
                 #expect(Self.ids(rows, flagged: "left").isEmpty)
             }
@@ -120,7 +116,7 @@ extension RealNodes {
                 try await world.steer("/set?actor=friend.example&unfollows=me.example")
                 try await world.steer("/end?after=\(Self.followers(in: world).count - 1)")
                 try await world.run("check \(group) --update ~/mine.ndjson")
-                #expect(Self.ids(Self.rows(of: "mine.ndjson", in: world), flagged: "left") == ["did:plc:friend"])
+                #expect(Self.ids(world.rows(of: "mine.ndjson"), flagged: "left") == ["did:plc:friend"])
             }
         }
 
@@ -133,7 +129,7 @@ extension RealNodes {
                 try await world.steer("/end?after=30")
                 let said = try await world.run("check --from me.example --update ~/mine.ndjson", status: 1).said
                 #expect(said.contains("another --update would clear the flag new, so copy"))
-                let rows = Self.rows(of: "mine.ndjson", in: world)
+                let rows = world.rows(of: "mine.ndjson")
                 #expect(Self.ids(rows, flagged: "new") == ["did:plc:friend"])
                 #expect(Self.ids(rows, flagged: "left").isEmpty)
             }
@@ -148,7 +144,7 @@ extension RealNodes {
                 let update = "check --from me.example --update ~/mine.ndjson"
                 #expect(try await world.run(update, status: 1).said.contains("--force"))
                 try await world.run("\(update) --force")
-                #expect(Self.ids(Self.rows(of: "mine.ndjson", in: world), flagged: "left") == ["did:plc:friend"])
+                #expect(Self.ids(world.rows(of: "mine.ndjson"), flagged: "left") == ["did:plc:friend"])
             }
         }
 

@@ -1,0 +1,213 @@
+import Foundation
+import LocalCluster
+import NIOHTTP1
+import SeededRandom
+import TestSupport
+import Testing
+
+extension RealNodes {
+    /// `DMCHECK_WORLDS` is the number of seeds for each kind of group, and `DMCHECK_FIRST_SEED` is the first of them.
+    @Suite("check --update and a dataset agree with each other and with the truth, month after month")
+    struct MonthsTests {
+        enum Group: CaseIterable {
+            case ownFollowers, othersFollowers, list
+
+            /// The account whose followers it is.
+            var owner: String? {
+                switch self {
+                case .ownFollowers: "me.example"
+                case .othersFollowers: "friend.example"
+                case .list: nil
+                }
+            }
+
+            var address: String {
+                "https://bsky.app/profile/" + (owner.map { "\($0)/followers" } ?? "me.example/lists/members")
+            }
+
+            var senders: String { self == .list ? "did:plc:friend,did:plc:me" : "did:plc:me" }
+        }
+
+        /// How much of the group the platform gives in a month.
+        private enum Ending {
+            case whole
+            /// It ends too little early for anybody to notice.
+            case silent
+            case cutShort
+
+            func length(of count: Int) -> Int {
+                switch self {
+                case .whole: count
+                case .silent: count - count / 5
+                case .cutShort: count / 3
+                }
+            }
+        }
+
+        /// The facts of one month. Its sets hold the ids of accounts.
+        private struct Month {
+            let ending: Ending
+            let truth: [JSON: JSON]
+            let members: Set<JSON>
+            /// The members that the pages give and that may be shown, in the group's order.
+            let listed: [JSON]
+
+            init(of group: Group, in world: RandomWorld, ending: Ending) async throws {
+                let all = try await world.members(of: group.owner)
+                let truth = try await world.truth(from: group.senders)
+                let length = ending.length(of: all.count)
+                try await world.steer("/end?after=\(length)&only=\(group == .list ? "items" : "followers")")
+                self.ending = ending
+                self.truth = truth
+                members = Set(all)
+                listed = all.prefix(length).filter { truth[$0]?["isShown"] == true }
+            }
+
+            /// The flag that a row must get, or an empty text for none.
+            ///
+            /// - Parameters:
+            ///   - before: the row in the month before; `nil` if there was none.
+            ///   - readsOwnerTies: whether ties with the group's owner tell who is a member.
+            func flag(of id: JSON, after before: JSON?, readsOwnerTies: Bool) -> String {
+                guard let before else { return "new" }
+                if before.flags.contains("added") { return "added" }
+                let isShown = truth[id]?["isShown"] == true
+                if listed.contains(id) || readsOwnerTies && isShown && members.contains(id) { return "" }
+                if before["checkedAt"].isNull { return "added" }
+                return isShown && (ending != .cutShort || before.flags.contains("left")) ? "left" : ""
+            }
+        }
+
+        private static let seeds = {
+            let environment = ProcessInfo.processInfo.environment
+            let first = environment["DMCHECK_FIRST_SEED"].flatMap { Int($0) } ?? 1
+            return first..<first + (environment["DMCHECK_WORLDS"].flatMap { Int($0) } ?? 1)
+        }()
+
+        private static let sharedHeadings =
+            ["account", "accountID", "currentName", "verdict", "previousVerdict"] + RandomWorld.columns
+
+        @Test(arguments: Group.allCases, seeds)
+        func months(group: Group, seed: Int) async throws {
+            try await Self.withNode(seed: seed) { world, node in
+                let check = "check \(group.address) --from \(group.senders)"
+                try await world.run("\(check) -o ~/people.ndjson")
+                try await world.steer("/month")
+                try await Self.typeRows(for: group, in: world)
+                try await world.run("dataset add ~/people.ndjson --from \(group.senders)")
+                try await world.run("dataset set people --source \(group.address)")
+
+                var table = world.rows(of: "people.ndjson")
+                var dataset = table
+                var differing: Set<JSON> = []
+                var flagsSeen: Set<String> = []
+                var generator = SplitMix64(seed: UInt64(seed))
+                // A table must decide about its typed rows at once, and a dataset waits for a whole reading to do so.
+                let endings = [Ending.whole] + [Ending.whole, .silent, .cutShort].shuffled(using: &generator)
+                for (number, ending) in endings.enumerated() {
+                    if number > 0 { try await world.steer("/month") }
+                    let place: Comment = "DMCHECK_FIRST_SEED=\(seed), \(group), month \(number + 1), \(ending)"
+                    let month = try await Month(of: group, in: world, ending: ending)
+                    let before = (table: table, dataset: dataset)
+                    try await world.run("\(check) --update ~/people.ndjson", status: ending == .cutShort ? 1 : 0)
+                    table = world.rows(of: "people.ndjson")
+                    dataset = try await Self.recheckedDataset(in: world, on: node)
+
+                    // A dataset remembers that an account had left before it was gone, and a table cannot.
+                    let wereGone = before.dataset.filter { ["gone", "optedOut"].contains($0["why"]) }
+                    let forgotten = Set(ending == .cutShort ? wereGone.map { $0["accountID"] } : [])
+                    let confirms = group == .ownFollowers || group == .othersFollowers && ending != .cutShort
+                    let wrongInTable = Self.faults(
+                        in: table, after: before.table, month, readsOwnerTies: confirms, excusing: [])
+                    let wrongInDataset = Self.faults(
+                        in: dataset, after: before.dataset, month, readsOwnerTies: group == .ownFollowers,
+                        excusing: forgotten)
+                    #expect(wrongInTable == [], place)
+                    #expect(wrongInDataset == [], place)
+                    #expect(try await world.wrongRows(table, from: group.senders) == [], place)
+
+                    // Only `check` reads ties with an owner who is no sender, and so sees through a list that ends early.
+                    let unconfirmed = group == .othersFollowers ? month.members.subtracting(month.listed) : []
+                    let excused = unconfirmed.union(forgotten).union(ending == .cutShort ? differing : [])
+                    try #require(table.count == dataset.count, place)
+                    differing = []
+                    for (one, other) in zip(table, dataset) {
+                        #expect(Self.sharedCells(of: one) == Self.sharedCells(of: other), place)
+                        if one.flags.contains("left") != other.flags.contains("left") {
+                            differing.insert(one["accountID"])
+                        }
+                    }
+                    #expect(differing.subtracting(excused) == [], place)
+                    flagsSeen.formUnion(table.flatMap(\.flags))
+                }
+                #expect(flagsSeen.isSuperset(of: ["new", "left", "added", "renamed"]), "DMCHECK_FIRST_SEED=\(seed)")
+            }
+        }
+
+        /// Runs `body` with a world whose commands reach one node, which has a vouched volunteer.
+        private static func withNode(seed: Int, _ body: (RandomWorld, API) async throws -> Void) async throws {
+            try await RandomWorld.with(seed: seed, accounts: 120) { world in
+                try await TestCluster.run(nodes: 1, shards: 2) { cluster in
+                    var world = world
+                    world.cluster = ["DMCHECK_DATA": try cluster.process("n1").data]
+                    let volunteer = try world.start("work --checker bluesky --profile ~/volunteer.json")
+                    defer { volunteer.signal(SIGKILL) }
+                    try await body(world, try cluster.api("n1"))
+                }
+            }
+        }
+
+        /// Appends rows that have only a name: some members that have no row yet, and some others.
+        private static func typeRows(for group: Group, in world: RandomWorld) async throws {
+            let members = Set(try await world.members(of: group.owner))
+            let had = Set(world.rows(of: "people.ndjson").map { $0["accountID"] })
+            let others = try await world.steer("/truth?from=\(group.senders)").filter {
+                $0["isShown"] == true && !had.contains($0["accountID"])
+            }
+            let typed = [true, false].flatMap { isMember in
+                others.filter { members.contains($0["accountID"]) == isMember }.suffix(3)
+            }
+            let lines = Files.lines(world.path("people.ndjson")) + typed.map { #"{"account":\#($0["handle"])}"# }
+            try lines.joined(separator: "\n").write(
+                toFile: world.path("people.ndjson"), atomically: true, encoding: .utf8)
+        }
+
+        private static func recheckedDataset(in world: RandomWorld, on node: API) async throws -> [JSON] {
+            func state() async throws -> JSON { try await node.operate(.GET, "/v1/datasets/people").json }
+            let lastReading = try await state()["sourceReadAt"]
+            try await world.run("dataset recheck people")
+            try await eventually(within: .seconds(120), "the dataset is done") {
+                let state = try await state()
+                return state["sourceReadAt"] != lastReading && state["waiting"] == 0
+                    && state["waitingFor"].array.allSatisfy { $0.description.contains("cut short") }
+            }
+            return try await world.run("dataset export people --json").rows
+        }
+
+        /// What is wrong with the rows, their order, their verdicts and their membership.
+        ///
+        /// - Parameter excused: the accounts that may be flagged `left` although the month does not show it.
+        private static func faults(
+            in rows: [JSON], after before: [JSON], _ month: Month, readsOwnerTies: Bool, excusing excused: Set<JSON>
+        ) -> [String] {
+            let kept = rows.prefix(before.count)
+            guard kept.map({ $0["account"] }) == before.map({ $0["account"] }) else { return ["the rows have moved"] }
+            let had = Set(kept.map { $0["accountID"] })
+            guard rows.dropFirst(before.count).map({ $0["accountID"] }) == month.listed.filter({ !had.contains($0) })
+            else { return ["the new rows are not the new members"] }
+            return rows.enumerated().compactMap { place, row in
+                let id = row["accountID"]
+                let verdict = month.truth[id]?["verdict"] ?? .null
+                let flag = month.flag(of: id, after: before.dropFirst(place).first, readsOwnerTies: readsOwnerTies)
+                let found = row.flags.filter(["new", "left", "added"].contains).joined(separator: " ")
+                let isRight = row["verdict"] == verdict && (found == flag || found == "left" && excused.contains(id))
+                return isRight ? nil : "\(row) should have the verdict \(verdict) and the flag '\(flag)'"
+            }
+        }
+
+        /// The cells that both sides must have alike: no times, and all flags but `left`.
+        private static func sharedCells(of row: JSON) -> [String] {
+            sharedHeadings.map { row[$0].string ?? "" } + row.flags.filter { $0 != "left" }
+        }
+    }
+}
