@@ -107,6 +107,8 @@ struct GroupDownload: Sendable {
             // Answers that were paid for are written, also if the credit ends before the group does.
             guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
             else { throw failure }
+            // The failure may have come before the saved pages were read.
+            try await readSavedMembers()
             return GroupReport(paid, interruptedBy: failure)
         }
     }
