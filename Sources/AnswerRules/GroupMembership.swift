@@ -12,8 +12,13 @@ package struct GroupMembership: Hashable, Sendable {
         package let ownerTies: OwnerTies
         /// Whether the owner has typed the row in, so that no reading has had the chance to show it.
         package let isTypedIn: Bool
+        /// Whether the row's earlier ties already showed that the account was no member.
+        package let wasStranger: Bool
 
-        package init(listing: Listing, presence: Presence, ownerTies: OwnerTies, isTypedIn: Bool) {
+        package init(
+            listing: Listing, presence: Presence, ownerTies: OwnerTies, isTypedIn: Bool, wasStranger: Bool = false
+        ) {
+            self.wasStranger = wasStranger
             self.listing = listing
             self.presence = presence
             self.ownerTies = ownerTies
@@ -78,7 +83,7 @@ package struct GroupMembership: Hashable, Sendable {
     package func after(_ evidence: Evidence) -> GroupMembership? {
         guard !evidence.showsMember else { return GroupMembership(isAdded: isAdded) }
         guard !isAdded, !evidence.isTypedIn else { return GroupMembership(isAdded: true) }
-        guard evidence.listing == .missing || hasLeft else { return GroupMembership() }
+        guard evidence.listing == .missing && !evidence.wasStranger || hasLeft else { return GroupMembership() }
         return switch evidence.presence {
         case .notChecked: nil
         case .notShown: GroupMembership()

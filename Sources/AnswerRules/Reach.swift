@@ -110,14 +110,34 @@ package struct Reach: Hashable, Sendable {
     // MARK: Cells
 
     /// Reads the cells of ``AnswerColumn/reach`` in an earlier answer table; `nil` if they hold no answer of the platform.
-    package init?(cells: [String]) {
-        guard cells.count == AnswerColumn.reach.count, let reason = Reason(rawValue: cells[1]), reason != .doNotContact else { return nil }
+    ///
+    /// The owner may have deleted some of the columns, and a mark hides the first three. On X, the others and the verdict
+    /// still tell them.
+    ///
+    /// - Parameter sender: the name of the row's only sender.
+    package init?(cells: [String], verdict: Verdict? = nil, sender: String? = nil) {
+        guard cells.count == AnswerColumn.reach.count else { return nil }
         let answers: [String: Bool] = ["yes": true, "no": false]
-        canWrite = answers[cells[0]]
-        why = reason
-        via = cells[2].split(separator: " ").map(String.init)
+        let isMarked: Bool = cells[1] == Reason.doNotContact.rawValue
+        let isGone: Bool = verdict == .nonexistent || verdict == .suspended
         followsYou = answers[cells[3]]
         youFollow = answers[cells[4]]
+        if !isMarked {
+            canWrite = answers[cells[0]]
+            why = Reason(rawValue: cells[1])
+            via = cells[2].split(separator: " ").map(String.init)
+        }
+        if let why {
+            if why != .optedOut, why != .isSender { canWrite = why == .open || why == .followsYou }
+        } else {
+            let hasTies: Bool = followsYou != nil || youFollow != nil
+            guard let isOpen = canWrite ?? (hasTies || isMarked && isGone ? verdict.map { $0 == .dm } : nil) else {
+                return nil
+            }
+            canWrite = isOpen
+            why = isGone ? .gone : !isOpen ? .closed : followsYou == true ? .followsYou : .open
+        }
+        if canWrite == true, via.isEmpty, let sender { via = [sender] }
     }
 
     package static func word(for answer: Bool?) -> String { answer.map { $0 ? "yes" : "no" } ?? "" }

@@ -31,6 +31,14 @@ package struct OutputFile: Sendable {
         return (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
     }
 
+    /// The file by which Excel or LibreOffice shows that it has this one open.
+    package var spreadsheetLock: String? {
+        guard let target = path.map(Self.target) else { return nil }
+        return ["~$\(target.lastPathComponent)", ".~lock.\(target.lastPathComponent)#"].first {
+            FileManager.default.fileExists(atPath: target.deletingLastPathComponent().path + "/" + $0)
+        }
+    }
+
     /// Writes what `produce` passes to its argument. If that throws, an existing file stays as it was.
     package func write<Result>(_ produce: (_ write: ([UInt8]) async throws -> Void) async throws -> Result) async throws
         -> Result

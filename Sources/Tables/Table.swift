@@ -74,6 +74,8 @@ package struct ReadingOptions: Sendable {
     package var scratchFolder: String
     /// The sender says that the text is NDJSON, so it is read as that even if its first line is broken.
     package var isNDJSON: Bool = false
+    /// Whether a row that has lost its id goes by its `currentName`. The caller must then flag it `renamed` itself.
+    package var followsRenames: Bool = false
 
     package init(purpose: Purpose, choices: ReadingChoices = ReadingChoices(), scratchFolder: String) {
         self.purpose = purpose
@@ -123,7 +125,8 @@ package struct RowLook: Hashable, Sendable {
     }
 }
 
-/// What an earlier answer table says about a row. An empty cell is an empty text.
+/// What an earlier answer table says about a row. An empty or missing cell is an empty text. A date is in dmcheck's
+/// form if it can be read, and otherwise as it is written.
 package struct EarlierAnswer: Hashable, Sendable {
     package var verdict: String
     package var checkedAt: String
@@ -137,8 +140,11 @@ package struct EarlierAnswer: Hashable, Sendable {
     package var followings: String?, followers: String?
     /// The cells of ``AnswerColumn/details``, if the table has them.
     package var details: [String]?
-    /// The cells of the columns in ``AnswerColumn/reach``, if the table has them.
+    /// The cells of the columns in ``AnswerColumn/reach``, if the table has any.
     package var reach: [String]?
+    /// Whether the row had an id that cannot be used now, or the column `accountID` is missing.
+    package var hasLostID: Bool = false
+    package var roundedID: RoundedID?
 
     package init(verdict: String, checkedAt: String, changedAt: String, previousVerdict: String, onlyForID: String = "")
     {
@@ -158,6 +164,8 @@ package struct TableRow: Hashable, Sendable {
     package var cells: [Cell]
     /// `nil` if the row is invalid.
     package var user: NamedAccount?
+    /// The name in the row's cell, if ``user`` has a later one. See ``ReadingOptions/followsRenames``.
+    package var formerName: ScreenName?
     package var earlier: EarlierAnswer?
     /// Why there is no ``user``.
     package var invalid: InvalidRow?
@@ -169,7 +177,14 @@ package struct TableRow: Hashable, Sendable {
     /// ``cells``.
     package var mergedValues: [MergedValue] = []
     /// Whether the added columns of an earlier answer table have an answer in this row.
-    var wasAnswered: Bool = false
+    package internal(set) var wasAnswered: Bool = false
+    package var lasting = LastingCells()
+    /// What the row is if it has no account.
+    var role: RowRole = .entry
+    /// Whether an earlier answer table has the flag `invalid` in this row.
+    var wasInvalid: Bool = false
+    /// The number of lines that the row takes. In a text, a cell may have several.
+    var height: Int = 1
     /// The row's byte range in the decoded text, or in the XML of its sheet.
     var span: Range<Int> = 0..<0
 
@@ -251,6 +266,8 @@ struct Record {
     var span: Range<Int> = 0..<0
     /// Whether the row directly above this one is empty.
     var followsGap: Bool = false
+    /// The columns whose formulas sum up other rows (`true`), or are about their own row (`false`).
+    var formulas: [Int: Bool] = [:]
 
     var isBlank: Bool { fault == nil && cells.allSatisfy(\.isBlank) }
     var filled: Int { cells.count { !$0.isBlank } }

@@ -7,6 +7,9 @@ package struct TableLayout: Sendable {
     package var headings: [String]
     /// An index into ``headings``.
     package var accountColumn: Int
+    /// If the table names its accounts only by id: the indices of the ``headings`` that have the id, each with the text
+    /// before it, such as the beginning of a link.
+    package var idNotations: [Int: String] = [:]
     package var notes = ReadingNotes()
     package var shape = FileShape()
 
@@ -77,6 +80,8 @@ package struct FileShape: Sendable {
     var keys: [String] = []
     /// Whether a text has a title, a byte order mark or another encoding than UTF-8.
     var hasExtras: Bool = false
+    /// The rows at the end of the list, which decide where new rows go.
+    var end = ListEnd()
     /// Why the answers cannot be added to the file.
     var obstacle: String?
 

@@ -13,19 +13,28 @@ struct CheckInput: Sendable {
     let digest: [UInt8]
     /// A private copy of the file, which cannot change between passes; `nil` for a group.
     private(set) var file: ScratchFile?
-    /// The number of the file's rows, and of those with an account.
-    private(set) var rows: Int = 0, accounts: Int = 0
+    /// The number of rows, without totals.
+    private(set) var rows: Int = 0
     /// Whether a row has an earlier answer from a platform that charges.
     private(set) var hasPaidAnswers: Bool = false
-    /// The lines that the newcomers of an update get.
-    private(set) var newLines: Range<Int> = 0..<0
+    /// Whether a row is marked `doNotContact`.
+    private(set) var hasMarks: Bool = false
+    /// The number of rows that an update adds.
+    private(set) var newRows: Int = 0
     /// In an update: identifies this download of the group, so that work saved for another download is not resumed.
     private(set) var reading: String?
     private(set) var departures: Departures?
     private var roster: GroupRoster?
-    private var lastLine: Int = 0
+    /// The number of the file's rows with an account on each platform.
+    private var byPlatform: [Platform: Int] = [:]
+    /// The first paid answer whose date cannot be read.
+    private var undated: (line: Int, cell: String)?
+
+    var accounts: Int { byPlatform.values.reduce(0, +) }
     /// The platform of most of its accounts.
-    private var platform: Platform?
+    private var platform: Platform? { Platform.allCases.max { accounts(on: $0) < accounts(on: $1) } }
+
+    func accounts(on platform: Platform) -> Int { byPlatform[platform] ?? 0 }
 
     var heading: String { layout.headings[layout.accountColumn] }
     /// Whether all rows come from a group's pages, and none from the owner's file.
@@ -40,13 +49,20 @@ struct CheckInput: Sendable {
         _ source: SourceOptions, sharing first: CheckInput? = nil, scratchFolder: String,
         each: ([TableRow]) -> Void = { _ in }
     ) async throws {
-        options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
+        var options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
+        options.followsRenames = true
+        self.options = options
         var hash = SHA256()
         var byPlatform: [Platform: Int] = [:]
-        var found: (rows: Int, lastLine: Int, hasPaid: Bool) = (0, 0, false)
+        var found: (rows: Int, hasPaid: Bool, hasMarks: Bool) = (0, false, false)
+        var undated: TableRow?
         do {
             let copy: ScratchFile = try first?.file ?? .nameless(in: scratchFolder)
-            var chunks: FileChunks = try first == nil ? FileChunks(at: source.file) : FileChunks(rewinding: copy.number)
+            let lists: ScratchFile? =
+                first == nil ? try await XArchive.lists(at: source.file, scratchFolder: scratchFolder) : nil
+            defer { withExtendedLifetime(lists) {} }
+            var chunks: FileChunks =
+                try (first?.file ?? lists).map { try FileChunks(rewinding: $0.number) } ?? FileChunks(at: source.file)
             if first == nil {
                 chunks.each = { chunk in
                     hash.update(chunk)
@@ -54,8 +70,9 @@ struct CheckInput: Sendable {
                 }
             }
             layout = try await TableReader.read(chunks, options) { _, rows in
-                found.rows += rows.count
-                found.lastLine = rows.last?.line ?? found.lastLine
+                found.rows += rows.count { !$0.isBesideList }
+                found.hasMarks = found.hasMarks || rows.contains { $0.lasting.marks.contains(.doNotContact) }
+                undated = undated ?? rows.first(where: Self.hasUndatedPaidAnswer)
                 found.hasPaid = found.hasPaid || rows.contains(where: Self.hasPaidAnswer)
                 for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
                 each(rows)
@@ -66,9 +83,9 @@ struct CheckInput: Sendable {
             throw CommandFailure("\(source.name): \(error)")
         }
         digest = first?.digest ?? hash.finalize()
-        accounts = byPlatform.values.reduce(0, +)
-        (rows, lastLine, hasPaidAnswers) = found
-        platform = Platform.allCases.max { byPlatform[$0] ?? 0 < byPlatform[$1] ?? 0 }
+        self.byPlatform = byPlatform
+        self.undated = undated.map { ($0.line, $0.earlier?.checkedAt ?? "") }
+        (rows, hasPaidAnswers, hasMarks) = found
     }
 
     /// The members of a group as a new table; `nil` if the source is no group.
@@ -81,21 +98,39 @@ struct CheckInput: Sendable {
         options = ReadingOptions(purpose: .dataset, scratchFolder: try KeptWork.parent())
         digest = try await Self.digest(ofFile: group.source.file)
         roster = group.roster
+        rows = group.group?.members ?? 0
     }
 
     /// The file's rows with a new reading of their group.
-    func joined(with roster: GroupRoster, newcomers: Int, reading: [UInt8], departures: Departures) -> CheckInput {
+    func joined(with roster: GroupRoster, newcomers: Int, reading: [UInt8], departures: Departures?) -> CheckInput {
         var input: CheckInput = self
         input.roster = roster
-        input.newLines = lastLine + 1..<lastLine + 1 + newcomers
+        input.newRows = newcomers
         input.reading = reading.map(String.init).joined(separator: " ")
         input.departures = departures
         return input
     }
 
     private static func hasPaidAnswer(_ row: TableRow) -> Bool {
-        guard let user = row.user, row.earlier?.checkedAt.isEmpty == false else { return false }
+        guard let user = row.user, row.earlier != nil, row.wasAnswered else { return false }
         return user.screenName.platform.definition.terms.centsPerUser > 0
+    }
+
+    private static func hasUndatedPaidAnswer(_ row: TableRow) -> Bool {
+        hasPaidAnswer(row) && row.earlier.map { !$0.checkedAt.isEmpty && Timestamp($0.checkedAt) == nil } == true
+    }
+
+    /// - Throws: if a date that cannot be read would decide which accounts are paid for.
+    func requireDates(for plan: CheckPlan) throws {
+        guard let (line, cell) = undated, plan.source.checkerTokenFile != nil, plan.graph == nil else { return }
+        let paid: Int = byPlatform.filter { $0.key.definition.terms.centsPerUser > 0 }.values.reduce(0, +)
+        let isLimited: Bool = plan.source.limitForRows.map { $0 < paid || plan.source.questions != [.dm] } ?? false
+        guard plan.maxAgeSeconds != nil || isLimited else { return }
+        throw CommandFailure(
+            "nothing was checked, because \(plan.maxAgeSeconds == nil ? "--limit" : "--max-age") pays by the age of "
+                + "each answer, and \(TableError.quoted(cell)) in \(layout.place(of: .checkedAt, line: line)) of "
+                + "\(plan.source.name) \(CellDate(cell) == .ambiguous ? "could be two days" : "is no date that dmcheck can read"); "
+                + "write that column's dates with the year first, as YYYY-MM-DD, or empty those that you do not know")
     }
 
     /// - Throws: unless the two columns can be checked together.
@@ -116,13 +151,20 @@ struct CheckInput: Sendable {
         if let file {
             _ = try await TableReader.read(FileChunks(rewinding: file.number), options) { _, rows in
                 let members: [Member?] = try await roster?.members(of: rows) ?? rows.map { _ in nil }
-                try await body(zip(rows, members).map { InputRow(table: $0, member: $1) })
+                try await body(
+                    zip(rows, members).map { row, member in
+                        var row: TableRow = row
+                        if row.earlier?.roundedID != nil, let member {
+                            row.user?.accountID = member.answer.user.accountID
+                        }
+                        return InputRow(table: row, member: member)
+                    })
             }
         }
         try await roster?.forEachNewcomer { members in
             try await body(
                 members.map { member in
-                    let cells: [Cell] = member.cells(under: layout.headings, accountColumn: layout.accountColumn)
+                    let cells: [Cell] = member.cells(in: layout)
                     let row = TableRow(line: 0, cells: cells, user: member.answer.user)
                     return InputRow(table: row, member: member, isNewcomer: !isOfPages)
                 })
@@ -132,10 +174,15 @@ struct CheckInput: Sendable {
     /// Refuses an updated table whose next reading would find other accounts than were written.
     func requireSameReading(of updated: ScratchFile, name: String) async throws {
         var found: Int = 0
-        let read: TableLayout? = try? await TableReader.read(FileChunks(rewinding: updated.number), options) { _, rows in
-            found += rows.count { $0.user != nil }
+        let read: TableLayout
+        do {
+            read = try await TableReader.read(FileChunks(rewinding: updated.number), options) { _, rows in
+                found += rows.count { $0.user != nil }
+            }
+        } catch let error as TableError {
+            throw CommandFailure("\(name) is unchanged, because it could not be read with the new rows: \(error)")
         }
-        guard found != accounts + newLines.count || read?.accountColumn != layout.accountColumn else { return }
+        guard found != accounts + newRows || read.accountColumn != layout.accountColumn else { return }
         throw CommandFailure(
             "\(name) is unchanged, because it would be read differently with the new rows; give --column the "
                 + "heading of a column of names, and move any text below the list elsewhere")

@@ -10,13 +10,20 @@ struct CheckOutput: Sendable {
     /// Gives the answer for the next row of one column of accounts. Columns count from 0, in the order of `--column`.
     typealias Answer = (_ column: Int, InputRow) async throws -> AnswerRow
 
+    /// What was left out of the table.
+    struct Omissions {
+        /// Rows with a wanted answer that `--only` has dropped.
+        var doubtful: Int = 0, marked: Int = 0
+        /// Newcomers whose name or bio the file's code page cannot represent.
+        var texts: Int = 0
+    }
+
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
     private static let rowsPerWrite: Int = 200
 
     private let plan: CheckPlan
     /// The file, as it was read for each column of accounts.
     private let inputs: [CheckInput]
-    private let table: AnswerTable
     private let sets: [AnswerHeadings]
     /// The columns of the first input that a new table keeps: all but the earlier answers of the other inputs.
     private let keptColumns: [Int]
@@ -38,7 +45,6 @@ struct CheckOutput: Sendable {
         self.plan = plan
         self.inputs = inputs
         self.keptColumns = keptColumns
-        table = Self.table(for: plan.source, beside: [])
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, plan)
         format = plan.isLikeInput ? nil : plan.tableFormat
         if plan.writesOverInput, plan.source.checkerTokenFile == nil { try requirePaidColumnsStay() }
@@ -56,10 +62,21 @@ struct CheckOutput: Sendable {
         }
     }
 
-    private static func table(for source: SourceOptions, beside headings: [String]) -> AnswerTable {
-        AnswerTable(
-            ownHeadings: headings, questions: source.questions, hasDetails: source.details,
-            hasSenders: source.hasSenders)
+    /// Tells the owner which columns of the earlier answers were missing.
+    var repairs: [String] {
+        let restored: [(column: AnswerColumn, heading: String)] = sets.flatMap(\.restored)
+        guard !restored.isEmpty else { return [] }
+        let own: [String] = keptColumns.map { input.layout.headings[$0] }
+        let doubted: [String] = zip(inputs, sets).flatMap { input, set in
+            let prefix: String = input.layout.shape.answerPrefix.isRequired ? input.layout.shape.answerPrefix.text : ""
+            return own.filter { heading in
+                set.restored.contains { (prefix + $0.column.rawValue).foldedHeading == heading.foldedHeading }
+            }
+        }
+        return ["these columns were missing, and are added again: \(restored.map(\.heading).joined(separator: ", "))"]
+            + doubted.map {
+                "the column \(TableError.quoted($0)) seems to be yours, so it is kept as it is, and not renewed"
+            }
     }
 
     private static func answerHeadings(for layouts: [TableLayout], beside own: [String], _ plan: CheckPlan)
@@ -76,7 +93,10 @@ struct CheckOutput: Sendable {
             if layout.shape.answerPrefix.isRequired || layouts.count > 1 && !keepsHeadings {
                 prefix = layout.hasHeader ? layout.shape.answerPrefix.text : own[layout.accountColumn] + "_"
             }
-            let table: AnswerTable = Self.table(for: plan.source, beside: own.map { $0.heading(after: prefix) })
+            let table = AnswerTable(
+                ownHeadings: own.map { $0.heading(after: prefix) }, questions: plan.source.questions,
+                hasDetails: plan.source.details, hasSenders: plan.source.hasSenders,
+                hasGroup: plan.update != nil || layout.hasGroupColumns)
             return AnswerHeadings(table.addedHeadings, prefix: prefix, replacing: replaces ? layout.shape : nil)
         }
     }
@@ -94,7 +114,7 @@ struct CheckOutput: Sendable {
     /// without a token could not fill them again.
     private func requirePaidColumnsStay() throws {
         let paid: [AnswerColumn] = inputs.filter(\.hasPaidAnswers).flatMap(\.layout.shape.answerColumns)
-        let lost: Set<AnswerColumn> = Set(paid).subtracting(table.addedHeadings.map(\.column))
+        let lost: Set<AnswerColumn> = Set(paid).subtracting(sets.flatMap(\.answerColumns))
         guard !lost.isEmpty else { return }
         let names: String = AnswerColumn.allCases.filter { lost.contains($0) }.map(\.rawValue).joined(separator: ", ")
         throw CommandFailure(
@@ -122,7 +142,8 @@ struct CheckOutput: Sendable {
         do {
             return try await AnsweredCopy(
                 of: file, layout: input.layout, input.options, adding: sets,
-                prefersTabs: plan.output.flatMap(TableFormat.init(path:)) == .tsv, newLines: input.newLines)
+                otherColumns: inputs.dropFirst().map(\.layout),
+                prefersTabs: plan.output.flatMap(TableFormat.init(path:)) == .tsv, newRows: input.newRows)
         } catch let error as TableError where !error.isLocal {
             let usual: String = plan.writesOverInput ? "give -o another file" : "leave --like-input out"
             let remedy: String = plan.update == nil ? usual : "check it with -o and a new file, and update that"
@@ -133,34 +154,29 @@ struct CheckOutput: Sendable {
 
     // MARK: Writing
 
-    /// - Returns: the number of rows that `--only` has left out because they are doubtful.
-    func write(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws
-        -> Int
-    {
+    func write(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
         if isForReading {
             var answers: [AnswerRow] = []
             try await input.forEachBatch { rows in
                 for row in rows { answers.append(try await answer(0, row)) }
             }
-            let shown = ReadableAnswers(
-                questions: plan.source.questions, hasDetails: plan.source.details,
-                hasSenders: plan.source.hasSenders)
-            try await write(Array(shown.text(of: answers.filter(plan.filter.keeps)).utf8))
-            return answers.count(where: plan.filter.dropsAsDoubtful)
+            try await write(Array(ReadableAnswers(to: plan.source).text(of: answers.filter(plan.filter.keeps)).utf8))
+            return Omissions(doubtful: answers.count(where: plan.filter.dropsAsDoubtful))
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
-        guard !input.newLines.isEmpty else { return try await writeCopy(answer: answer, to: write) }
+        guard input.newRows > 0 else { return try await writeCopy(answer: answer, to: write) }
         let written: ScratchFile = try .nameless(in: input.options.scratchFolder)
-        _ = try await writeCopy(answer: answer) { bytes in
+        let omissions: Omissions = try await writeCopy(answer: answer) { bytes in
             try written.write(bytes)
             try await write(bytes)
         }
         try await input.requireSameReading(of: written, name: plan.source.name)
-        return 0
+        return omissions
     }
 
-    private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Int {
+    private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
         let copy: AnsweredCopy = try await makeCopy()
+        var omissions = Omissions()
         try await forEachBatch(answer: answer) { rows in
             for (row, answers) in rows {
                 let cells: [Cell?] = answers.flatMap(\.cells)
@@ -168,30 +184,39 @@ struct CheckOutput: Sendable {
                     try await copy.add(cells, to: row.table, write)
                     continue
                 }
-                // A legacy code page cannot encode most letters of display names and bios.
-                let own: [Cell] = row.table.cells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
+                let own: [Cell] = row.table.cells.map { input.layout.canHold($0.text) ? $0 : Cell("") }
+                if own != row.table.cells { omissions.texts += 1 }
                 try await copy.append(own, with: cells.map { $0 ?? Cell("") }, write)
             }
         }
         try await copy.finish(write)
-        return 0
+        return omissions
     }
 
     private func writeNewTable(_ format: TableFormat, answer: Answer, to write: ([UInt8]) async throws -> Void)
-        async throws -> Int
+        async throws -> Omissions
     {
         let headings: [String] = keptColumns.map { input.layout.headings[$0] } + sets.flatMap(\.texts)
-        let writer = try TableWriter(format, headings: headings, scratchFolder: input.options.scratchFolder)
+        let accountColumns: [Int] = inputs.compactMap { other in
+            keptColumns.firstIndex {
+                input.layout.filePositions[$0] == other.layout.filePositions[other.layout.accountColumn]
+            }
+        }
+        let writer = try TableWriter(
+            format, headings: headings, accountColumns: accountColumns, scratchFolder: input.options.scratchFolder)
         let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
-        var doubtful: Int = 0
+        var omissions = Omissions()
         try await forEachBatch(answer: answer) { rows in
             var cells: [[Cell]] = []
             var looks: [RowLook?] = []
             for (given, answers) in rows {
                 var row: TableRow = given.table
                 if plan.filter.only != nil { row.mergedValues.fill(&row.cells, &row.look) }
-                guard answers.contains(where: \.isWanted) else {
-                    if answers.contains(where: \.isDroppedAsDoubtful) { doubtful += 1 }
+                let choice: AnswerCells.Choice? = answers.map(\.choice).max()
+                if choice == .doubtful { omissions.doubtful += 1 }
+                guard choice == .wanted else { continue }
+                guard !answers.contains(where: \.isMarked) else {
+                    omissions.marked += 1
                     continue
                 }
                 let own: [Cell] = counts?.withNumbers(row.cells) ?? row.cells
@@ -205,7 +230,7 @@ struct CheckOutput: Sendable {
             try await write(writer.add(cells, looks: looks))
         }
         try await writer.finish(write)
-        return doubtful
+        return omissions
     }
 
     private func countColumns() async throws -> CountColumns {
@@ -221,18 +246,19 @@ struct CheckOutput: Sendable {
 
     /// Reads the file, and passes on each row with its answers for every column of accounts.
     private func forEachBatch(answer: Answer, _ body: ([(InputRow, [AnswerCells])]) async throws -> Void) async throws {
-        let filter: RowFilter = plan.filter
-        func cells(_ answered: AnswerRow, for row: InputRow) -> AnswerCells {
+        let columns: [[AnswerColumn]] = sets.map(\.answerColumns)
+        let keepsPlaces: [Bool] = sets.map { format == nil && !$0.hasOtherQuestions }
+        func cells(_ column: Int, _ row: InputRow) async throws -> AnswerCells {
             AnswerCells(
-                cells: row.table.replacements(table.addedCells(of: answered)), isWanted: filter.keeps(answered),
-                isDroppedAsDoubtful: filter.dropsAsDoubtful(answered))
+                try await answer(column, row), to: row, in: columns[column], keepsPlaces: keepsPlaces[column],
+                filter: plan.filter)
         }
         var queues: [AnswerQueue] = []
         for (column, other) in inputs.enumerated().dropFirst() {
             let queue = try AnswerQueue(in: input.options.scratchFolder)
             try await other.forEachBatch { rows in
                 var batch: [AnswerCells] = []
-                for row in rows { batch.append(cells(try await answer(column, row), for: row)) }
+                for row in rows { batch.append(try await cells(column, row)) }
                 try queue.append(batch)
             }
             queues.append(queue)
@@ -240,57 +266,11 @@ struct CheckOutput: Sendable {
         try await input.forEachBatch { rows in
             var batch: [(InputRow, [AnswerCells])] = []
             for row in rows {
-                let first: AnswerCells = cells(try await answer(0, row), for: row)
+                let first: AnswerCells = try await cells(0, row)
                 batch.append((row, try [first] + queues.map { try $0.next() }))
                 if batch.count == Self.rowsPerWrite { try await body(exchange(&batch, with: [])) }
             }
             if !batch.isEmpty { try await body(batch) }
         }
-    }
-}
-
-/// One row's answers for one column of accounts, and what `--only` decides about them.
-private struct AnswerCells {
-    let cells: [Cell?]
-    let isWanted: Bool
-    let isDroppedAsDoubtful: Bool
-}
-
-/// Holds a further column's answers in a temporary file, because the input is read for one column at a time.
-private final class AnswerQueue {
-    private struct Stored: Codable {
-        let texts: [String?]
-        let numberColumns: [Int]
-        let isWanted: Bool
-        let isDroppedAsDoubtful: Bool
-    }
-
-    private let file: ScratchFile
-    private var batches: ArraySlice<Range<Int>> = []
-    private var loaded: ArraySlice<Stored> = []
-
-    init(in folder: String) throws { file = try .nameless(in: folder) }
-
-    func append(_ batch: [AnswerCells]) throws {
-        let stored: [Stored] = batch.map { row in
-            Stored(
-                texts: row.cells.map { $0?.text },
-                numberColumns: row.cells.indices.filter { row.cells[$0]?.kind == .number },
-                isWanted: row.isWanted, isDroppedAsDoubtful: row.isDroppedAsDoubtful)
-        }
-        let start: Int = file.size
-        try file.write(Array(JSONEncoder().encode(stored)))
-        batches.append(start..<file.size)
-    }
-
-    func next() throws -> AnswerCells {
-        while loaded.isEmpty, let span = batches.popFirst() {
-            loaded = try JSONDecoder().decode([Stored].self, from: Data(file.read(span.count, at: span.lowerBound)))[
-                ...]
-        }
-        guard let row = loaded.popFirst() else { preconditionFailure("all columns of accounts have the same rows") }
-        var cells: [Cell?] = row.texts.map { $0.map { Cell($0) } }
-        for column in row.numberColumns { cells[column]?.kind = .number }
-        return AnswerCells(cells: cells, isWanted: row.isWanted, isDroppedAsDoubtful: row.isDroppedAsDoubtful)
     }
 }

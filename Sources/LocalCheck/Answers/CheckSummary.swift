@@ -55,9 +55,15 @@ struct CheckSummary: Encodable, Sendable {
     var remarks: [String] = []
     /// What the owner should know about the file that is written.
     var advice: String?
+    /// What was wrong with the earlier table, and what could not be written.
+    var notes: [String] = []
     private(set) var warning: String?
     /// The rows with a wanted answer that `--only` has left out because they are doubtful.
     var doubtfulLeftOut: Int = 0
+    /// The same for rows that are marked `doNotContact`.
+    var doNotContactLeftOut: Int = 0
+    /// The rows that keep a rounded id, and how many of them have a name that is now another account's.
+    private var roundedIDs: Int = 0, namesTaken: Int = 0
     /// With `--column` for several platforms, the summaries of the columns after the first.
     var otherColumns: [CheckSummary]?
 
@@ -69,6 +75,7 @@ struct CheckSummary: Encodable, Sendable {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
         case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, otherColumns
+        case doNotContactLeftOut, roundedIDs, notes
     }
 
     init(_ plan: CheckPlan, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
@@ -93,6 +100,9 @@ struct CheckSummary: Encodable, Sendable {
         "looked up by id, most accounts are renamed or nonexistent, so the file's ids may belong to other people; "
         + "if they are not the platform's ids, give --id-column none to look up the names"
 
+    private static let roundedIDRemedy: String =
+        "type the present name into such a row, and empty its accountID and currentName"
+
     /// Whether every row has its answers.
     var isAnswered: Bool { total { $0.notChecked + $0.failed + $0.unreadLists } == 0 }
 
@@ -106,13 +116,18 @@ struct CheckSummary: Encodable, Sendable {
     }
 
     /// Counts a row that keeps its earlier answer.
-    mutating func countKept(_ answer: AccountAnswer, isNew: Bool) {
+    mutating func countKept(_ answer: AccountAnswer, wasFound: Bool, isNew: Bool) {
         guard group == nil else { return countMember(isNew: isNew) }
         kept += 1
-        if answer.user.accountID == nil { keptWithoutID += 1 }
+        if !wasFound { keptWithoutID += 1 }
         if isNew, keptAccounts.insert((answer.currentName ?? answer.user.screenName).hashValue).inserted {
             accounts += 1
         }
+    }
+
+    mutating func countRoundedID(isNameTaken: Bool) {
+        roundedIDs += 1
+        if isNameTaken { namesTaken += 1 }
     }
 
     /// - Parameters:
@@ -161,7 +176,13 @@ struct CheckSummary: Encodable, Sendable {
             (total(\.notChecked), "flagged notChecked"), (total(\.failed), "flagged failed"),
         ].compactMap { $0 > 0 ? "\($0) \($0 == 1 ? "row is" : "rows are") \($1)" : nil }
         let lists: [String] = unreadLists > 0 ? ["\(unreadLists) lists of the graph are not read"] : []
-        var reasons: [String] = remarks.isEmpty ? ["the same command asks only for what is missing"] : remarks
+        var reasons: [String] = remarks
+        if total(\.namesTaken) > 0 {
+            reasons.append(
+                "in \(Wording.count(total(\.namesTaken), "row")) the id is rounded, and the name now belongs to another "
+                    + "account; \(Self.roundedIDRemedy)")
+        }
+        if reasons.isEmpty { reasons = ["the same command asks only for what is missing"] }
         let notRenewed: Int = total(\.notRenewed)
         if notRenewed > 0 {
             reasons.insert("\(notRenewed) of these rows keep their earlier answer and its date", at: 0)
@@ -207,6 +228,7 @@ extension CheckSummary {
             return "\(question.rawValue) of \(Wording.count(done, "account")): \(coverage.text)"
         }
         if let byCanWrite {
+            guard byCanWrite.yes + byCanWrite.no > 0 else { return "It is not known whom you can write to" }
             return
                 "You can write to \(byCanWrite.yes) of \(Wording.count(byCanWrite.yes + byCanWrite.no, hasRepeats ? "row" : "account"))"
         }
@@ -258,9 +280,13 @@ extension CheckSummary {
 
     private var fileFacts: [Fact] {
         let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
-        let leftOut: String = "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them"
+        let leftOut: [String] = [
+            doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) marked doNotContact" : nil,
+            doubtfulLeftOut > 0
+                ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,
+        ].compactMap(\.self)
         return Self.line(of: [("answers", output ?? ""), ("graph", edges ?? ""), ("note", advice ?? "")])
-            + Self.line(of: [("left out", doubtfulLeftOut > 0 ? leftOut : "")])
+            + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + notes.map { ("note", $0) }
     }
 
     private var warningFacts: [Fact] {
@@ -278,6 +304,10 @@ extension CheckSummary {
         if keptWithoutID > 0 {
             let remedy: String = "if you have corrected such a name, clear its checkedAt to have it looked up"
             facts.append(("note", "an earlier check found no account for \(keptWithoutID) of the kept rows; \(remedy)"))
+        }
+        if roundedIDs > 0 {
+            let remedy: String = "if the account was renamed, \(Self.roundedIDRemedy)"
+            facts.append(("ids", "still rounded in \(Wording.count(roundedIDs, "row")); \(remedy)"))
         }
         if let warning { facts.append(("warning", warning)) }
         return facts

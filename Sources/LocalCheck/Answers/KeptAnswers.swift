@@ -35,8 +35,8 @@ struct KeptAnswers: Sendable {
         let row: Int
 
         /// A row whose account was not found counts as oldest, because the user may have corrected its name since.
-        init(of answer: AccountAnswer, row: Int) {
-            time = (answer.user.accountID == nil ? nil : answer.checkedAt) ?? Timestamp(milliseconds: 0)
+        init(of answer: AccountAnswer, in table: TableRow, row: Int) {
+            time = (table.wasFound ? answer.checkedAt : nil) ?? .asWritten
             self.row = row
         }
 
@@ -64,7 +64,7 @@ struct KeptAnswers: Sendable {
                 unanswered += 1
                 continue
             }
-            if !isYoung(answer, in: row) { answered.append(Age(of: answer, row: number)) }
+            if !isYoung(answer, in: row) { answered.append(Age(of: answer, in: row.table, row: number)) }
         }
     }
 
@@ -80,7 +80,8 @@ struct KeptAnswers: Sendable {
         guard pageAnswer(of: row) == nil else { return true }
         let isLimited: Bool = isLimited(row.table)
         guard freshness != nil || isLimited, let answer = wholeAnswer(of: row.table) else { return false }
-        return isYoung(answer, in: row) || isLimited && lastAsked.map { $0 < Age(of: answer, row: number) } ?? true
+        return isYoung(answer, in: row)
+            || isLimited && lastAsked.map { $0 < Age(of: answer, in: row.table, row: number) } ?? true
     }
 
     /// On Bluesky, ties are read anew in every run.
@@ -102,8 +103,12 @@ struct KeptAnswers: Sendable {
     }
 
     private func isYoung(_ answer: AccountAnswer, in row: InputRow) -> Bool {
-        guard let checkedAt = answer.checkedAt, freshness?.accepts(checkedAt) == true else { return false }
-        guard let departures, departures.membership(of: row, presence: .notChecked, ties: nil) == nil else { return true }
+        guard let checkedAt = answer.checkedAt, checkedAt != .asWritten, freshness?.accepts(checkedAt) == true else {
+            return false
+        }
+        guard let departures, departures.membership(of: row, presence: .notChecked, ties: nil) == nil else {
+            return true
+        }
         return !Freshness.needsCheck(
             afterReadingAt: departures.readAt, checkedAt: checkedAt, showedProfile: answer.showsProfile)
     }

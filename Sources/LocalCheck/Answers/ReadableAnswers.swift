@@ -12,12 +12,18 @@ struct ReadableAnswers {
     /// Names and bios are truncated to these lengths, in code points. An output file has the full texts.
     private static let nameLength: Int = 24, bioLength: Int = 40
 
-    let questions: [Question]
-    let hasDetails: Bool
-    let hasSenders: Bool
+    private let questions: [Question]
+    private let hasDetails: Bool
+    private let hasSenders: Bool
 
-    func text(of rows: [AnswerRow]) -> String {
-        var columns: [Column] = [("ACCOUNT", { $0.ownCells.first?.text ?? "" })]
+    init(to source: SourceOptions) {
+        questions = source.questions
+        hasDetails = source.details
+        hasSenders = source.hasSenders
+    }
+
+    func text(of rows: [AnswerRow], accountColumn: Int = 0) -> String {
+        var columns: [Column] = [("ACCOUNT", { $0.ownCells.dropFirst(accountColumn).first?.text ?? "" })]
         if hasSenders {
             columns += [
                 ("CAN WRITE", { Reach.word(for: $0.reach.canWrite) }), ("WHY", { $0.reach.why?.rawValue ?? "" }),

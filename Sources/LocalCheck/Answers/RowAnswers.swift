@@ -10,25 +10,32 @@ struct RowAnswers {
     private let answers: KeptAnswers
     private let ending: CheckCrew.Ending
     private let senders: Senders?
+    private let marks: ContactMarks
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
 
     init(
         _ plan: CheckPlan, for input: CheckInput, from datasets: CheckDatasets, keeping answers: KeptAnswers,
-        senders: Senders?, after ending: CheckCrew.Ending
+        senders: Senders?, marks: ContactMarks, after ending: CheckCrew.Ending
     ) {
         self.plan = plan
         self.input = input
         self.answers = answers
         self.ending = ending
         self.senders = senders
+        self.marks = marks
         stored = CheckDatasets.Rows(of: datasets)
     }
 
     /// The answer to the next row.
     mutating func answer(to row: InputRow, counting summary: inout CheckSummary) async throws -> AnswerRow {
         defer { number += 1 }
-        let (lookedUp, tiesOnly) = try await stored.row(number)
+        var (lookedUp, tiesOnly) = try await stored.row(number)
+        // A row with a rounded id is looked up by its name, which may have gone to another account.
+        let isStranger: Bool = lookedUp?.answer?.user.accountID.map { row.roundedID?.fits($0) == false } ?? false
+        if isStranger, let user = row.table.user {
+            lookedUp = AnswerRow(ownCells: row.table.cells, answer: AccountAnswer(user: user, flags: [.notChecked]))
+        }
         var isEarlier: Bool = false
         var answered: AnswerRow
         if let fromPage = answers.pageAnswer(of: row), lookedUp?.answer?.checkedAt == nil {
@@ -37,11 +44,11 @@ struct RowAnswers {
         } else {
             answered = try checked(row.table, as: lookedUp)
             let isBeyondLimit: Bool =
-                answered.flags.contains(.notChecked)
+                answered.flags.contains(.notChecked) && !isStranger
                 && answered.answer.map { ending.limited.contains($0.user.screenName.platform) } == true
             if answered.answer == nil || isBeyondLimit, let earlier = answers.answer(of: row.table) {
                 if plan.graph != nil { summary.unreadLists += 1 }
-                summary.countKept(earlier, isNew: answered.answer == nil)
+                summary.countKept(earlier, wasFound: row.table.wasFound, isNew: answered.answer == nil)
                 answered = AnswerRow(ownCells: answered.ownCells, answer: earlier, profile: row.table.earlierProfile)
             } else if let member = row.member, input.isOfPages {
                 answered = completing(answered, from: member)
@@ -52,18 +59,40 @@ struct RowAnswers {
         }
         let ties: Ties? = lookedUp?.ties ?? tiesOnly?.ties ?? row.member?.ties
         setMembership(of: row, in: &answered, lookedUp: lookedUp?.answer, ties: ties)
-        if let senders { addReach(from: senders, to: &answered, of: row, ties: ties, stored: lookedUp ?? tiesOnly) }
-        answered.answer?.flags.remove(.doubtful)
-        if row.table.isDoubtful { answered.answer?.flags.insert(.doubtful) }
+        if let senders, !isStranger {
+            addReach(from: senders, to: &answered, of: row, ties: ties, stored: lookedUp ?? tiesOnly)
+        }
+        answered.answer = answered.answer.map { withFlags(of: row, $0) }
+        guard !row.table.isBesideList else { return answered }
+        if row.roundedID != nil, answered.answer?.user.accountID == nil {
+            summary.countRoundedID(isNameTaken: isStranger)
+        }
         let isByID: Bool = row.table.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)
         return answered
     }
 
+    /// Sets the flags that depend on the file, and not on the platform.
+    private func withFlags(of row: InputRow, _ found: AccountAnswer) -> AccountAnswer {
+        var answer: AccountAnswer = found
+        answer.flags.remove(.doubtful)
+        if row.table.isDoubtful { answer.flags.insert(.doubtful) }
+        answer.flags.formUnion(row.table.lasting.marks)
+        if marks.cover(row, as: answer) { answer.flags.insert(.doNotContact) }
+        if let written = row.table.formerName ?? row.table.user?.screenName, !written.isID,
+            let present = answer.currentName
+        {
+            if present == written { answer.flags.remove(.renamed) } else { answer.flags.insert(.renamed) }
+        }
+        return answer
+    }
+
     /// The row as the node has it. A row that keeps its earlier answer is not in the node, and has no answer here.
     private func checked(_ row: TableRow, as lookedUp: AnswerRow?) throws -> AnswerRow {
         let column: Int = input.layout.accountColumn
-        guard var answered = lookedUp ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
+        guard
+            var answered = lookedUp
+                ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
             answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
         else { throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again") }
         let name: String? = answered.answer?.user.screenName.withoutVariant.folded.lowercased()
@@ -81,7 +110,9 @@ struct RowAnswers {
             return AnswerRow(
                 ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
         }
-        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else { return row }
+        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else {
+            return row
+        }
         answer.verdict = member.answer.verdict
         answer.checkedAt = member.answer.checkedAt
         answer.flags.formUnion(member.answer.flags)
@@ -90,14 +121,22 @@ struct RowAnswers {
 
     /// An update decides the row's membership anew. Any other check keeps what the file says.
     private func setMembership(of row: InputRow, in answered: inout AnswerRow, lookedUp: AccountAnswer?, ties: Ties?) {
+        if !row.table.lasting.joinedAt.isEmpty { answered.joinedAt = .asWritten }
+        if !row.table.lasting.leftAt.isEmpty { answered.leftAt = .asWritten }
         guard var answer = answered.answer else { return }
         var membership = GroupMembership(flags: row.table.earlierFlags)
         if let departures = input.departures {
             let isChecked: Bool = lookedUp?.checkedAt != nil || answer.checkedAt != nil && !answer.showsProfile
             let presence = GroupMembership.Presence(showsProfile: answer.showsProfile, verdict: answer.verdict)
+            let hadLeft: Bool = membership.hasLeft
             membership =
                 departures.membership(of: row, presence: isChecked ? presence : .notChecked, ties: ties)
-                ?? GroupMembership(hasLeft: membership.hasLeft)
+                ?? GroupMembership(hasLeft: hadLeft)
+            if membership.isNew { answered.joinedAt = departures.readAt }
+            if membership.hasLeft, !hadLeft, answered.leftAt == nil { answered.leftAt = departures.readAt }
+            if departures.isMember(row, ties: ties), hadLeft || CellDate(row.table.lasting.leftAt) != .unreadable {
+                answered.leftAt = nil
+            }
         } else if input.layout.isOfGroup, row.table.isTypedIn {
             // Once a typed row has its answer, a later update could not tell it from a member that has left.
             membership = GroupMembership(isAdded: true)
@@ -116,7 +155,8 @@ struct RowAnswers {
         let isRenewed: Bool = stored?.answer?.verdict != nil
         if platform == .x, !isRenewed, row.member?.ties == nil || answer.checkedAt != row.member?.answer.checkedAt {
             // The row was not looked up, so it keeps the answer that was paid for earlier.
-            if answer.verdict != nil { answered.reach = row.table.earlierReach ?? Reach() }
+            guard answer.checkedAt != nil, row.table.earlierAnswer != nil else { return }
+            answered.reach = row.table.earlierReach(from: senders.on(.x).first) ?? Reach()
             return
         }
         // An earlier verdict that could not be renewed says nothing about today.

@@ -1,5 +1,6 @@
 import CheckClient
 import CommandIO
+import Datasets
 import Foundation
 import ShardMessages
 import Tables
@@ -8,25 +9,47 @@ import struct Values.AccountGroup
 
 /// `check --update`: the earlier answer table that a new reading of its group is merged into.
 struct TableUpdate {
+    /// The most accounts of the column `via` that are remembered, which is more than a table has senders.
+    private static let mostSenders: Int = 30
+    /// The most sheets that are searched for the answers.
+    private static let mostSheets: Int = 50
+    /// At least one in this many of the table's accounts must be in the group.
+    private static let accountsPerMember: Int = 10
+
     /// The plan that checks the table in place.
     private(set) var plan: CheckPlan
+    private let group: AccountGroup
     private let input: CheckInput
+    /// The accounts that the column `via` names.
+    private let earlierSenders: [ScreenName]
 
     /// Reads the table. Its errors must be reported before the group is read, which can take long and cost money.
     init(of path: String, by update: CheckPlan) async throws {
+        guard case .group(let group) = update.source.origin else { preconditionFailure("--update is only for groups") }
+        self.group = group
         plan = update
         plan.source.file = path
         plan.source.choices.areAnswersOwn = true
         plan.output = path
-        input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent())
+        if plan.source.choices.sheet == nil { plan.source.choices.sheet = try await Self.sheetWithAnswers(plan.source) }
+        var senders: Set<ScreenName> = []
+        var seen: Set<String> = []
+        input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent()) { rows in
+            for case let via? in rows.map(\.earlierVia)
+            where senders.count < Self.mostSenders && seen.insert(via).inserted {
+                senders.formUnion(via.split(separator: " ").compactMap { AccountCell.account(in: String($0)) })
+            }
+        }
+        earlierSenders = senders.sorted()
         let columns: Set<AnswerColumn> = input.layout.shape.answerColumns
         guard !columns.isEmpty else {
             throw WrongUsage(
-                "--update needs a table that check has written, and \(path) has no such columns. To add them: "
-                    + "dmcheck check \(path.shellWord) -o \(path.shellWord)")
+                "--update needs a table that check has written, with verdict or canWrite and two more of its columns, "
+                    + "and \(path) has no such columns. To add them: dmcheck check \(path.shellWord) -o \(path.shellWord)"
+            )
         }
-        if columns.contains(.canWrite), !plan.source.hasSenders {
-            throw WrongUsage("\(path) has the column canWrite, so --update needs --from.")
+        if let column = AnswerColumn.reach.first(where: columns.contains), !plan.source.hasSenders {
+            throw WrongUsage("\(path) has the column \(column.rawValue), so --update needs --from.")
         }
         if columns.contains(.bio) { plan.source.details = true }
         let asked: [Question] = Question.allCases.filter { question in
@@ -37,33 +60,102 @@ struct TableUpdate {
             throw WrongUsage("\(path) has answers to more questions, so --update needs --ask \(ask).")
         }
         _ = try await CheckOutput(plan, [input], of: .file(path))
+        try input.requireDates(for: plan)
+        let onPlatform: Int = input.accounts(on: group.platform)
+        guard plan.force || onPlatform * Self.accountsPerMember >= input.accounts else {
+            throw otherTable(
+                "\(onPlatform) of its \(input.accounts) accounts are on \(group.platform.definition.title)")
+        }
+        if group.platform.definition.terms.centsPerUser > 0 { try await rehearse() }
+    }
+
+    /// The sheet of a workbook that has the answers; `nil` if that is the usual one, or if there is none.
+    private static func sheetWithAnswers(_ source: SourceOptions) async throws -> String? {
+        /// Ends the reading after its first rows.
+        struct Beginning: Error { let layout: TableLayout }
+        var options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: try KeptWork.parent())
+        var found: [String] = []
+        for number in 0...mostSheets {
+            options.choices.sheet = number == 0 ? nil : String(number)
+            do {
+                _ = try await TableReader.read(FileChunks(at: source.file), options) { layout, _ in
+                    throw Beginning(layout: layout)
+                }
+            } catch let beginning as Beginning {
+                guard !beginning.layout.shape.answerColumns.isEmpty else { continue }
+                guard number > 0, let sheet = beginning.layout.notes.sheet else { return nil }
+                if !found.contains(sheet) { found.append(sheet) }
+            } catch let error as TableError {
+                if error.field == "sheet" { break }
+            }
+        }
+        guard found.count > 1 else { return found.first }
+        throw WrongUsage(
+            "\(source.name) has answers in the sheets \(found.map(TableError.quoted).joined(separator: ", ")); choose "
+                + "one with --sheet.")
+    }
+
+    /// Writes the table with a made-up newcomer, and discards the result. So a table that cannot take new rows is
+    /// refused before anything is paid.
+    private func rehearse() async throws {
+        let roster = try GroupRoster(in: input.options.scratchFolder)
+        try await roster.add(Member.example(on: group.platform).map { [$0] } ?? [])
+        let joined: CheckInput = await input.joined(
+            with: roster, newcomers: roster.withoutRow, reading: [], departures: nil)
+        _ = try await CheckOutput(plan, [joined], of: .file(plan.source.file)).write { _, row in
+            var answered = AnswerRow(
+                ownCells: row.table.cells,
+                answer: row.table.earlierAnswer ?? row.member?.answer ?? row.table.user.map { AccountAnswer(user: $0) })
+            answered.reach = row.table.earlierReach ?? Reach()
+            return answered
+        } to: { _ in
+        }
+    }
+
+    /// Refuses the table of another sender, whose followers would all seem to have left. A name in `via` that no
+    /// longer exists may be a sender's former one.
+    func requireOwn(_ senders: Senders?) async throws {
+        guard !plan.force, let senders, !earlierSenders.isEmpty else { return }
+        let own: [ScreenName?] = senders.all.flatMap { [$0.name, $0.written, $0.id.map { ScreenName(id: $0) }] }
+        guard !earlierSenders.contains(where: own.contains) else { return }
+        let others: [ScreenName] = try await CheckSenders(of: plan.source, isQuiet: plan.json).existing(earlierSenders)
+        guard !others.isEmpty else { return }
+        throw CommandFailure(
+            "\(plan.source.name) is probably the table of another sender: its column via names "
+                + "\(others.map(\.folded).joined(separator: ", ")), and --from does not. It is unchanged; --force updates it"
+        )
     }
 
     /// The table's rows with their members, followed by the members that have no row.
     ///
     /// - Throws: if the table is probably that of another group.
     func merge(_ file: SourceFile, senders: Senders?) async throws -> CheckInput {
-        guard case .group(let address) = file.source.origin, let roster = file.roster, let report = file.group else {
-            preconditionFailure("--update is only for groups")
-        }
+        guard let roster = file.roster, let report = file.group else { preconditionFailure("the group has been read") }
         var members: Int = input.accounts
         var missing: [AccountID] = []
         try await input.forEachBatch { rows in
-            let others: [NamedAccount] = try await roster.markRows(of: rows.compactMap(\.table.user))
+            let others: [TableRow] = try await roster.markRows(rows.map(\.table))
             members -= others.count
-            missing += others.compactMap(\.accountID).filter { $0.platform == .bluesky }
+            missing += others.compactMap(\.user?.accountID).filter { $0.platform == .bluesky }
         }
+        members += try await roster.findRenamedMembers()
         let newcomers: Int = await roster.withoutRow
-        guard plan.force || members * 10 >= input.accounts && newcomers <= input.rows else {
-            throw CommandFailure(
-                "\(plan.source.name) is probably the table of another group: \(members) of its \(input.accounts) "
-                    + "accounts are in this one, and \(newcomers) would be added. It is unchanged; --force updates it")
+        guard plan.force || members * Self.accountsPerMember >= input.accounts && newcomers <= input.rows else {
+            throw otherTable(
+                "\(members) of its \(input.accounts) accounts are in this one, and \(newcomers) would be added",
+                isPaid: group.platform.definition.terms.centsPerUser > 0)
         }
         let departures = try await Departures(
-            from: report.address.flatMap(AccountGroup.init(address:)) ?? address, isWhole: report.fault == nil,
+            from: report.address.flatMap(AccountGroup.init(address:)) ?? group, isWhole: report.fault == nil,
             readAt: Timestamp(Date()), missing: missing, senders: senders,
             asking: CheckSenders(of: plan.source, isQuiet: plan.json))
         let reading: [UInt8] = report.members == 0 ? [] : try await CheckInput.digest(ofFile: file.source.file)
         return input.joined(with: roster, newcomers: newcomers, reading: reading, departures: departures)
+    }
+
+    private func otherTable(_ evidence: String, isPaid: Bool = false) -> CommandFailure {
+        CommandFailure(
+            "\(plan.source.name) is probably the table of another group: \(evidence). It is unchanged; --force updates it"
+                + (isPaid ? " from the pages that were paid for" : ""))
     }
 }

@@ -38,15 +38,28 @@ struct Departures: Sendable {
     /// - Parameter ties: the account's ties with the senders.
     func membership(of row: InputRow, presence: GroupMembership.Presence, ties: Ties?) -> GroupMembership? {
         guard !row.isNewcomer else { return GroupMembership(isNew: true) }
-        let id: AccountID? = row.table.user?.accountID
+        // The date still tells who has left if the owner has deleted the flags.
+        let dated: Set<AnswerFlag> = CellDate(row.table.lasting.leftAt) == .unreadable ? [] : [.left]
+        return GroupMembership(flags: row.table.earlierFlags.union(dated))
+            .after(evidence(about: row, presence: presence, ties: ties))
+    }
+
+    func isMember(_ row: InputRow, ties: Ties?) -> Bool {
+        evidence(about: row, presence: .notChecked, ties: ties).showsMember
+    }
+
+    private func evidence(about row: InputRow, presence: GroupMembership.Presence, ties: Ties?)
+        -> GroupMembership.Evidence
+    {
         let ownerTies: GroupMembership.OwnerTies =
             sender.map { GroupMembership.OwnerTies(ties, of: group.kind, ownerAt: $0) }
-            ?? id.flatMap { unconfirmed[$0] } ?? (hasReadTies ? .stranger : .unavailable)
+            ?? row.table.user?.accountID.flatMap { unconfirmed[$0] } ?? (hasReadTies ? .stranger : .unavailable)
         let isOnPlatform: Bool = row.table.user?.screenName.platform == group.platform
-        return GroupMembership(flags: row.table.earlierFlags).after(
-            GroupMembership.Evidence(
-                listing: row.member != nil ? .listed : isWhole ? .missing : .notReached, presence: presence,
-                ownerTies: isOnPlatform ? ownerTies : .unavailable,
-                isTypedIn: row.table.isTypedIn || id == nil || !isOnPlatform))
+        let tie: AnswerColumn = if case .followers = group.kind { .followsYou } else { .youFollow }
+        return GroupMembership.Evidence(
+            listing: row.member != nil ? .listed : isWhole ? .missing : .notReached, presence: presence,
+            ownerTies: isOnPlatform ? ownerTies : .unavailable,
+            isTypedIn: row.table.isTypedIn || !row.table.wasFound || !isOnPlatform,
+            wasStranger: sender != nil && row.table.earlierCell(tie) == Reach.word(for: false))
     }
 }

@@ -97,8 +97,12 @@ struct GroupDownload: Sendable {
         return try MemberTies(with: senders, from: bluesky, besidePages: path)
     }
 
-    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupReport {
-        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure as PlatformFailure {
+    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupReport
+    {
+        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure
+            as PlatformFailure
+        {
             // Answers that were paid for are written, also if the credit ends before the group does.
             guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
             else { throw failure }
@@ -106,7 +110,9 @@ struct GroupDownload: Sendable {
         }
     }
 
-    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupProgress {
+    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupProgress
+    {
         // Look the group up even if pages are saved, since it may have been deleted or made private.
         let beginning: GroupProgress = try await reading.begin(group.kind)
         if pages.progress?.group.source != beginning.group.source { try pages.discard() }
@@ -165,7 +171,12 @@ struct GroupDownload: Sendable {
         guard let reads else {
             throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
         }
-        let cost = Cost(of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform)
+        let mayBeOwn: Bool =
+            self.group.kind.ownerOfFollows != nil
+            && (!pagesTellTies || senders?.position(ofOwnerOf: self.group.kind, on: platform) != nil)
+        let cost = Cost(
+            of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform,
+            inOwnList: mayBeOwn ? reads - group.lookups - ownAccountReads : 0)
         guard source.limit == nil else {
             tell(cost.text)
             return nil
@@ -178,9 +189,10 @@ struct GroupDownload: Sendable {
         let own: [String] = Member.headings(withTexts: withAnswers && !source.details)
         let table = AnswerTable(
             ownHeadings: own, questions: [.dm], hasDetails: withAnswers && source.details, hasSenders: pagesTellTies)
+        let layout = TableLayout(headings: own, accountColumn: 0)
         return members.flatMap { member in
             var row = AnswerRow(
-                ownCells: member.cells(under: own, accountColumn: 0), answer: member.answer, profile: member.profile)
+                ownCells: member.cells(in: layout), answer: member.answer, profile: member.profile)
             if let senders, let ties = member.ties { row.reach = Reach(of: member.answer, ties: ties, from: senders) }
             return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8
         }

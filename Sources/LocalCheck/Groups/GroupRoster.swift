@@ -6,6 +6,7 @@ import ShardStore
 import Tables
 
 import struct Values.AccountID
+import enum Values.Platform
 import struct Values.ScreenName
 
 /// What a group's page says about one of its members.
@@ -63,11 +64,23 @@ extension Member {
         [SourceFile.accountHeading] + (withTexts ? [AnswerColumn.displayName, .bio].map(\.rawValue) : [])
     }
 
-    /// Its cells under the headings of a table. A heading that a page cannot fill gets an empty cell.
-    func cells(under headings: [String], accountColumn: Int) -> [Cell] {
-        headings.indices.map { column in
-            let texts: [AnswerColumn?: String?] = [.displayName: profile?.displayName, .bio: profile?.bio]
-            return Cell(column == accountColumn ? cell : (texts[AnswerColumn(rawValue: headings[column])] ?? "") ?? "")
+    /// A made-up member, with an id as long as those of today.
+    static func example(on platform: Platform) -> Member? {
+        let id: String = platform.definition.idsAreNumbers ? "1900000000000000001" : "did:plc:example"
+        let name: String = platform.definition.madeUpName(1)
+        return ScreenName(name).map {
+            Member(answer: AccountAnswer(user: NamedAccount(screenName: $0, accountID: AccountID(id))), cell: name)
+        }
+    }
+
+    /// Its cells under the owner's headings. A heading that a page cannot fill gets an empty cell.
+    func cells(in layout: TableLayout) -> [Cell] {
+        layout.headings.indices.map { column in
+            if let before = layout.idNotations[column], let id = answer.user.accountID { return Cell(before + id.text) }
+            guard column != layout.accountColumn else { return Cell(cell) }
+            let heading: String = layout.headings[column].foldedHeading
+            let texts: [(AnswerColumn, String?)] = [(.displayName, profile?.displayName), (.bio, profile?.bio)]
+            return Cell(texts.first { $0.0.rawValue.lowercased() == heading }?.1 ?? "")
         }
     }
 }
@@ -90,6 +103,10 @@ actor GroupRoster {
 
     private let sql: StatementCache
     private var knownTies: KnownTies?
+    /// The rows whose rounded id is nearly exact, and whose name is no fitting member's.
+    private var unmatched: [(line: Int, name: ScreenName, id: RoundedID)] = []
+    /// The members that such rows belong to, by line.
+    private var renamed: [Int: AccountID] = [:]
     /// The members for which no row was found so far.
     private(set) var withoutRow: Int = 0
 
@@ -115,18 +132,44 @@ actor GroupRoster {
     /// Gives the members their ties on Bluesky.
     func take(_ ties: KnownTies) { knownTies = ties }
 
-    /// Notes that the table has rows for these accounts. Returns those that are not members.
-    func markRows(of accounts: [NamedAccount]) throws -> [NamedAccount] {
-        try accounts.filter { account in
-            guard let number = try find(account, read: { try $0[0] as Int }) else { return true }
-            withoutRow -= try sql.run("INSERT OR IGNORE INTO found VALUES(?)", number)
-            return false
+    /// Notes that the table has these rows. Returns those whose accounts are not members.
+    func markRows(_ rows: [TableRow]) throws -> [TableRow] {
+        try rows.filter { row in
+            guard let user = row.user else { return false }
+            if let number = try find(row, read: { try $0[0] as Int }) {
+                withoutRow -= try sql.run("INSERT OR IGNORE INTO found VALUES(?)", number)
+                return false
+            }
+            if user.accountID == nil, let id = row.earlier?.roundedID, id.isNearlyExact {
+                unmatched.append((row.line, user.screenName, id))
+            }
+            return true
         }
     }
 
-    func members(of rows: [TableRow]) throws -> [Member?] {
-        try rows.map { row in try row.user.flatMap { try find($0, read: member) } }
+    /// Gives each row with a nearly exact id the one member without a row that fits it. Call it after all rows are marked.
+    ///
+    /// - Returns: the number of rows that have found their member.
+    func findRenamedMembers() throws -> Int {
+        guard !unmatched.isEmpty else { return 0 }
+        _ = try sql.run("CREATE INDEX numbers ON members(CAST(id AS INTEGER))")
+        var claims: [String: [(line: Int, name: ScreenName)]] = [:]
+        for (line, name, id) in exchange(&unmatched, with: []) {
+            let fitting: [String] = try sql.all(
+                "SELECT id FROM members WHERE CAST(id AS INTEGER) BETWEEN ? AND ? AND number NOT IN found LIMIT 2",
+                Int(clamping: id.range.lowerBound), Int(clamping: id.range.upperBound)
+            ) { try $0[0] }
+            if fitting.count == 1 { claims[fitting[0], default: []].append((line, name)) }
+        }
+        // Rows with different names are different accounts, and it is not known which of them is the member.
+        for (id, rows) in claims where Set(rows.map(\.name)).count == 1 {
+            withoutRow -= try sql.run("INSERT OR IGNORE INTO found SELECT number FROM members WHERE id = ?", id)
+            for row in rows { renamed[row.line] = AccountID(id) }
+        }
+        return renamed.count
     }
+
+    func members(of rows: [TableRow]) throws -> [Member?] { try rows.map { try find($0, read: member) } }
 
     /// Passes on the members without a row, in the group's order.
     nonisolated func forEachNewcomer(_ body: ([Member]) async throws -> Void) async throws {
@@ -146,13 +189,20 @@ actor GroupRoster {
         ) { (try $0[0], try member(in: $0)) }
     }
 
-    /// Finds a member by id. The name is used only if there is no id, because names can change owners.
-    private func find<Value>(_ account: NamedAccount, read: (StoredRow) throws -> Value) throws -> Value? {
-        guard let id = account.accountID else {
-            let name: String = account.screenName.withoutVariant.folded
+    /// Finds a row's member by id. The name is used only if there is no exact id, because names can change owners.
+    private func find<Value>(_ row: TableRow, read: (StoredRow) throws -> Value) throws -> Value? {
+        guard let account = row.user else { return nil }
+        if let id = account.accountID ?? renamed[row.line] {
+            return try sql.first("SELECT number, member FROM members WHERE id = ?", id.text, read: read)
+        }
+        let name: String = account.screenName.withoutVariant.folded
+        guard let ids = row.earlier?.roundedID?.range else {
             return try sql.first("SELECT number, member FROM members WHERE name = ?", name, read: read)
         }
-        return try sql.first("SELECT number, member FROM members WHERE id = ?", id.text, read: read)
+        return try sql.first(
+            "SELECT number, member FROM members INDEXED BY names WHERE name = ? AND CAST(id AS INTEGER) BETWEEN ? AND ?",
+            name,
+            Int(clamping: ids.lowerBound), Int(clamping: ids.upperBound), read: read)
     }
 
     private func member(in row: StoredRow) throws -> Member {

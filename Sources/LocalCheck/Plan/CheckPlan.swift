@@ -74,7 +74,10 @@ package struct CheckPlan: Sendable {
         var plan: CheckPlan = table?.plan ?? self
         var source: SourceOptions = self.source
         source.details = plan.source.details
-        let senders: Senders? = try await CheckSenders(of: source, isQuiet: json).find()
+        // Confirming a sender can cost money, so a file is validated first. A group is read with its senders.
+        let platforms = CheckSenders(of: source, isQuiet: json)
+        let senders: Senders? = source.origin.isFile ? nil : try await platforms.find()
+        try await table?.requireOwn(senders)
         let file = try await SourceFile(
             source, for: table == nil ? .check : .update, senders: senders, isFresh: fresh, isQuiet: json)
         var summary: CheckSummary?
@@ -86,7 +89,10 @@ package struct CheckPlan: Sendable {
         }
         if table == nil { plan.source = file.source } else { plan.source.limit = file.source.limit }
         input = try await table?.merge(file, senders: senders) ?? CheckInput(ofGroup: file)
-        summary = try await CheckRun(plan, of: file, groupInput: input, senders: senders).run()
+        let run = try await CheckRun(plan, of: file, groupInput: input) {
+            source.origin.isFile ? try await platforms.find() : senders
+        }
+        summary = try await run.run()
         file.forgetTies()
         try summary?.show(asJSON: json, onStandardOutput: plan.output != nil && plan.output != "-")
     }

@@ -72,8 +72,9 @@ package enum RowSource: Hashable, Sendable {
             return WrongUsage(
                 "Unexpected argument '\(argument)'; give one file, one address, or names with @ before each.")
         }
+        // Advising `-o` with this name would overwrite the file, if it is a second list.
         return WrongUsage(
-            "Unexpected argument '\(argument)'; one file is read at a time. To have check write its answers there, give "
-                + "-o \(argument.shellWord)")
+            "Unexpected argument '\(argument)'; one file is read at a time, so give each its own run. The option -o "
+                + "names a new file for the answers of check.")
     }
 }

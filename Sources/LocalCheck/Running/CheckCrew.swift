@@ -275,8 +275,12 @@ struct Workload: Sendable {
     /// Tasks that are leased, and names that discovery has not finished.
     var underWay: Int = 0
     var ties: Ties?
+    /// The counts of the service that has the most. Each service has one task for an account.
+    var accounts: (all: Int, unfinished: Int) = (0, 0)
 
+    /// Adds one service of the same platform.
     mutating func add(_ other: Workload) {
+        accounts = (max(accounts.all, other.finished + other.unfinished), max(accounts.unfinished, other.unfinished))
         finished += other.finished
         unfinished += other.unfinished
         unfinishedLists += other.unfinishedLists

@@ -20,15 +20,20 @@ struct CheckDatasets: Sendable {
         of input: CheckInput, keeping answers: KeptAnswers, senders: Senders?, upload: DatasetUpload,
         in access: DatasetAccess
     ) async throws {
+        // The graph is made from these rows.
+        let marked: [Int] = input.layout.columnsWithMarks
         let earlier: [DatasetRecord] = try await access.allRecords()
-        func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws -> DatasetRecord {
+        func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws
+            -> DatasetRecord
+        {
             var upload: DatasetUpload = upload
             upload.settings.senders = senders
             if !earlier.contains(where: { $0.name == upload.name }) {
                 try await upload.store(with: access) { store in
                     var count: Int = 0
                     try await input.forEachBatch { rows in
-                        try await store(zip(count..., rows).map { takes($0, $1) ? $1.table : nil })
+                        try await store(
+                            zip(count..., rows).map { takes($0, $1) ? $1.table.withoutMarks(in: marked) : nil })
                         count += rows.count
                     }
                     return input.layout
@@ -48,7 +53,8 @@ struct CheckDatasets: Sendable {
             kept = nil
             return
         }
-        kept = try await dataset(DatasetUpload(name: name, questions: []), senders: senders, takes: answers.keepsAndNeedsTies)
+        kept = try await dataset(
+            DatasetUpload(name: name, questions: []), senders: senders, takes: answers.keepsAndNeedsTies)
     }
 
     /// Makes the next run read all ties again.

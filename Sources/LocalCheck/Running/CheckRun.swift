@@ -20,36 +20,42 @@ struct CheckRun: Sendable {
     /// Rows are written and read in their order, so a larger page cache would only fill with pages that are used once.
     private static let cacheMiB: Int = 4
 
+    /// Without `-o`, a terminal gets only the first rows of a table that is longer than this.
+    private static let rowsOnTerminal: (most: Int, first: Int) = (50, 20)
+
     private let plan: CheckPlan
     private let file: SourceFile
-    /// The rows, if they come from a group.
-    private let groupInput: CheckInput?
+    private let columns: [Column]
+    private let output: CheckOutput
     private let senders: Senders?
     private let table: OutputFile
     private let graph: OutputFile?
 
     private var source: SourceOptions { plan.source }
 
-    init(_ plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?, senders: Senders?) throws {
+    /// Reads the rows, and makes sure that their answers can be written. Only then does it ask for the senders.
+    ///
+    /// - Parameter groupInput: the rows, if they come from a group.
+    init(_ plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?, senders: () async throws -> Senders?)
+        async throws
+    {
         self.plan = plan
         self.file = file
-        self.groupInput = groupInput
-        self.senders = senders
         table = try OutputFile(plan.output)
         graph = try plan.graph.map { try OutputFile($0) }
+        columns = try await Self.readColumns(for: plan, groupInput: groupInput)
+        output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin)
+        self.senders = try await senders()
     }
 
     func run() async throws -> CheckSummary {
-        let parent: String = try KeptWork.parent()
-        let columns: [Column] = try await readColumns(scratchFolder: parent)
-        let output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin)
         let kept = try KeptWork(
-            in: parent, contents: columns[0].input.digest, terms: columns.flatMap { terms(of: $0.input) },
+            in: KeptWork.parent(), contents: columns[0].input.digest, terms: columns.flatMap { terms(of: $0.input) },
             isFresh: plan.fresh)
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
-            result = .success(try await work(on: columns, for: output, in: node))
+            result = .success(try await work(in: node))
         } catch {
             result = .failure(error)
         }
@@ -68,7 +74,8 @@ struct CheckRun: Sendable {
         return try result.get()
     }
 
-    private func readColumns(scratchFolder: String) async throws -> [Column] {
+    private static func readColumns(for plan: CheckPlan, groupInput: CheckInput?) async throws -> [Column] {
+        let (source, scratchFolder): (SourceOptions, String) = (plan.source, try KeptWork.parent())
         var columns: [Column] = []
         for number in 0..<max(1, source.columns.count) {
             var one: SourceOptions = source
@@ -82,6 +89,7 @@ struct CheckRun: Sendable {
                 input = try await CheckInput(one, sharing: columns.first?.input, scratchFolder: scratchFolder) { rows in
                     answers.count(rows.map { InputRow(table: $0) })
                 }
+                try input.requireDates(for: plan)
             }
             answers.finish()
             for other in columns { try input.requireCompatible(with: other.input) }
@@ -125,10 +133,9 @@ struct CheckRun: Sendable {
         }
     }
 
-    private func work(on columns: [Column], for output: CheckOutput, in node: RunningNode) async throws -> CheckSummary
-    {
+    private func work(in node: RunningNode) async throws -> CheckSummary {
         try await CheckCrew.prepare(for: plan, socket: node.socket)
-        let datasets: [CheckDatasets] = try await store(columns, in: node.datasets)
+        let datasets: [CheckDatasets] = try await store(in: node.datasets)
         var progress = DatasetProgress()
         for case let part? in try await node.datasets.progress(of: datasets.map(\.main)) { progress.add(part) }
         let crew = try await CheckCrew(
@@ -145,14 +152,14 @@ struct CheckRun: Sendable {
             if let reason = ending.unreachable, !file.isPaidFor, await !hasAnswers(node) {
                 throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
             }
-            let summary: CheckSummary = try await write(columns, from: datasets, to: output, after: ending)
+            let summary: CheckSummary = try await write(from: datasets, after: ending)
             // The next run reuses the verdicts. It reuses ties only after an interruption.
             for column in datasets where !summary.isAnswered { try await column.forgetTies() }
             return summary
         }
     }
 
-    private func store(_ columns: [Column], in access: DatasetAccess) async throws -> [CheckDatasets] {
+    private func store(in access: DatasetAccess) async throws -> [CheckDatasets] {
         Terminal.progress("reading \(file.source.origin.isFile ? source.file : "the rows")")
         defer { Terminal.endProgress() }
         var datasets: [CheckDatasets] = []
@@ -162,7 +169,8 @@ struct CheckRun: Sendable {
             }
             var upload = DatasetUpload(name: name, questions: source.questions)
             upload.title =
-                file.group?.title ?? (file.source.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
+                file.group?.title
+                ?? (file.source.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
             upload.settings.maxConnections = plan.maxConnections
             upload.settings.details = source.details ? true : nil
             datasets.append(
@@ -191,18 +199,18 @@ struct CheckRun: Sendable {
         return names
     }
 
-    private func write(
-        _ columns: [Column], from datasets: [CheckDatasets], to output: CheckOutput, after ending: CheckCrew.Ending
-    ) async throws -> CheckSummary {
+    private func write(from datasets: [CheckDatasets], after ending: CheckCrew.Ending) async throws -> CheckSummary {
         Terminal.endProgress()
         var summaries: [CheckSummary] = []
         var answers: [RowAnswers] = []
+        let marks = try await ContactMarks(in: columns.map(\.input))
         for (column, stored) in zip(columns, datasets) {
             let dataset: Dataset? = try await stored.access.summaries(of: [stored.main]).first
             summaries.append(CheckSummary(plan, of: file, layout: column.input.layout, dataset: dataset))
             answers.append(
                 RowAnswers(
-                    plan, for: column.input, from: stored, keeping: column.answers, senders: senders, after: ending))
+                    plan, for: column.input, from: stored, keeping: column.answers, senders: senders, marks: marks,
+                    after: ending))
         }
         // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
         if let graph {
@@ -210,23 +218,63 @@ struct CheckRun: Sendable {
             follows.isWithin = plan.within
             summaries[0].follows = try await graph.write { try await follows.write(plan.graphFormat, to: $0) }
         }
-        let place: OutputFile = try await self.place(for: columns[0].input)
-        let doubtful: Int = try await place.write { write in
+        let input: CheckInput = columns[0].input
+        let isShortened: Bool =
+            plan.output == nil && !plan.json && !output.isForReading && input.rows > Self.rowsOnTerminal.most
+            && isatty(STDOUT_FILENO) == 1
+        let place: OutputFile = isShortened ? try temporaryPlace(for: input) : try await self.place(for: input)
+        var shown: [AnswerRow] = []
+        let omissions: CheckOutput.Omissions = try await place.write { write in
             try await output.write(
-                answer: { try await answers[$0].answer(to: $1, counting: &summaries[$0]) }, to: write)
+                answer: { column, row in
+                    let answered: AnswerRow = try await answers[column].answer(to: row, counting: &summaries[column])
+                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first, plan.filter.keeps(answered) {
+                        shown.append(answered)
+                    }
+                    return answered
+                }, to: write)
         }
         var summary: CheckSummary = summaries[0]
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
-        summary.doubtfulLeftOut = doubtful
+        summary.doubtfulLeftOut = omissions.doubtful
+        summary.doNotContactLeftOut = omissions.marked
+        summary.notes = output.repairs + notes(on: place, omissions)
         summary.isBrief = output.isForReading
         summary.remarks = ending.remarks
         summary.unreadLists += ending.unreadLists
         summary.advice = output.advice
-        if place.path != table.path {
-            summary.output = place.path
+        if place.path != table.path { summary.output = place.path }
+        if isShortened {
+            Terminal.put(ReadableAnswers(to: source).text(of: shown, accountColumn: input.layout.accountColumn))
+            summary.advice =
+                "a terminal shows only the first rows, and that file is removed after a week; -o FILE names your own"
+        } else if place.path != table.path {
             summary.advice = "\(source.file) has changed since the check began, so the answers are in another file"
         }
         return summary
+    }
+
+    private func notes(on place: OutputFile, _ omissions: CheckOutput.Omissions) -> [String] {
+        var notes: [String] = []
+        if omissions.texts > 0 {
+            notes.append(
+                "the file's code page, \(columns[0].input.layout.notes.encoding ?? ""), cannot hold the name or bio of "
+                    + "\(Wording.count(omissions.texts, "new row")), so those cells are empty; save it as UTF-8 or .xlsx"
+            )
+        }
+        if let lock = place.spreadsheetLock, let path = place.path {
+            notes.append(
+                "the lock file \(lock) shows that a spreadsheet program has \(path) open; close it there without "
+                    + "saving, and open it again, or the old answers will replace these")
+        }
+        return notes
+    }
+
+    /// A file for a table that is too long for the terminal. It expires like saved work.
+    private func temporaryPlace(for input: CheckInput) throws -> OutputFile {
+        let folder = try KeptWork(in: KeptWork.parent(), contents: input.digest, terms: ["table"], isFresh: true)
+        let ending: String = plan.isLikeInput && input.layout.shape.isJSONLines ? "ndjson" : "csv"
+        return try OutputFile("\(folder.path)/answers.\(ending)", isPrivate: true)
     }
 
     /// Where the table goes. If the input was edited during the check, it is not overwritten.

@@ -2,6 +2,7 @@ import CheckClient
 import CommandIO
 import Foundation
 import ShardMessages
+import Synchronization
 
 import enum Values.CommonLimits
 import enum Values.Platform
@@ -39,6 +40,24 @@ struct CheckSenders {
             throw CommandFailure("nothing was checked, because \(unusable.fault); give --from another account")
         }
         return Senders(senders, checkedAt: Timestamp(Date()))
+    }
+
+    /// Those of the accounts that exist. Without a token, all on X are taken to.
+    func existing(_ accounts: [ScreenName]) async throws -> [ScreenName] {
+        let onBluesky: [ScreenName] = accounts.filter { $0.platform == .bluesky }
+        let found: [FoundSender] = try await findOnBluesky(onBluesky.map { Sender($0) })
+        let existing: [ScreenName] = zip(onBluesky, found).filter { $1.state != .missing }.map(\.0)
+        let onX: [ScreenName] = accounts.filter { $0.platform == .x }
+        guard existing.isEmpty, !onX.isEmpty, let path = source.checkerTokenFile else { return existing + onX }
+        let checker = XChecker(api: try connection(to: .x), tokens: XTokenFile(path: path), readsOwner: false)
+        let missing: Mutex<Set<String>> = Mutex([])
+        try await ask(checker, on: .x) {
+            try await checker.check(onX.map { CheckClient.UserReference(screenName: $0.folded) }) { line in
+                guard case .result(let result) = line, result.verdict == .nonexistent else { return }
+                missing.withLock { _ = $0.insert(result.screenName) }
+            }
+        }
+        return onX.filter { name in missing.withLock { !$0.contains(name.folded) } }
     }
 
     /// Reads the ties on Bluesky with one account that is not a sender. Accounts for which that fails are left out.

@@ -8,11 +8,20 @@ struct Cost {
     private let platform: Platform
     let text: String
 
-    /// - Parameter reads: the accounts that are read at most.
-    init(of work: String, reads: Int, on platform: Platform, remark: String = "") {
+    /// - Parameters:
+    ///   - reads: the accounts that are read at most.
+    ///   - inOwnList: how many of them may be followers or follows of the user.
+    init(of work: String, reads: Int, on platform: Platform, inOwnList: Int = 0, remark: String = "") {
         (self.reads, self.platform) = (reads, platform)
-        let dollars = String(format: "%.2f USD", Double(reads * platform.definition.terms.centsPerUser) / 100)
-        text = "\(work) on \(platform.definition.title) can cost up to \(dollars)\(remark)"
+        func dollars(_ reads: Int) -> String {
+            String(format: "%.2f USD", Double(reads * platform.definition.terms.centsPerUser) / 100)
+        }
+        var prices: String = dollars(reads)
+        if inOwnList > 0, let discount = platform.ownListDiscount {
+            let reduced: Int = reads - inOwnList + (inOwnList + discount - 1) / discount
+            prices += ", or \(dollars(reduced)) if it is the list of the account that owns the token's app"
+        }
+        text = "\(work) on \(platform.definition.title) can cost up to \(prices)\(remark)"
     }
 
     /// States it, and returns only if the user agrees.
@@ -31,6 +40,14 @@ struct Cost {
 }
 
 extension Platform {
+    /// The followers and follows of an app's owner cost that app this many times less than other accounts.
+    fileprivate var ownListDiscount: Int? {
+        switch self {
+        case .x: 10
+        case .bluesky: nil
+        }
+    }
+
     /// How to get the token that it needs.
     var tokenAdvice: String {
         "accounts on \(definition.title) need a token: \"dmcheck login \(self) --client-id ID\" writes "

@@ -9,7 +9,7 @@ struct ProgressMeter {
     /// A log gets a line for each tenth of the work, once a check has taken this many seconds.
     private static let secondsUntilLog: Double = 5
 
-    /// Where the accounts come from, as words that follow "answers".
+    /// Where the accounts come from, as words that follow "accounts".
     private let place: String
     private let isQuiet: Bool
     private let began: ContinuousClock.Instant = .now
@@ -24,7 +24,7 @@ struct ProgressMeter {
 
     mutating func show(_ loads: [(volunteer: LoneVolunteer, load: Workload)]) {
         let elapsed: Double = (ContinuousClock.now - began) / .seconds(1)
-        var sum: Workload = Workload()
+        var sum: (all: Int, unfinished: Int) = (0, 0)
         var done: Double = 0
         var left: Double = 0
         var times: [Double?] = []
@@ -33,7 +33,9 @@ struct ProgressMeter {
             let requests: Double = outlook.requestsLeft(
                 verdicts: load.unfinished - load.unfinishedLists, lists: load.unfinishedLists,
                 on: volunteer.platform.definition.terms)
-            sum.add(load)
+            // An account is finished when it has all its answers, and its ties.
+            sum.all += max(load.accounts.all, load.ties.map { $0.finished + $0.unfinished } ?? 0)
+            sum.unfinished += max(load.accounts.unfinished, load.ties?.unfinished ?? 0)
             done = done + Double(outlook.requests)
             left = left + requests
             guard let ties = load.ties else {
@@ -42,15 +44,15 @@ struct ProgressMeter {
             }
             // Requests for ties share the platform's rate limit with the other requests.
             let tiesLeft: Double = ties.requests(for: ties.unfinished)
-            sum.add(Workload(finished: ties.finished, unfinished: ties.unfinished))
             done += ties.requests(for: ties.finished)
             left += tiesLeft
             times.append((requests + tiesLeft) / volunteer.pace)
         }
-        let earlier: Double = earlierShare ?? Double(sum.finished) / Double(max(1, sum.finished + sum.unfinished))
+        let finished: Int = sum.all - sum.unfinished
+        let earlier: Double = earlierShare ?? Double(finished) / Double(max(1, sum.all))
         earlierShare = earlier
         let percent = Int(100 * (earlier + (1 - earlier) * done / max(1, done + left)))
-        var line: String = "\(percent) %  \(sum.finished) of \(sum.finished + sum.unfinished) answers\(place)"
+        var line: String = "\(percent) %  \(finished) of \(sum.all) accounts\(place)"
         if !times.contains(nil), let seconds = times.compactMap(\.self).max() {
             line += ", about \(Wording.duration(seconds: seconds)) left"
         }

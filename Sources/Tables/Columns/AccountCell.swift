@@ -101,6 +101,9 @@ package enum AccountCell {
     ]
     private static let missingIDs: Set<String> = ["null", "none", "nan", "na", "n/a", "#n/a", "-"]
 
+    /// The id in a cell of a column of ids.
+    static func id(in text: String) -> AccountID? { certainID(in: text) ?? AccountID(text) }
+
     /// The id in a text that can only be an id: a non-numeric id such as a DID, or a profile URL that contains an id.
     static func certainID(in text: String) -> AccountID? {
         guard

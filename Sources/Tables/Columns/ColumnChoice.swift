@@ -62,9 +62,23 @@ struct ColumnChoice {
 
     // MARK: Names
 
+    /// The column of accounts. Earlier answers show which column was checked, whatever its heading is now.
+    func names(_ choices: ReadingChoices, answeredIn sets: AnswerSets) throws(TableError) -> Int {
+        if let wanted = choices.column { return try names(wanted: wanted) }
+        let checked: [Int] = choices.areAnswersOwn ? sets.checkedColumns : []
+        if checked.count == 1 { return checked[0] }
+        do { return try byEvidence().index } catch {
+            let checked: [Int] = sets.checkedColumns
+            let hasOther: Bool = columns.contains {
+                !checked.contains($0.index) && (isHeadedAsAccounts($0) || $0.isCertain)
+            }
+            guard let first = checked.first, choices.areAnswersOwn || !hasOther else { throw error }
+            return first
+        }
+    }
+
     /// - Parameter wanted: the heading or the number that the user gave.
-    func names(wanted: String?) throws(TableError) -> Int {
-        guard let wanted else { return try byEvidence().index }
+    private func names(wanted: String) throws(TableError) -> Int {
         let column: Column = try column(wanted, option: .names)
         if holdsIDs(column), purpose == .users { throw .idsOnly("in column \(label(column))") }
         return column.index
@@ -262,18 +276,36 @@ struct ColumnChoice {
             }
             return holdsIDs(column) || filled.count == 1 && hasIDs(inColumn: column.index) && !numbersRows(column)
         }
-        guard let first = found.first,
+        func exactIDs(in column: Column) -> Int { rows.count { id(in: $0, at: column.index) != nil } }
+        // A spreadsheet rounds numbers, but not the links beside them.
+        guard let first = found.max(by: { exactIDs(in: $0) < exactIDs(in: $1) }),
             weak.map({ IDShape(rows, column: first.index).fits(platforms(in: $0)) }) != true
         else { return nil }
-        func id(_ column: Column, _ row: Record) -> AccountID? {
-            let text: String = row.account(at: column.index)
-            return AccountCell.certainID(in: text) ?? AccountID(text)
+        func contradictsFirst(_ other: Column, in row: Record) -> Bool {
+            let (own, text): (AccountID?, String) = (id(in: row, at: first.index), row[other.index])
+            guard !text.isEmpty, id(in: row, at: other.index) != own else { return false }
+            return own.map { RoundedID(text)?.fits($0) != true } ?? true
         }
-        if let other = found.first(where: { other in rows.contains { id(other, $0) != id(first, $0) } }) {
+        if let other = found.first(where: { other in rows.contains { contradictsFirst(other, in: $0) } }) {
             guard weak == nil else { return nil }
             throw twoColumns(first, other)
         }
         return first
+    }
+
+    private func id(in row: Record, at column: Int) -> AccountID? { AccountCell.id(in: row.account(at: column)) }
+
+    /// For the column of ids, and each column that repeats them, the text that stands before an id.
+    func idNotations(beside ids: Int) -> [Int: String] {
+        var notations: [Int: String] = [ids: ""]
+        for column in columns.map(\.index) {
+            let filled: [Record] = rows.filter { !$0[column].isEmpty && id(in: $0, at: ids) != nil }
+            guard filled.allSatisfy({ id(in: $0, at: column) == id(in: $0, at: ids) }), let row = filled.first,
+                let id = id(in: row, at: ids)?.text, row[column].hasSuffix(id)
+            else { continue }
+            notations[column] = String(row[column].dropLast(id.count))
+        }
+        return notations
     }
 
     /// Whether the column contains row numbers: consecutive integers that start at 0 or 1.

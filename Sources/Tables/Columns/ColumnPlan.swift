@@ -25,6 +25,8 @@ struct ColumnPlan {
     /// Whether the column of accounts contains ids instead of names.
     let hasOnlyIDs: Bool
     private(set) var ids = IDColumn()
+    /// See ``TableLayout/idNotations``.
+    private(set) var idNotations: [Int: String] = [:]
     let added: AddedColumns?
     let answerPrefix: AnswerPrefix
     /// The columns of all earlier answers, including those for another column of accounts.
@@ -92,15 +94,31 @@ struct ColumnPlan {
         let choices: ReadingChoices = options.choices
         let nested: NestedColumn? = header.flatMap { NestedColumn(choices, header: $0) }
         let rows: ArraySlice<Record> = nested.map { rows.map($0.opened)[...] } ?? rows
-        let sets = AnswerSets(header ?? [], rows: rows, idColumn: choices.idColumn)
-        let own = (0..<count).filter { !sets.all.contains($0) }
-        let choice = ColumnChoice(headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
+        func choose(_ sets: AnswerSets) throws(TableError) -> (AnswerSets, ColumnChoice, Int) {
+            let own = (0..<count).filter { !sets.all.contains($0) }
+            let choice = ColumnChoice(
+                headings: header, indices: own, rows: rows, origin: origin, purpose: options.purpose)
+            if let nested { return (sets, choice, nested.column) }
+            return (sets, choice, try choice.names(choices, answeredIn: sets))
+        }
+        let usual = AnswerSets(header ?? [], rows: rows, options)
+        var chosen: (AnswerSets, ColumnChoice, Int)?
+        do { chosen = try choose(usual) } catch {
+            // A table that only resembles an answer table may have its accounts under `accountID` or `currentName`.
+            for column in usual.columnsThatMayBeOwn where chosen == nil {
+                chosen = try? choose(AnswerSets(header ?? [], rows: rows, options, leavingOut: column))
+            }
+            if chosen == nil { throw error }
+        }
+        guard let (sets, choice, names) = chosen else { preconditionFailure("a failed choice has thrown") }
         self.origin = origin
         self.header = header
         self.count = count
         self.nested = nested
-        names = if let nested { nested.column } else { try choice.names(wanted: choices.column) }
-        form = ColumnForm(of: names, in: choice, hasHeader: header != nil, headerRow: choices.headerRow)
+        self.names = names
+        form = ColumnForm(
+            of: names, in: choice, hasHeader: header != nil, headerRow: choices.headerRow, isAnswered: !sets.all.isEmpty
+        )
         remedy = choice.remedy(insteadOf: names)
         let (added, prefix) = sets.answers(
             ofColumn: names, platform: form.platform, path: nested == nil ? nil : choices.column)
@@ -116,104 +134,6 @@ struct ColumnPlan {
         ids.isRounded = hasOnlyIDs && IDShape(rows, column: names).hasSurelyLostDigits
         let isSettled: Bool = hasOnlyIDs || nested?.hasIDs == true || added?.usesIDs == true && choices.idColumn != nil
         if !isSettled { ids = try choice.ids(beside: names, choices, isPage: isPage) }
-        if let added, added.usesIDs, added.areIDsRounded {
-            ids.remarks.append("the long ids of the earlier answers are not used, because they look rounded")
-        }
+        if hasOnlyIDs { idNotations = choice.idNotations(beside: names) }
     }
-}
-
-/// The answer columns that an earlier check has added to the owner's own columns.
-struct AddedColumns {
-    let positions: [AnswerColumn: Int]
-    let all: Set<Int>
-    /// Whether the rows take their ids from the column `accountID`. The user may have chosen another id column, or
-    /// none.
-    let usesIDs: Bool
-    /// Whether a spreadsheet has rounded those ids.
-    let areIDsRounded: Bool
-
-    private static let verdicts: Set<String> = ["", "dm", "non_dm", "protected", "suspended", "nonexistent", "unknown"]
-
-    /// `nil` if the header is not that of an answer table.
-    init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?) {
-        func position(_ column: AnswerColumn) -> Int? {
-            let (prefix, name): (String, String) = (AnswerColumn.prefix, column.rawValue)
-            return [prefix + prefix + name, prefix + name, name].lazy.compactMap { header.lastIndex(of: $0) }.first
-        }
-        var positions: [AnswerColumn: Int] = [:]
-        for column in AnswerColumn.allCases where column.condition == .always {
-            guard let found = position(column) else { return nil }
-            positions[column] = found
-        }
-        // These answer columns are optional, so the owner may have a column with the same heading. Such a column counts
-        // as an answer column only if it has dmcheck's prefix, is in its usual place, or satisfies `isMoved`.
-        func take(
-            _ columns: [AnswerColumn], after first: AnswerColumn, before last: AnswerColumn,
-            orIf isMoved: (AnswerColumn, Int) -> Bool
-        ) {
-            let places: [Int] = columns.compactMap(position)
-            for column in columns {
-                guard let found = position(column) else { continue }
-                let start: Int? = (0..<found).last { !places.contains($0) }
-                let end: Int? = (found..<header.count).first { !places.contains($0) }
-                if header[found] != column.rawValue || start == positions[first] || end == positions[last]
-                    || isMoved(column, found)
-                {
-                    positions[column] = found
-                }
-            }
-        }
-        take([.verdict, .followings, .followers], after: .currentName, before: .checkedAt) { column, found in
-            column == .verdict && position(.previousVerdict) != nil
-                && rows.allSatisfy { Self.verdicts.contains($0[found]) }
-        }
-        let hasVerdict: Bool = positions[.verdict] != nil
-        take([.changedAt, .previousVerdict], after: .checkedAt, before: .flags) { _, _ in hasVerdict }
-        // The details, and the columns about senders, count as dmcheck's only if all of them are present, and the
-        // details only after the column of flags. Otherwise, columns with such headings are the owner's.
-        for (group, start) in [(AnswerColumn.details, positions[.flags] ?? 0), (AnswerColumn.reach, -1)] {
-            let found: [Int] = group.compactMap(position).filter { $0 > start }
-            if found.count == group.count { positions.merge(zip(group, found)) { $1 } }
-        }
-        self.positions = positions
-        all = Set(positions.values)
-        let ids: Int = positions[.accountID] ?? 0
-        usesIDs = [nil, header[ids], String(ids + 1)].contains(idColumn)
-        let shape = IDShape(rows, column: ids)
-        areIDsRounded = idColumn == nil ? shape.hasProbablyLostDigits : shape.hasSurelyLostDigits
-    }
-
-    func areLabels(in column: Int, of rows: ArraySlice<Record>) -> Bool {
-        let named: [Record] = rows.filter { !text(.currentName, $0).isEmpty && !text(.flags, $0).contains("renamed") }
-        let labels: Int = named.count { row in
-            let cell: String = row.account(at: column)
-            return CellShape(cell).certainty < 2 && cell.lowercased() != text(.currentName, row)
-        }
-        return labels > 1 && labels * 2 > named.count
-    }
-
-    /// The account id in the row's earlier answer; `nil` if it is missing or may have been rounded.
-    func accountID(in record: Record) -> AccountID? {
-        guard case .known(let id) = AccountCell.Identifier(text(.accountID, record)) else { return nil }
-        // dmcheck writes ids as text, so a numeric cell has been converted by another program and may be rounded.
-        let isNumber: Bool = positions[.accountID].map { record.cells[$0].kind == .number } ?? false
-        return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id
-    }
-
-    func hasLostID(in record: Record) -> Bool { !text(.accountID, record).isEmpty && accountID(in: record) == nil }
-
-    func answer(in record: Record) -> EarlierAnswer {
-        var answer = EarlierAnswer(
-            verdict: text(.verdict, record), checkedAt: text(.checkedAt, record),
-            changedAt: text(.changedAt, record), previousVerdict: text(.previousVerdict, record))
-        answer.currentName = text(.currentName, record)
-        answer.flags = text(.flags, record)
-        answer.followings = positions[.followings].map { record[$0] }
-        answer.followers = positions[.followers].map { record[$0] }
-        answer.details = positions[.bio].map { _ in AnswerColumn.details.map { text($0, record) } }
-        answer.reach = positions[.canWrite].map { _ in AnswerColumn.reach.map { text($0, record) } }
-        return answer
-    }
-
-    private func text(_ column: AnswerColumn, _ record: Record) -> String { positions[column].map { record[$0] } ?? "" }
 }

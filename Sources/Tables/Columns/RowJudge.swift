@@ -15,6 +15,8 @@ struct RowJudge {
     private var otherIDs: [Int] = []
     /// The headings that would be misread as account names if the header row is repeated in the file.
     private let headingNames: Set<ScreenName>
+    /// The columns of flags, also the owner's and those for another column of accounts. A mark counts in any of them.
+    private var flagColumns: [Int]
 
     private static let usualHeadings: [String] = ["screenname", "screen_name", "username", "user_name", "handle"]
 
@@ -22,10 +24,12 @@ struct RowJudge {
         self.plan = plan
         self.options = options
         form = plan.form
+        flagColumns = plan.added?.positions[.flags].map { [$0] } ?? []
         layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
         let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
         headingNames = Set(words.compactMap(ScreenName.init(typed:)))
         for column in 0..<plan.count where plan.added?.all.contains(column) != true {
+            layout.idNotations[layout.headings.count] = plan.idNotations[column]
             try addHeading(
                 plan.header?[column] ?? (column == plan.names ? "account" : "column\(column + 1)"), at: column)
         }
@@ -39,6 +43,7 @@ struct RowJudge {
                 "its headings are too long: the limit is \(TableLimits.headingBytes >> 10) KiB for all; shorten them")
         }
         layout.headings.append(text)
+        if AnswerColumn.flags.isNamed(by: text) { flagColumns.append(column) }
         guard plan.origin == .objects, options.choices.column == nil, column != plan.names, column != plan.ids.index
         else { return }
         let heading = Heading(text)
@@ -67,10 +72,15 @@ struct RowJudge {
         if let added = plan.added {
             row.cells = row.cells.indices.filter { !added.all.contains($0) }.map { row.cells[$0] }
             row.look?.places = record.look?.places.enumerated().filter { !added.all.contains($0.0) }.map(\.1) ?? []
-            row.wasAnswered = !added.answer(in: record).checkedAt.isEmpty
+            row.wasAnswered = added.isAnswered(record)
+            row.lasting = added.lastingCells(in: record)
             takeEarlierAnswer(of: record, added, into: &row)
         }
+        if flagColumns.contains(where: { FlagCell(record[$0]).known.contains(.doNotContact) }) {
+            row.lasting.marks.insert(.doNotContact)
+        }
         if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
+        row.takeRole(from: record, plan)
         // A line that is not a valid JSON object has no keys, so its text is put in the account column.
         if plan.origin == .objects, record.fault != nil {
             row.cells = Array(repeating: Cell(""), count: layout.accountColumn) + record.cells
@@ -124,7 +134,7 @@ struct RowJudge {
     /// earlier answer is accepted, unless that answer was flagged as doubtful.
     private mutating func applyForm(to row: inout TableRow, of record: Record) {
         let wasDoubtful: Bool = row.earlier?.flags.contains(AnswerFlag.doubtful.rawValue) == true
-        guard let user = row.user, user.accountID == nil || wasDoubtful else { return }
+        guard let user = row.user, user.accountID == nil && row.earlier?.roundedID == nil || wasDoubtful else { return }
         let fit: ColumnForm.Fit = form.fit(of: user.screenName, in: record, wasDoubtful: wasDoubtful)
         if fit == .doubtful { row.isDoubtful = true } else if fit != .fits { row.invalidate(record[plan.names]) }
         if fit == .lacksDomain { hasNameWithoutDomain = true }
@@ -251,19 +261,31 @@ struct RowJudge {
     }
 
     private func takeEarlierAnswer(of record: Record, _ added: AddedColumns, into row: inout TableRow) {
-        guard let user = row.user else { return }
         let id: AccountID? = added.accountID(in: record)
+        if row.user == nil, plan.hasOnlyIDs, let rounded = RoundedID(record[plan.names]) {
+            // The owner's id is rounded, so only the earlier answer still tells the account.
+            let name: ScreenName? =
+                id.map { rounded.fits($0) ? ScreenName(id: $0) : nil } ?? added.currentName(in: record)
+            row.user = name.map { NamedAccount(screenName: $0, accountID: id) }
+            if row.user != nil { row.invalid = nil }
+        }
+        guard let user = row.user else { return }
         let answer: EarlierAnswer = added.answer(in: record)
+        let flags: Set<AnswerFlag> = answer.knownFlags
+        let mayBeRenamed: Bool = flags.contains(.renamed) || added.mayLackFlags(in: record)
         let text: String = form.account(in: record, at: plan.names)
         let isOtherPlatform: Bool = id.map { $0.platform != user.screenName.platform } ?? false
         // Detect a word that only looks like an account: the label of a lost hyperlink, a part of a cell that an extra
         // separator has shifted here, or the label of a totals row below which more rows were added.
         let isLeftOver: Bool =
             plan.areAnswersOwn && isOtherPlatform && form.platform == nil
-            || answer.flags == AnswerFlag.invalid.rawValue && (text.utf8.first == .space || mayBeTotal(row))
+            || flags.contains(.invalid) && text.utf8.first == .space
+            || flags.isSubset(of: [.invalid]) && !row.wasAnswered && mayBeTotal(row)
         if isLeftOver, CellShape(text) == .word { return row.invalidate(text) }
         let isLabel: Bool = plan.hasLabels && plan.areAnswersOwn && text.utf8.allSatisfy(\.isLetter)
-        guard !isOtherPlatform, isLabel || !isEdited(user.screenName, since: answer, about: id) else {
+        guard !isOtherPlatform,
+            isLabel || !isEdited(user.screenName, since: answer, about: id, mayBeRenamed: mayBeRenamed)
+        else {
             // The name was edited, but the owner's id column may still have the id of the previous account. Ignore that
             // id.
             if user.accountID == id, !user.screenName.isID { row.user?.accountID = nil }
@@ -277,17 +299,24 @@ struct RowJudge {
             return
         }
         if let id, added.usesIDs { row.user?.accountID = id }
-        // If the id of a renamed account was lost, the row is doubtful: someone else may have taken the old name.
-        row.isDoubtful =
-            added.usesIDs && row.user?.accountID == nil && added.hasLostID(in: record)
-            && answer.flags.contains(AnswerFlag.renamed.rawValue) && ScreenName(answer.currentName) != user.screenName
         row.earlier = answer
+        guard row.user?.accountID == nil, answer.hasLostID, let present = ScreenName(answer.currentName),
+            present != user.screenName
+        else { return }
+        // The id of a renamed account is lost, and someone else may have taken the old name.
+        if options.followsRenames {
+            row.formerName = user.screenName
+            row.user?.screenName = present
+        } else {
+            row.isDoubtful = flags.contains(.renamed)
+        }
     }
 
     /// Whether the cell now names a different account from the one that the earlier answer is about.
-    private func isEdited(_ name: ScreenName, since answer: EarlierAnswer, about id: AccountID?) -> Bool {
+    private func isEdited(_ name: ScreenName, since answer: EarlierAnswer, about id: AccountID?, mayBeRenamed: Bool)
+        -> Bool
+    {
         if let own = name.id { return id != nil && own != id }
-        guard let found = ScreenName(typed: answer.currentName), found != name else { return false }
-        return !answer.flags.split(separator: " ").contains { $0 == AnswerFlag.renamed.rawValue }
+        return !mayBeRenamed && ScreenName(typed: answer.currentName) ?? name != name
     }
 }

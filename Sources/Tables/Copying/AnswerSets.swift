@@ -14,24 +14,41 @@ struct AnswerSets {
     /// The columns of all sets. None of them is a column of accounts, or the owner's column of ids.
     let all: Set<Int>
 
-    init(_ header: [String], rows: ArraySlice<Record>, idColumn: String?) {
+    /// - Parameter own: a column that is the owner's, whatever its heading.
+    init(_ header: [String], rows: ArraySlice<Record>, _ options: ReadingOptions, leavingOut own: Int? = nil) {
         let headings: [String] = TableWriter.keys(for: header)
-        let ending: String = AnswerColumn.checkedAt.rawValue
+        let header: [String] = header.indices.map { $0 == own ? "" : header[$0] }
+        let idColumn: String? = options.choices.idColumn
         var byPrefix: [String: AddedColumns] = [:]
-        for heading in header where heading.hasSuffix("_" + ending) {
-            var prefix = String(heading.dropLast(ending.count))
-            while prefix.hasSuffix(AnswerColumn.prefix) { prefix.removeLast(AnswerColumn.prefix.count) }
-            guard prefix.hasSuffix("_") else { continue }
+        var seen: Set<String> = [""]
+        for heading in header
+        where [AnswerColumn.verdict, .canWrite, .checkedAt].contains(where: { $0.isNamed(by: heading) }) {
+            var prefix = String(heading.dropLast(heading.reversed().prefix { $0 != "_" }.count))
+            while prefix.lowercased().hasSuffix(AnswerColumn.prefix) { prefix.removeLast(AnswerColumn.prefix.count) }
+            guard prefix.hasSuffix("_"), seen.insert(prefix.foldedHeading).inserted else { continue }
             byPrefix[prefix] = AddedColumns(
-                header.map { $0.heading(after: prefix) }, rows: rows,
-                idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) })
+                header.map { $0.heading(afterAnySpellingOf: prefix) }, rows: rows,
+                idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) }, purpose: options.purpose)
         }
-        let unprefixed: AddedColumns? = AddedColumns(header, rows: rows, idColumn: idColumn)
+        let unprefixed = AddedColumns(header, rows: rows, idColumn: idColumn, purpose: options.purpose)
         self.headings = headings
         self.rows = rows
         self.byPrefix = byPrefix
         self.unprefixed = unprefixed
         all = Set(byPrefix.values.flatMap(\.all)).union(unprefixed?.all ?? [])
+    }
+
+    /// The columns of names and of ids in a set that lacks some of the columns that every check writes.
+    var columnsThatMayBeOwn: [Int] {
+        guard let unprefixed, !unprefixed.isComplete else { return [] }
+        return [.currentName, .accountID].compactMap { unprefixed.positions[$0] }
+    }
+
+    /// The owner's columns that have the names of most answers without a prefix, or else their ids.
+    var checkedColumns: [Int] {
+        guard let unprefixed else { return [] }
+        let named: [Int] = columnsWithNames(of: unprefixed)
+        return named.isEmpty ? columns(matching: unprefixed.accountID, AccountCell.id) : named
     }
 
     /// The earlier answers of a column of accounts, and the prefix for its new answers.
@@ -41,7 +58,9 @@ struct AnswerSets {
     ///   - path: the path to the accounts, if they are nested in the column's JSON values.
     func answers(ofColumn column: Int, platform: Platform?, path: String?) -> (AddedColumns?, AnswerPrefix) {
         let text: String = (path ?? headings.dropFirst(column).first ?? "column\(column + 1)") + "_"
-        if let own = byPrefix[text] { return (own, AnswerPrefix(text: text, isRequired: true)) }
+        if let (prefix, own) = byPrefix.first(where: { $0.key.foldedHeading == text.foldedHeading }) {
+            return (own, AnswerPrefix(text: prefix, isRequired: true))
+        }
         if let unprefixed, !isOfOtherPlatform(unprefixed, than: column, named: platform, isNested: path != nil) {
             let matching: [Int] = columnsWithNames(of: unprefixed)
             let other: String? = matching.contains(column) ? nil : matching.first.map { headings[$0] }
@@ -71,11 +90,13 @@ struct AnswerSets {
 
     /// The owner's columns that match the answer column `currentName` in most rows.
     private func columnsWithNames(of set: AddedColumns) -> [Int] {
-        let found: [(row: Record, name: ScreenName)] = rows.compactMap { row in
-            ScreenName(set.answer(in: row).currentName).map { (row, $0) }
-        }
+        columns(matching: set.currentName) { ScreenName(typed: $0) }
+    }
+
+    private func columns<Key: Equatable>(matching answer: (Record) -> Key?, _ cell: (String) -> Key?) -> [Int] {
+        let found: [(row: Record, key: Key)] = rows.compactMap { row in answer(row).map { (row, $0) } }
         func matchesMost(_ index: Int) -> Bool {
-            found.count { ScreenName(typed: $0.row.account(at: index)) == $0.name } * 2 > found.count
+            found.count { cell($0.row.account(at: index)) == $0.key } * 2 > found.count
         }
         return headings.indices.filter { !all.contains($0) && matchesMost($0) }
     }
@@ -89,15 +110,13 @@ struct AnswerSets {
             return index == column && !text.contains("/") ? found.map { named ?? $0 } : found
         }
         let answered: [(row: Record, platform: Platform)] = rows.compactMap { row in
-            (set.accountID(in: row)?.platform ?? ScreenName(set.answer(in: row).currentName)?.platform).map {
-                (row, $0)
-            }
+            (set.accountID(in: row)?.platform ?? set.currentName(in: row)?.platform).map { (row, $0) }
         }
         let withAccount: [Record] = rows.filter { platform(in: $0, at: column) != nil }
         guard let first = answered.first else {
             // No sampled answer shows a platform. If the answers mark most of this column's accounts as invalid, they
             // must belong to another column.
-            let invalid: Int = withAccount.count { set.answer(in: $0).flags == AnswerFlag.invalid.rawValue }
+            let invalid: Int = withAccount.count { set.answer(in: $0).knownFlags.contains(.invalid) }
             return invalid > 1 && invalid * 2 > withAccount.count
         }
         func matches(_ index: Int) -> Int { answered.count { platform(in: $0.row, at: index) == $0.platform } }
@@ -123,4 +142,11 @@ package struct AnswerPrefix: Sendable {
 extension String {
     /// This heading without the prefix of a set of answers; empty if it does not have that prefix.
     package func heading(after prefix: String) -> String { hasPrefix(prefix) ? String(dropFirst(prefix.count)) : "" }
+
+    /// The same, letter case and spaces aside.
+    func heading(afterAnySpellingOf prefix: String) -> String {
+        guard foldedHeading.hasPrefix(prefix.foldedHeading) else { return "" }
+        let parts: [Substring] = split(separator: "_", omittingEmptySubsequences: false)
+        return parts.dropFirst(prefix.count { $0 == "_" }).joined(separator: "_")
+    }
 }

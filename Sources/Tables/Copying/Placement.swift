@@ -20,7 +20,24 @@ package struct AnswerHeadings: Sendable {
         earlier = shape?.added ?? [:]
     }
 
+    package var answerColumns: [AnswerColumn] { columns.map(\.column) }
     package var texts: [String] { columns.map { prefix + $0.heading } }
+
+    /// Whether the check asks for more or less than the earlier one. Otherwise every earlier column keeps its place.
+    package var hasOtherQuestions: Bool {
+        Set(earlier.keys.map(\.condition)).union([.always, .group])
+            != Set(columns.map(\.column.condition)).union([.always, .group])
+    }
+
+    /// The columns that the earlier answers must have had, and that the file lacks.
+    package var restored: [(column: AnswerColumn, heading: String)] {
+        guard !earlier.isEmpty else { return [] }
+        var asked: Set<AnswerColumn.Condition> = Set(earlier.keys.map(\.condition)).union([.always])
+        if asked.contains(.senders) { asked.insert(.asked(.dm)) }
+        return columns.filter { earlier[$0.column] == nil && asked.contains($0.column.condition) }.map {
+            ($0.column, prefix + $0.heading)
+        }
+    }
 }
 
 /// Decides in which columns of a file the answers go. None of the owner's columns moves.
@@ -40,21 +57,20 @@ struct Placement {
         var free: Int = width
         for set in sets {
             let first: Int = set.earlier.values.min() ?? free
-            let hasOtherQuestions: Bool = Set(set.earlier.keys) != Set(set.columns.map(\.column))
             // If the earlier answers are the file's last columns, they can be rearranged in the standard order.
             let isInOrder: Bool =
-                set.earlier.isEmpty || hasOtherQuestions && first + set.earlier.count == free && !isExcelTable
+                set.earlier.isEmpty || set.hasOtherQuestions && first + set.earlier.count == free && !isExcelTable
             for (offset, (column, heading)) in set.columns.enumerated() {
                 if !isInOrder, let index = set.earlier[column] {
                     let old: String = header.dropFirst(index).first ?? heading
                     let name: String = heading == column.rawValue ? old : heading
-                    columns.append((index, old.hasPrefix(set.prefix) ? nil : set.prefix + name))
+                    columns.append(
+                        (index, old.foldedHeading.hasPrefix(set.prefix.foldedHeading) ? nil : set.prefix + name))
                     continue
                 }
-                // When the file is read again, an answer column is recognised by its neighbours, or else by the prefix
-                // `dmcheck_`. The detail columns and the columns about senders are also recognised as complete groups.
-                let staysPlain: Bool =
-                    isInOrder || isExcelTable && (column.condition == .senders || column.condition == .details)
+                // When the file is read again, a count is recognised only by its neighbours or by the prefix `dmcheck_`.
+                let isCount: Bool = column == .followings || column == .followers
+                let staysPlain: Bool = isInOrder || !isCount && (isExcelTable || column.condition != .details)
                 let isMarked: Bool =
                     !staysPlain && heading == column.rawValue || reserved.contains((set.prefix + heading).lowercased())
                 let index: Int = isInOrder ? first + offset : free
@@ -90,6 +106,28 @@ extension TableLayout {
     /// The positions in the file of the earlier answers for the column of accounts.
     package var answerPositions: Set<Int> { Set(shape.added.values) }
 
+    /// Names a cell of the earlier answers, for a message.
+    package func place(of column: AnswerColumn, line: Int) -> String {
+        guard let position = shape.added[column] else { return "row \(line)" }
+        let place: String = "row \(line), column \(TableError.quoted(shape.keys[position]))"
+        return shape.isText || shape.isWorkbook ? "cell \(position.columnLetters)\(line) (\(place))" : place
+    }
+
+    /// Whether the file's encoding can represent a text.
+    package func canHold(_ text: String) -> Bool {
+        guard let encoding = notes.encoding, !encoding.uppercased().hasPrefix("UTF"), !text.allSatisfy(\.isASCII) else {
+            return true
+        }
+        // Some code pages put a similar character in the place of one that they lack.
+        do {
+            let (there, back) = (try Converter(to: encoding), try Converter(from: encoding))
+            let bytes: [UInt8] = try there.convert(ArraySlice(text.utf8)) + there.finish()
+            return try back.convert(bytes[...]) + back.finish() == Array(text.utf8)
+        } catch {
+            return false
+        }
+    }
+
     /// `false` if the file has no header, so that ``headings`` are generated.
     package var hasHeader: Bool { shape.header != nil || !shape.keys.isEmpty }
 }
@@ -98,6 +136,7 @@ extension TableRow {
     /// The answer cells to write into this row of a copy; `nil` keeps the existing cell. In a row without an account,
     /// the owner may have put something in the answer columns, such as a count.
     package func replacements(_ answers: [Cell]) -> [Cell?] {
-        answers.map { user == nil && !wasAnswered && $0.text.isEmpty ? nil : $0 }
+        guard !isBesideList else { return withoutFlag(answers) }
+        return answers.map { user == nil && !wasAnswered && $0.text.isEmpty ? nil : $0 }
     }
 }

@@ -23,6 +23,7 @@ final class RowCollector {
     private var full: [[TableRow]] = []
     private var rows: [TableRow] = []
     private var bytes: Int = 0
+    private var roundedIDs: Int = 0
 
     /// The maximum number of rows, such as notes, that may follow a totals row.
     private static let footerRows: Int = 10
@@ -35,6 +36,11 @@ final class RowCollector {
         var layout = judge?.layout ?? TableLayout(headings: ["account"], accountColumn: 0)
         layout.shape = shape
         layout.notes = notes
+        if roundedIDs > 0 {
+            layout.notes.remarks.append(
+                "a spreadsheet has rounded \(roundedIDs) of the ids in the earlier answers; an .xlsx file that dmcheck writes keeps them whole"
+            )
+        }
         if let judge, judge.hasNameWithoutDomain {
             let place: String = judge.plan.form.platform == nil ? "there" : "in a column with another heading"
             layout.notes.hints.append(
@@ -143,8 +149,10 @@ final class RowCollector {
     }
 
     private func append(_ row: TableRow) {
+        shape.end.pass(row)
         rows.append(row)
-        if row.invalid != nil || row.isDoubtful {
+        if row.earlier?.roundedID != nil, row.user?.accountID == nil { roundedIDs += 1 }
+        if row.invalid != nil && !row.isBesideList || row.isDoubtful {
             let text: String = row.cells.dropFirst(judge?.layout.accountColumn ?? 0).first?.text ?? ""
             if let invalid = row.invalid {
                 notes.count(invalid, isEmpty: AccountCell.isPlaceholder(text.withoutBlanks))

@@ -89,7 +89,8 @@ package enum TableReader {
             guard file.size > TableLimits.unpackedBytes else { continue }
             throw TableError.tooLarge(
                 "it is too large: the limit for a packed file is \(TableLimits.unpackedBytes >> 30) GiB; unpack it, and give "
-                    + "the table in it, or data/following.js of an X archive")
+                    + "the table in it. Of an X archive, give data/following.js or data/follower.js, or give dmcheck the ZIP's path"
+            )
         }
         return file
     }

@@ -18,8 +18,14 @@ struct CheckCommand: AsyncParsableCommand {
             dmcheck check https://bsky.app/profile/NAME/followers --only dm
             dmcheck check @eff.org @nature.com --details
 
+            The verdict is the answer for a stranger: dm if anybody can write to the account, and non_dm if not. With \
+            --from, canWrite is the answer for you. Many accounts accept messages from those that they follow, so a row \
+            can have non_dm beside canWrite yes. To keep somebody off every --only list, type doNotContact into the \
+            column flags.
+
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
-            x"), and X charges 0.01 USD for each account that is read, also in a list.
+            x"), and X charges 0.01 USD for each account that is read, also in a list. The app owner's own followers \
+            and follows cost 0.001 USD each.
 
             After an interruption, the same command goes on where it stopped. Its work is kept for 7 days in \
             $XDG_STATE_HOME/dmcheck (~/.local/state/dmcheck), and removed when all is answered.
@@ -29,82 +35,92 @@ struct CheckCommand: AsyncParsableCommand {
             """.withUnbrokenCommands)
 
     @OptionGroup var source: DatasetSource
+    @OptionGroup(title: DatasetSource.Asking.title) var verdicts: VerdictChoice
+    @OptionGroup(title: DatasetSource.Asking.title) var writing: Writing
+    @OptionGroup(title: "Checking again") var again: Repeating
+    @OptionGroup(title: "Who follows whom") var follows: Follows
 
-    @Option(
-        name: .shortAndLong,
-        help: ArgumentHelp(
-            "The answer table: .csv, .tsv, .ndjson or .xlsx (CSV on standard output).", valueName: "file"),
-        completion: .file())
-    var output: String?
+    struct Writing: ParsableArguments {
+        @Option(
+            name: .shortAndLong,
+            help: ArgumentHelp(
+                "The answer table: .csv, .tsv, .ndjson or .xlsx (CSV on standard output).", valueName: "file"),
+            completion: .file())
+        var output: String?
 
-    @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
-    var likeInput: Bool = false
+        @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
+        var likeInput: Bool = false
 
-    @Option(
-        help: ArgumentHelp(
-            "Read the group again into its earlier answer table, and flag who is new and who has left.",
-            valueName: "file"), completion: .file())
-    var update: String?
+        @Flag(help: "Print the summary as JSON. Without -o, write the table as NDJSON.")
+        var json: Bool = false
+    }
 
-    @Flag(help: "Update the table even if it seems to belong to another group.")
-    var force: Bool = false
+    struct Repeating: ParsableArguments {
+        @Option(
+            help: ArgumentHelp(
+                "Read the group again into its earlier answer table, and flag who is new and who has left.",
+                valueName: "file"), completion: .file())
+        var update: String?
 
-    @Option(help: ArgumentHelp("Keep earlier answers that are younger than this: 12h, 30d.", valueName: "age"))
-    var maxAge: LengthOfTime?
+        @Flag(help: "Update the table even if it seems to belong to another group or sender.")
+        var force: Bool = false
 
-    @OptionGroup var verdicts: VerdictChoice
+        @Option(help: ArgumentHelp("Keep earlier answers that are younger than this: 12h, 30d.", valueName: "age"))
+        var maxAge: LengthOfTime?
 
-    @Option(
-        help: ArgumentHelp(
-            "Who follows whom: .graphml, .html for a picture, or .csv for the edges.", valueName: "file"),
-        completion: .file()
-    )
-    var graph: String?
+        @Flag(help: "Forget the work of earlier runs on this file or group.")
+        var fresh: Bool = false
+    }
 
-    @Flag(help: "Keep only the file's own accounts in the graph.")
-    var within: Bool = false
+    struct Follows: ParsableArguments {
+        @Option(
+            help: ArgumentHelp(
+                "Who follows whom: .graphml, .html for a picture, or .csv for the edges.", valueName: "file"),
+            completion: .file()
+        )
+        var graph: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "For the graph, also read the lists of the accounts found, up to n steps away.", valueName: "n"))
-    var depth: Int = 0
+        @Flag(help: "Keep only the file's own accounts in the graph.")
+        var within: Bool = false
 
-    @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
-    var maxConnections: Int = CommonLimits.datasetMaxConnections
+        @Option(
+            help: ArgumentHelp(
+                "For the graph, also read the lists of the accounts found, up to n steps away.", valueName: "n"))
+        var depth: Int = 0
 
-    @Flag(help: "Forget the work of earlier runs on this file or group.")
-    var fresh: Bool = false
-
-    @Flag(help: "Print the summary as JSON. Without -o, write the table as NDJSON.")
-    var json: Bool = false
+        @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
+        var maxConnections: Int = CommonLimits.datasetMaxConnections
+    }
 
     private static let deepest: Int = 100
 
     private func plan() throws -> CheckPlan {
         var plan = CheckPlan(try source.options())
-        plan.output = output
-        plan.likeInput = likeInput
-        plan.update = update
-        plan.force = force
-        plan.maxAgeSeconds = maxAge?.seconds
+        plan.output = writing.output
+        plan.likeInput = writing.likeInput
+        plan.update = again.update
+        plan.force = again.force
+        plan.maxAgeSeconds = again.maxAge?.seconds
         plan.filter = verdicts.filter
-        plan.graph = graph
-        plan.within = within
-        plan.depth = depth
-        plan.maxConnections = maxConnections
-        plan.fresh = fresh
-        plan.json = json
+        plan.graph = follows.graph
+        plan.within = follows.within
+        plan.depth = follows.depth
+        plan.maxConnections = follows.maxConnections
+        plan.fresh = again.fresh
+        plan.json = writing.json
         // A copy of the input may have any ending that the input has.
-        if !plan.isLikeInput { plan.tableFormat = try .chosen(for: output, option: "-o", usual: json ? .ndjson : .csv) }
-        plan.graphFormat = try .chosen(for: graph, option: "--graph", usual: .graphml)
+        if !plan.isLikeInput {
+            plan.tableFormat = try .chosen(for: writing.output, option: "-o", usual: writing.json ? .ndjson : .csv)
+        }
+        plan.graphFormat = try .chosen(for: follows.graph, option: "--graph", usual: .graphml)
         return plan
     }
 
     func validate() throws {
         let writesOverInput: Bool = try plan().writesOverInput
-        if update == nil { try source.requireFileForChoices() }
+        if again.update == nil { try source.requireFileForChoices() }
         let rows: RowSource = try source.rows
-        let isUpdate: Bool = update != nil
+        let isUpdate: Bool = again.update != nil
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
         let faults: [(applies: Bool, message: String)] = [
             (
@@ -113,7 +129,7 @@ struct CheckCommand: AsyncParsableCommand {
             ),
             (isUpdate && verdicts.only != nil, "--only would lose rows of the table; filter it after --update."),
             (
-                isUpdate && output != nil || update == "-",
+                isUpdate && writing.output != nil || again.update == "-",
                 "--update writes into the file that it names, and takes no -o."
             ),
             (
@@ -121,31 +137,38 @@ struct CheckCommand: AsyncParsableCommand {
                 "--update matches rows by the column accountID; leave --id-column out."
             ),
             (
-                source.columns.count > 1 && (isUpdate || graph != nil || source.idColumn != nil),
+                source.columns.count > 1 && (isUpdate || follows.graph != nil || source.idColumn != nil),
                 "--update, --graph and --id-column work with one --column only. Check each column in a run of its own."
             ),
-            (force && !isUpdate, "--force is for --update."),
-            (graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
-            (within && graph == nil, "--within needs --graph."),
-            (graph == "-", "--graph needs the name of a file."),
-            (!(0...Self.deepest).contains(depth), "--depth is 0 to \(Self.deepest)."),
-            (depth > 0 && !asksForLists, "--depth needs followings or followers in --ask."),
+            (again.force && !isUpdate, "--force is for --update."),
+            (follows.graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),
+            (follows.within && follows.graph == nil, "--within needs --graph."),
+            (follows.graph == "-", "--graph needs the name of a file."),
+            (!(0...Self.deepest).contains(follows.depth), "--depth is 0 to \(Self.deepest)."),
+            (follows.depth > 0 && !asksForLists, "--depth needs followings or followers in --ask."),
             (
-                !(1...CommonLimits.longestList).contains(maxConnections),
+                !(1...CommonLimits.longestList).contains(follows.maxConnections),
                 "--max-connections is 1 to \(CommonLimits.longestList)."
             ),
-            (!rows.isFile && !isUpdate && (likeInput || maxAge != nil), "--like-input and --max-age are for files."),
             (
-                verdicts.only != nil && !source.questions.contains(.dm),
+                !rows.isFile && !isUpdate && (writing.likeInput || again.maxAge != nil),
+                "--like-input and --max-age are for files."
+            ),
+            (
+                verdicts.filter.only?.asksForAnswers == true && !source.questions.contains(.dm),
                 "--only filters by verdict, so it needs dm in --ask."
             ),
             (verdicts.filter.only?.canWrite == true && !source.hasSenders, "--only canWrite needs --from."),
             (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
-            (verdicts.only != nil && likeInput, "--only leaves rows out, and --like-input keeps them all; give one."),
-            (maxAge != nil && graph != nil, "--graph must read every list again; leave --max-age out."),
-            (maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
             (
-                graph.map { graph in [source.file, output, update].contains { OutputFile.isSameFile(graph, $0 ?? "-") }
+                verdicts.only != nil && writing.likeInput,
+                "--only leaves rows out, and --like-input keeps them all; give one."
+            ),
+            (again.maxAge != nil && follows.graph != nil, "--graph must read every list again; leave --max-age out."),
+            (again.maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
+            (
+                follows.graph.map { graph in
+                    [source.file, writing.output, again.update].contains { OutputFile.isSameFile(graph, $0 ?? "-") }
                 }
                     == true,
                 "--graph needs a file of its own."

@@ -16,50 +16,73 @@ struct DatasetSource: ParsableArguments {
     @Argument(help: ArgumentHelp("Further accounts.", valueName: "@name"))
     var others: [String] = []
 
-    @Option(
-        name: .customLong("column"),
-        help: ArgumentHelp(
-            "The column of accounts; check takes one for each platform. user.handle reaches into JSON.",
-            valueName: "heading|number"))
-    var columns: [String] = []
+    @OptionGroup(title: Asking.title) private var asking: Asking
+    @OptionGroup(title: "Reading a file") private var reading: Reading
+    @OptionGroup(title: "Accounts on X") private var paying: Paying
 
-    @Option(
-        help: ArgumentHelp(
-            "The column of the accounts' ids. An id takes priority over a name.", valueName: "heading|number|none"))
-    var idColumn: String?
+    struct Asking: ParsableArguments {
+        static let title: String = "The answers"
 
-    @Option(help: ArgumentHelp("The code page of a text, such as Windows-1251 (detected).", valueName: "name"))
-    var encoding: String?
+        @Option(
+            help: ArgumentHelp(
+                "Who will write: up to \(CommonLimits.senders) accounts, with commas. Adds canWrite, why, via, followsYou and "
+                    + "youFollow.", valueName: "accounts"))
+        var from: String?
 
-    @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
-    var sheet: String?
+        @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
+        var ask: String = Question.dm.rawValue
 
-    @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
-    var headerRow: String?
+        @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
+        var details: Bool = false
+    }
 
-    @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
-    var ask: String = Question.dm.rawValue
+    struct Reading: ParsableArguments {
+        @Option(
+            name: .customLong("column"),
+            help: ArgumentHelp(
+                "The column of accounts; check takes one for each platform. user.handle reaches into JSON.",
+                valueName: "heading|number"))
+        var columns: [String] = []
 
-    @Option(
-        help: ArgumentHelp(
-            "Who will write: up to \(CommonLimits.senders) accounts, with commas. Adds canWrite, why, via, followsYou and "
-                + "youFollow.", valueName: "accounts"))
-    var from: String?
+        @Option(
+            help: ArgumentHelp(
+                "The column of the accounts' ids. An id takes priority over a name.", valueName: "heading|number|none"))
+        var idColumn: String?
 
-    @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
-    var details: Bool = false
+        @Option(help: ArgumentHelp("The code page of a text, such as Windows-1251 (detected).", valueName: "name"))
+        var encoding: String?
 
-    @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
-    var checkerTokenFile: String?
+        @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
+        var sheet: String?
 
-    @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
-    var limit: Int?
+        @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
+        var headerRow: String?
+    }
+
+    struct Paying: ParsableArguments {
+        @Option(help: ArgumentHelp("The token for accounts on X.", valueName: "file"), completion: .file())
+        var checkerTokenFile: String?
+
+        @Option(help: ArgumentHelp("Pay for at most this many accounts on X in this run.", valueName: "n"))
+        var limit: Int?
+    }
+
+    var from: String? { asking.from }
+    var ask: String { asking.ask }
+    var details: Bool { asking.details }
+    var columns: [String] { reading.columns }
+    var idColumn: String? { reading.idColumn }
+    var encoding: String? { reading.encoding }
+    var sheet: String? { reading.sheet }
+    var checkerTokenFile: String? { paying.checkerTokenFile }
+    var limit: Int? { paying.limit }
 
     var rows: RowSource {
         get throws { do { return try RowSource(file, others) } catch { throw ValidationError(error.message) } }
     }
     var choices: ReadingChoices {
-        ReadingChoices(column: columns.last, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: headerRow)
+        ReadingChoices(
+            column: columns.last, idColumn: idColumn, sheet: sheet, encoding: encoding, headerRow: reading.headerRow)
     }
     var questions: [Question] { Question.list(hasSenders ? "dm,\(ask)" : ask) ?? [] }
     var senders: Senders? { from.flatMap { try? Senders(list: $0, isForDataset: false) } }
@@ -86,7 +109,8 @@ struct DatasetSource: ParsableArguments {
     }
 
     func requireFileForChoices() throws {
-        guard try rows.isFile || [columns.last, idColumn, encoding, sheet, headerRow].allSatisfy({ $0 == nil }) else {
+        guard try rows.isFile || [columns.last, idColumn, encoding, sheet, reading.headerRow].allSatisfy({ $0 == nil })
+        else {
             throw ValidationError("--column, --id-column, --header-row, --encoding and --sheet are for files.")
         }
     }
@@ -125,7 +149,8 @@ extension ReadingChoices {
 struct VerdictChoice: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown.", valueName: "answers"))
+            "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown. new and left narrow them. "
+                + "Rows that are flagged doNotContact are left out.", valueName: "answers"))
     var only: String?
 
     var filter: RowFilter { RowFilter(only: only.flatMap(RowFilter.Answers.init)) }

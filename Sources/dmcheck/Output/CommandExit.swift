@@ -83,9 +83,10 @@ extension String {
             .joined(separator: "\"")
     }
 
-    /// The text with its lines joined by blanks.
+    /// The message for a terminal: on one line, and without the names that options have in the API.
     fileprivate var oneLine: String {
         split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.joined(separator: " ")
+            .replacing(#/ \(over HTTP: \w+=\)/#, with: "")
     }
 }
 

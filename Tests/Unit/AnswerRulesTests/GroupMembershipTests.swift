@@ -10,6 +10,7 @@ struct GroupMembershipTests {
         var presence = GroupMembership.Presence.shown
         var ties = GroupMembership.OwnerTies.stranger
         var isTypedIn = false
+        var wasStranger = false
         /// The flag afterwards, "none", or "undecided".
         let then: String
     }
@@ -32,6 +33,9 @@ struct GroupMembershipTests {
         Case(isTypedIn: true, then: "added"),
         Case(listing: .listed, isTypedIn: true, then: "none"),
         Case(ties: .member, isTypedIn: true, then: "none"),
+        Case(wasStranger: true, then: "none"),
+        Case(presence: .notChecked, wasStranger: true, then: "none"),
+        Case(before: [.left], wasStranger: true, then: "left"),
         Case(before: [.added], then: "added"),
         Case(before: [.added], listing: .listed, then: "added"),
     ]
@@ -39,7 +43,8 @@ struct GroupMembershipTests {
     @Test(arguments: cases)
     func afterAReading(row: Case) {
         let evidence = GroupMembership.Evidence(
-            listing: row.listing, presence: row.presence, ownerTies: row.ties, isTypedIn: row.isTypedIn)
+            listing: row.listing, presence: row.presence, ownerTies: row.ties, isTypedIn: row.isTypedIn,
+            wasStranger: row.wasStranger)
         let after = GroupMembership(flags: row.before).after(evidence)
         #expect((after.map { $0.flag(showsProfile: true)?.rawValue ?? "none" } ?? "undecided") == row.then)
     }

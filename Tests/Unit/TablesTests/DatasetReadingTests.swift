@@ -84,7 +84,8 @@ struct DatasetReadingTests {
         #expect(table.texts == [["a.example", "12", "mine", "later"]])
         #expect(table.accounts == "a.example:did:plc:a")
         var earlier = EarlierAnswer(
-            verdict: "dm", checkedAt: "2026-01-02", changedAt: "2026-01-01", previousVerdict: "non_dm")
+            verdict: "dm", checkedAt: "2026-01-02T00:00:00.000Z", changedAt: "2026-01-01T00:00:00.000Z",
+            previousVerdict: "non_dm")
         (earlier.currentName, earlier.flags) = ("b.bsky.social", "renamed")
         #expect(table.rows.first?.earlier == earlier)
     }

@@ -8,7 +8,7 @@ struct SuggestionTests {
         arguments: [
             ("chek a.csv", "dmcheck check a.csv"), ("people.csv -o b.csv", "dmcheck check people.csv -o b.csv"),
             ("@eff.org", "dmcheck check @eff.org"), ("datasets list", "dmcheck dataset list"),
-            ("dataset exprot a", "dmcheck dataset export a"), ("check a.csv b.xlsx", "-o b.xlsx"),
+            ("dataset exprot a", "dmcheck dataset export a"), ("check a.csv b.xlsx", "one file is read at a time"),
             ("check @eff.org nature.com", "names with @"),
             ("check https://bsky.app/profile/eff.org/post/3k", "starter packs"),
             ("check https://bsky.app/profile/eff.org/post/3k/liked-by", "starter packs"),

@@ -14,12 +14,19 @@ struct RandomWorld {
     /// What names a cluster to the commands.
     var cluster: [String: String] = [:]
 
-    static func with(seed: Int, accounts: Int, _ body: (RandomWorld) async throws -> Void) async throws {
+    /// - Parameter onX: takes `world_x.py`, and puts a token into the file `token`.
+    static func with(seed: Int, accounts: Int, onX: Bool = false, _ body: (RandomWorld) async throws -> Void)
+        async throws
+    {
         let world = RandomWorld(port: try Ports.freeBase(for: 1) + 10)
         try FileManager.default.createDirectory(atPath: world.folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: world.folder) }
-        let script = URL(filePath: #filePath).appending(path: "../../../../../Tools/StandIns/world.py").standardized
+        let script = URL(filePath: #filePath).appending(
+            path: "../../../../../Tools/StandIns/world\(onX ? "_x" : "").py"
+        ).standardized
             .path
+        _ = FileManager.default.createFile(
+            atPath: world.path("token"), contents: Data("secret".utf8), attributes: [.posixPermissions: 0o600])
         let standIn = try ChildProcess(
             ["python3", script, "\(world.port)", "\(seed)", "\(accounts)"], output: .file(world.path("stand-in")))
         defer { standIn.kill() }

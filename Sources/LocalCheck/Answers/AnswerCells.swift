@@ -1,0 +1,112 @@
+import Datasets
+import Files
+import Foundation
+import ShardMessages
+import Tables
+
+/// One row's answers for one column of accounts, as they are written.
+struct AnswerCells {
+    /// What `--only` decides about an answer. Of a row's answers, the highest counts.
+    enum Choice: Int, Comparable, Codable {
+        case unwanted, doubtful, wanted
+
+        static func < (lhs: Choice, rhs: Choice) -> Bool { lhs.rawValue < rhs.rawValue }
+    }
+
+    /// `nil` keeps the cell that the file has.
+    let cells: [Cell?]
+    /// The choice if the account were not marked.
+    let choice: Choice
+    /// Whether `--only` must leave the row out, whatever its answers are.
+    let isMarked: Bool
+}
+
+extension AnswerCells {
+    /// Combines the answer with the cells that the check cannot renew.
+    ///
+    /// - Parameter keepsPlaces: whether the cells go into a copy of the file, where the earlier answers stand.
+    init(_ answered: AnswerRow, to row: InputRow, in columns: [AnswerColumn], keepsPlaces: Bool, filter: RowFilter) {
+        var cells: [Cell] = AnswerTable.cells(columns, of: answered)
+        var unchanged: [Int] = []
+        let keepsHistory: Bool = Self.keepsHistory(of: row.table.earlier, beside: answered)
+        let lasting: LastingCells = row.table.lasting
+        for (place, column) in columns.enumerated() {
+            let isAsWritten: Bool = cells[place].text == Timestamp.asWrittenText
+            var kept: String?
+            switch column {
+            case .accountID: if cells[place].text.isEmpty { cells[place].text = row.roundedID?.text ?? "" }
+            case .flags:
+                cells[place].text = ([answered.flags.union(lasting.marks).text] + lasting.words).filter { !$0.isEmpty }
+                    .joined(separator: " ")
+            case .checkedAt: if isAsWritten { kept = row.table.earlier?.checkedAt }
+            case .changedAt: if keepsHistory { kept = row.table.earlier?.changedAt }
+            case .previousVerdict: if keepsHistory { kept = row.table.earlier?.previousVerdict }
+            case .joinedAt: if isAsWritten { kept = lasting.joinedAt }
+            case .leftAt: if isAsWritten { kept = lasting.leftAt }
+            case .currentName, .verdict, .canWrite, .why, .via, .followsYou, .youFollow, .followings, .followers,
+                .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt:
+                break
+            }
+            guard let kept else { continue }
+            cells[place] = Cell(column.condition == .group && !keepsPlaces ? CellDate(kept).time?.text ?? kept : kept)
+            if keepsPlaces, !kept.isEmpty { unchanged.append(place) }
+        }
+        var written: [Cell?] = row.table.replacements(cells)
+        for place in unchanged { written[place] = nil }
+        let isWanted: Bool = filter.keeps(answered) || filter.dropsAsMarked(answered)
+        self.init(
+            cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
+            isMarked: filter.only != nil && answered.flags.contains(.doNotContact))
+    }
+
+    /// Whether the file has the last change of the verdict, in cells that are incomplete or cannot be read.
+    private static func keepsHistory(of earlier: EarlierAnswer?, beside answered: AnswerRow) -> Bool {
+        guard let earlier, earlier.onlyForID.isEmpty, answered.lastChange.at == nil else { return false }
+        return earlier.verdict.isEmpty ? !earlier.changedAt.isEmpty : earlier.verdict == answered.answer?.verdict?.name
+    }
+}
+
+extension Timestamp {
+    /// Stands for the time in a cell of the file, which is written back as it is. It is older than any check.
+    static let asWritten: Timestamp = Timestamp(milliseconds: 0)
+    fileprivate static let asWrittenText: String = asWritten.text
+}
+
+/// Holds a further column's answers in a temporary file, because the input is read for one column at a time.
+final class AnswerQueue {
+    private struct Stored: Codable {
+        let texts: [String?]
+        let numberColumns: [Int]
+        let choice: AnswerCells.Choice
+        let isMarked: Bool
+    }
+
+    private let file: ScratchFile
+    private var batches: ArraySlice<Range<Int>> = []
+    private var loaded: ArraySlice<Stored> = []
+
+    init(in folder: String) throws { file = try .nameless(in: folder) }
+
+    func append(_ batch: [AnswerCells]) throws {
+        let stored: [Stored] = batch.map { row in
+            Stored(
+                texts: row.cells.map { $0?.text },
+                numberColumns: row.cells.indices.filter { row.cells[$0]?.kind == .number }, choice: row.choice,
+                isMarked: row.isMarked)
+        }
+        let start: Int = file.size
+        try file.write(Array(JSONEncoder().encode(stored)))
+        batches.append(start..<file.size)
+    }
+
+    func next() throws -> AnswerCells {
+        while loaded.isEmpty, let span = batches.popFirst() {
+            loaded = try JSONDecoder().decode([Stored].self, from: Data(file.read(span.count, at: span.lowerBound)))[
+                ...]
+        }
+        guard let row = loaded.popFirst() else { preconditionFailure("all columns of accounts have the same rows") }
+        var cells: [Cell?] = row.texts.map { $0.map { Cell($0) } }
+        for column in row.numberColumns { cells[column]?.kind = .number }
+        return AnswerCells(cells: cells, choice: row.choice, isMarked: row.isMarked)
+    }
+}

@@ -1,0 +1,52 @@
+import ShardMessages
+import Tables
+
+/// The accounts that a file marks `doNotContact`. A mark holds for every row of its account, and for every account in
+/// its row.
+struct ContactMarks: Sendable {
+    private var lines: Set<Int> = []
+    private var ids: Set<AccountID> = []
+    /// The last known names of the marked accounts, and those of them whose rows have no id.
+    private var names: Set<ScreenName> = [], namesWithoutID: Set<ScreenName> = []
+    private var roundedIDs: [ScreenName: RoundedID] = [:]
+
+    /// - Parameter inputs: the same file, read for each column of accounts.
+    init(in inputs: [CheckInput]) async throws {
+        guard inputs.contains(where: \.hasMarks) else { return }
+        var before: Int
+        // With two columns, a mark can pass from an account to another row, and there to the other column's account.
+        repeat {
+            before = lines.count
+            for input in inputs {
+                try await input.forEachBatch { rows in
+                    for row in rows where !row.isNewcomer && cover(row, as: nil) { add(row) }
+                }
+            }
+        } while inputs.count > 1 && lines.count > before
+    }
+
+    private mutating func add(_ row: InputRow) {
+        lines.insert(row.table.line)
+        guard let user = row.table.user else { return }
+        let name: ScreenName = row.table.earlierAnswer?.currentName ?? user.screenName
+        names.insert(name)
+        if let id = user.accountID {
+            ids.insert(id)
+        } else if let rounded = row.roundedID {
+            roundedIDs[name] = rounded
+        } else {
+            namesWithoutID.insert(name)
+        }
+    }
+
+    /// - Parameter answer: what this check has found, if it has come that far.
+    func cover(_ row: InputRow, as answer: AccountAnswer?) -> Bool {
+        if row.table.lasting.marks.contains(.doNotContact) || lines.contains(row.table.line) { return true }
+        guard !names.isEmpty, let user = answer?.user ?? row.table.user else { return false }
+        let name: ScreenName = (answer ?? row.table.earlierAnswer)?.currentName ?? user.screenName
+        guard let id = user.accountID else { return names.contains(name) }
+        // A newcomer may be a marked account that was renamed after its id was rounded.
+        return ids.contains(id) || namesWithoutID.contains(name) || roundedIDs[name]?.fits(id) == true
+            || row.isNewcomer && roundedIDs.values.contains { $0.fits(id) }
+    }
+}

@@ -1,0 +1,68 @@
+import Values
+
+/// A cell of the column `flags`. Its owner may have typed into it: the mark `doNotContact`, or any other word.
+struct FlagCell {
+    /// The flags that record contacts. A check cannot find them again, so it keeps them.
+    static let marks: Set<AnswerFlag> = [.contactedElsewhere, .doNotContact]
+
+    private(set) var known: Set<AnswerFlag> = []
+    /// The words that dmcheck never writes.
+    private(set) var otherWords: [String] = []
+
+    init(_ text: String) {
+        guard !text.isEmpty else { return }
+        var spelt: [String] = []
+        for word in text.split(whereSeparator: { $0.isWhitespace || $0 == "," || $0 == ";" }).map(String.init) {
+            if let flag = AnswerFlag(rawValue: word) {
+                known.insert(flag)
+                continue
+            }
+            spelt.append(word.lowercased().filter(\.isLetter))
+            if let mark = Self.marks.first(where: { $0.rawValue.lowercased() == spelt.last }) {
+                known.insert(mark)
+            } else {
+                otherWords.append(word)
+                if spelt.suffix(3) == ["do", "not", "contact"] { known.insert(.doNotContact) }
+            }
+        }
+    }
+}
+
+/// The cells among a row's answers that no check can find again. They stay, even if the row's account is corrected.
+package struct LastingCells: Hashable, Sendable {
+    /// `doNotContact`, from any column of flags in the row, and `contactedElsewhere`.
+    package var marks: Set<AnswerFlag> = []
+    /// The owner's words among the flags.
+    package var words: [String] = []
+    /// As they are written.
+    package var joinedAt: String = "", leftAt: String = ""
+}
+
+extension EarlierAnswer {
+    /// The flags that dmcheck knows. The marks count in any letter case, and commas may separate the words.
+    package var knownFlags: Set<AnswerFlag> { FlagCell(flags).known }
+}
+
+extension TableRow {
+    /// The row without anything that tells of its marks, for a file that people pass on.
+    ///
+    /// - Parameter columns: see ``TableLayout/columnsWithMarks``.
+    package func withoutMarks(in columns: [Int]) -> TableRow {
+        var row: TableRow = self
+        row.lasting = LastingCells()
+        row.earlier?.flags = ""
+        for column in columns where column < cells.count {
+            let cell = FlagCell(cells[column].text)
+            guard !cell.known.isDisjoint(with: FlagCell.marks) else { continue }
+            row.cells[column] = Cell(cell.known.subtracting(FlagCell.marks).text)
+        }
+        return row
+    }
+}
+
+extension TableLayout {
+    /// Those of ``headings`` that may tell of a mark, such as the answers for another column of accounts.
+    package var columnsWithMarks: [Int] {
+        headings.indices.filter { column in [AnswerColumn.flags, .why].contains { $0.isNamed(by: headings[column]) } }
+    }
+}
