@@ -193,7 +193,8 @@ let package = Package(
             name: "CommandIO",
             dependencies: ["CheckClient", "Files", "Tables", .product(name: "Logging", package: "swift-log")],
             swiftSettings: strict),
-        .target(name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
+        .target(
+            name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
         .executableTarget(
             name: "dmcheck",
             dependencies: [

@@ -4,7 +4,8 @@ import ShardMessages
 /// The organiser's notes about the accounts of a dataset.
 extension DatasetAccess {
     /// - Throws: a ``Refusal`` if the dataset has no such account.
-    package func changeNote(about account: AccountID, in record: DatasetRecord, contacted: Bool?, text: String?) async throws
+    package func changeNote(about account: AccountID, in record: DatasetRecord, contacted: Bool?, text: String?)
+        async throws
         -> RowNote
     {
         // Ask first, so that a cluster with old nodes answers 409 and not 404.

@@ -47,7 +47,8 @@ package struct DatasetUpload: Sendable {
 
     /// The same for rows that are read already.
     @discardableResult
-    package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
+    package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes)
+    {
         // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion

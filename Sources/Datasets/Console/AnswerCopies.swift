@@ -36,7 +36,9 @@ package actor AnswerCopies {
     private var entries: [Entry] = []
 
     /// - Parameter mayBeBehind: `false` for a download.
-    package func copy(of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess)
+    package func copy(
+        of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess
+    )
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now

@@ -14,7 +14,10 @@ package actor AnswerCopy {
         /// The text to search for. Letter case does not count.
         package var text: String?
 
-        package init(only: RowFilter.Answers? = nil, flags: Set<AnswerFlag> = [], changedSince: Timestamp? = nil, text: String? = nil) {
+        package init(
+            only: RowFilter.Answers? = nil, flags: Set<AnswerFlag> = [], changedSince: Timestamp? = nil,
+            text: String? = nil
+        ) {
             self.only = only
             self.flags = flags
             self.changedSince = changedSince

@@ -41,7 +41,9 @@ package struct AnswerView: Sendable {
     }
 
     /// Writes all matching rows as an answer table.
-    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void) async throws {
+    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void)
+        async throws
+    {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         try await copy.scan(conditions) { rows in
             for row in rows where keeps(row) { try order.add(key(of: row), number: row.number) }

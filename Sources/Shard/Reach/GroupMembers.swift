@@ -98,7 +98,9 @@ struct GroupMembers: ShardPart {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
         // The result is stored once for each reading, when the account's check has finished.
-        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else { return }
+        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else {
+            return
+        }
         membership.seen = group.reading
         membership.hasLeft = decided.hasLeft
         try tables.save(membership, of: user.uid, in: part.id)

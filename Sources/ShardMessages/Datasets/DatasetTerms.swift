@@ -175,7 +175,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
     }
 
-    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness {
+    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness
+    {
         Freshness(maxAgeSeconds: maxAgeSeconds(on: platform), askedAt: asked(question), recheckedUpTo: recheckedUpTo)
     }
 

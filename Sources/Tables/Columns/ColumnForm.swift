@@ -66,6 +66,9 @@ struct ColumnForm {
     /// The platform that the heading names. An `X` in a heading can mean other things, as in `handle_x`, so it is
     /// ignored if most cells are Bluesky handles.
     private(set) var platform: Platform?
+    /// Whether the heading names a platform. The owner has then said that the words are accounts, so neither their
+    /// spelling nor their repetition is a reason for doubt.
+    private let isPlatformNamed: Bool
     private let column: Int
     private let firstLine: Int
     private let isDataset: Bool
@@ -89,15 +92,25 @@ struct ColumnForm {
     /// How many rows have each bare name that is repeated, and the median of that count over all bare names.
     private var repeats: [ScreenName: Int] = [:], usualRepeats: Int = 1
     /// Whether cells with hyperlinks mostly display labels, such as `Profile` or a person's name, and not accounts.
-    private var hasLabels: Bool = false
+    private let hasLabels: Bool
+    /// Whether the links may be those that a new workbook got for its names. They are no evidence about the column.
+    private let hasAddedLinks: Bool
     /// The names in the first rows that might be headings. They are also doubtful in any later row that repeats them.
     private var possibleHeadings: [ScreenName?] = []
     private var section: Section = .top
 
-    /// - Parameter headerRow: see ``ReadingChoices/headerRow``.
-    init(of column: Int, in table: ColumnChoice, hasHeader: Bool, headerRow: String?) {
-        let rows: ArraySlice<Record> = table.rows
+    /// - Parameters:
+    ///   - headerRow: see ``ReadingChoices/headerRow``.
+    ///   - isAnswered: whether the file is an answer table.
+    init(of column: Int, in table: ColumnChoice, hasHeader: Bool, headerRow: String?, isAnswered: Bool = false) {
+        let accounts: [ScreenName?] = table.rows.map { AccountCell.account(in: $0.account(at: column)) }
+        let known: Set<ScreenName?> = Set(accounts).subtracting([nil])
+        let shown: Int = zip(table.rows, accounts).count { $1 != nil && known.contains(ScreenName(typed: $0[column])) }
+        hasLabels = shown * 2 < known.count
+        hasAddedLinks = isAnswered && !hasLabels
+        let rows: ArraySlice<Record> = hasAddedLinks ? table.rows.map { $0.withoutLink(at: column) }[...] : table.rows
         let heading: Heading = table.columns.first { $0.index == column }?.heading ?? Heading("")
+        isPlatformNamed = heading.platform != nil
         self.column = column
         firstLine = rows.first?.line ?? 0
         isDataset = table.purpose == .dataset
@@ -117,11 +130,10 @@ struct ColumnForm {
             mayHaveTitles && headings.count == 1 && heading.meaning != .screenName
             && (headings[0].withoutBlanks.contains(" ") || rows.first?.followsGap == true)
         learn(samples, in: table, under: (!hasHeader || mayBeTitle) && headerRow == nil ? nil : heading)
-        areTitlesCapitalised = mayHaveTitles && capitalsMarkTitles(in: samples, headerRow: headerRow)
+        areTitlesCapitalised =
+            mayHaveTitles && !isPlatformNamed && capitalsMarkTitles(in: samples, headerRow: headerRow)
         let named: [Sample] = samples.filter { $0.name != nil }
         platform = heading.platform == .x && handles * 2 > named.count ? nil : heading.platform
-        let known: Set<ScreenName?> = Set(named.map(\.name))
-        hasLabels = named.count { known.contains(ScreenName(typed: $0.row[column])) } * 2 < known.count
     }
 
     /// Learns what the rows usually look like, and which words at the top are unlike them.
@@ -142,11 +154,12 @@ struct ColumnForm {
         countStyles(of: samples)
         for (index, (row, name, style)) in top.enumerated() {
             let isNext: Bool = index == possibleHeadings.count
-            let isLikely: Bool = isNext && (heading?.isExact != true || style == .capitalised)
+            let isLikely: Bool = isNext && (heading?.isExact != true || style == .capitalised && !isPlatformNamed)
             let isUnlike: Bool = pattern.isUnlike(row, least: !mayHaveTitles ? .max : isLikely ? 1 : 2)
             let isAboveGap: Bool = hasRareGaps && samples.dropFirst(index + 1).first?.row.followsGap == true
             let isRare: Bool = body.count { $2 == style } * Self.rareRatio + skipped < body.count(where: \.style.isBare)
-            let isSetApart: Bool = heading == nil && style >= .word && (isAboveGap && row.filled == 1 || isRare)
+            let isSetApart: Bool =
+                heading == nil && style >= .word && (isAboveGap && row.filled == 1 || isRare && !isPlatformNamed)
             // The words above a header are notes.
             let isHeader: Bool =
                 heading == nil && isUnlike || name != nil && mayHaveTitles && Heading(row[column]).isExact
@@ -157,7 +170,7 @@ struct ColumnForm {
         guard let (_, name, style) = samples.first, let text = name?.folded else { return }
         let hasTitles: Bool = hasRareGaps && samples.contains { $0.followsGap && $0.filled == 1 && $2 == .capitalised }
         let isSymbol: Bool = heading == nil && (text.isDigits || text.utf8.count == 1)
-        let isTitle: Bool = areCapitalsRare && (heading == nil || hasTitles)
+        let isTitle: Bool = areCapitalsRare && (heading == nil && !isPlatformNamed || hasTitles)
         if style == .capitalised ? isTitle : isSymbol { possibleHeadings.append(name) }
     }
 
@@ -212,7 +225,7 @@ struct ColumnForm {
             section = .list
         }
         guard section != .list else { return }
-        let text: String = row.account(at: column)
+        let text: String = (hasAddedLinks ? row.withoutLink(at: column) : row).account(at: column)
         let style: Style? = AccountCell.account(in: text).map { Style(text, $0) }
         let mayBeHeader: Bool = section == .belowGap && row.filled > 1 && style?.isBare != false
         if mayBeHeader, Heading(text).isAboutOthers || style ?? .word >= .word && pattern.isHeader(row) {
@@ -225,6 +238,7 @@ struct ColumnForm {
     /// The text to read a cell's account from. If the column displays account names, the visible text takes precedence
     /// over the hyperlink, because a spreadsheet keeps the old link when the text is corrected.
     func account(in row: Record, at column: Int) -> String {
+        let row: Record = hasAddedLinks ? row.withoutLink(at: column) : row
         guard !row.links.isEmpty, !hasLabels, let link = row.links[column], let shown = ScreenName(typed: row[column]),
             ScreenName(typed: link)?.platform == shown.platform, !Self.fillers.contains(shown.folded),
             !Heading(shown.folded).isExact
@@ -247,6 +261,7 @@ struct ColumnForm {
     /// - Parameter wasDoubtful: an earlier answer table flags the row as doubtful. The flag is kept, because the
     ///   neighbouring rows that caused the doubt may since have been removed.
     func fit(of name: ScreenName, in row: Record, wasDoubtful: Bool = false) -> Fit {
+        let row: Record = hasAddedLinks && !wasDoubtful ? row.withoutLink(at: column) : row
         let text: String = account(in: row, at: column)
         let other: String? =
             row.links[column]
@@ -272,7 +287,7 @@ struct ColumnForm {
         }
         guard section != .otherTable, !possibleHeadings.contains(name) else { return .doubtful }
         let count: Int = repeats[name, default: 0]
-        let isRepeated: Bool = count >= Self.clearRatio * usualRepeats
+        let isRepeated: Bool = !isPlatformNamed && count >= Self.clearRatio * usualRepeats
         guard style != .underscored else { return isRepeated && count >= Self.manyRepeats ? .doubtful : .fits }
         let mayBeShortHandle: Bool =
             handles > 1 && handles * Self.clearRatio >= bare && name.folded.utf8.allSatisfy(\.isLetter)
@@ -281,12 +296,12 @@ struct ColumnForm {
 
     /// Whether a word among bare names may be the title of the rows below it.
     private func mayBeTitle(_ name: ScreenName, _ style: Style, in row: Record) -> Bool {
-        guard section != .belowGap else { return row.filled == 1 || areCapitalsRare }
+        guard section != .belowGap else { return row.filled == 1 || areCapitalsRare && !isPlatformNamed }
         guard style == .capitalised else { return style == .word && row.followsGap && pattern.isUnlike(row, least: 2) }
         let isNameUnlike: Bool = areTitlesCapitalised && bare > Self.clearRatio
         if row.filled > 1 { return mayHaveTitles && areCapitalsRare && pattern.isUnlike(row, orHalf: isNameUnlike) }
         // Nothing tells the plural `Writers` from the name `Reuters`. A needless doubt is better than a stranger's verdict.
-        let isSpeltAsTitle: Bool = areTitlesCapitalised || name.folded.hasSuffix("s")
+        let isSpeltAsTitle: Bool = areTitlesCapitalised || !isPlatformNamed && name.folded.hasSuffix("s")
         return hasWideRows && areCapitalsRare || mayHaveTitles && isSpeltAsTitle && !groupEnds.contains(row.line)
     }
 
@@ -305,5 +320,21 @@ struct ColumnForm {
             name.folded.utf8.allSatisfy(\.isLetter)
             && (name.folded.utf8.count <= Self.longestAbbreviation || repeats[name] != nil)
         return (isTitle || isRemark) && strong > bare ? .invalid : .doubtful
+    }
+}
+
+extension Record {
+    /// The row without the link of a cell, unless the cell's text is only a label for it.
+    fileprivate func withoutLink(at column: Int) -> Record {
+        guard !links.isEmpty, let link = links[column], !Heading(self[column]).isExact else { return self }
+        let text: Substring = self[column].withoutBlanks
+        let isNoAccount: Bool = AccountCell.isPlaceholder(text) || ColumnForm.fillers.contains(text.lowercased())
+        guard
+            isNoAccount
+                || ScreenName(typed: self[column]).map({ $0.platform == ScreenName(typed: link)?.platform }) == true
+        else { return self }
+        var row: Record = self
+        row.links[column] = nil
+        return row
     }
 }

@@ -12,10 +12,14 @@ package final class AnsweredCopy {
     private var edits: ArraySlice<Edit>
     private var position: Int = 0
     private let packing: Packing
-    private let folder: String
     /// The positions of the owner's columns in the file.
     private let ownColumns: [Int]
+    /// The lines of the rows that are still to be appended.
     private var newLines: Range<Int>
+    /// The rows of the file from the first new line on. They wait for the new rows, each with the place of its new bytes
+    /// in ``laterBytes``.
+    private var laterRows: [(span: Range<Int>, bytes: Range<Int>)] = []
+    private let laterBytes: ScratchFile
     /// Whether the file's encoding can represent every Unicode character.
     package private(set) var isUnicode: Bool = true
     /// The file extension that a workbook's content type requires. Excel does not open it under another one.
@@ -26,24 +30,24 @@ package final class AnsweredCopy {
     private enum Packing {
         /// - Parameter converter: `nil` if the decoded text is in the file's own encoding.
         case text(mark: [UInt8], converter: Converter?)
-        /// - Parameter others: the parts that change besides the sheet.
-        case workbook(original: ScratchFile, path: String, sheet: ScratchFile, others: [Archive.Part])
+        case workbook(WorkbookCopy)
     }
 
     /// - Parameters:
     ///   - layout: what ``TableReader`` has returned for the file.
     ///   - sets: the answer columns for each column of accounts.
+    ///   - otherColumns: the same file, read for its further columns of accounts.
     ///   - prefersTabs: for a list of one column, which has no separator yet.
-    ///   - newLines: the line numbers of the rows that will be appended, directly below the last one.
+    ///   - newRows: the number of rows that will be appended. ``ListEnd`` decides where.
     /// - Throws: ``TableError`` if the copy would lose any of the file's contents.
     package init(
         of file: ScratchFile, layout: TableLayout, _ options: ReadingOptions,
-        adding sets: [AnswerHeadings], prefersTabs: Bool = false, newLines: Range<Int> = 0..<0
+        adding sets: [AnswerHeadings], otherColumns: [TableLayout] = [], prefersTabs: Bool = false, newRows: Int = 0
     ) async throws {
         let shape: FileShape = layout.shape
         if let obstacle = shape.obstacle { throw TableError(obstacle) }
-        folder = options.scratchFolder
-        self.newLines = newLines
+        let folder: String = options.scratchFolder
+        laterBytes = try .nameless(in: folder)
         ownColumns = layout.filePositions
         switch shape.kind {
         case .json(isLines: false):
@@ -55,6 +59,8 @@ package final class AnsweredCopy {
                 throw TableError("\(encoding.name) cannot represent all characters of names and bios; save it as UTF-8")
             }
             source = text
+            newLines = shape.end.lines(for: newRows)
+            note = shape.end.note(for: newLines)
             packing = .text(
                 mark: encoding.mark, converter: encoding.isUnchanged ? nil : try Converter(to: encoding.name))
             let placement = try Placement(sets, after: max(shape.width, shape.keys.count), header: shape.keys)
@@ -68,12 +74,15 @@ package final class AnsweredCopy {
         case .workbook(let outline):
             let archive = try Archive(file)
             source = try await archive.unpack(outline.path, in: folder)
-            let sheet = try await SheetEditor(sets, outline: outline, layout: layout, newLines: newLines, in: archive)
-            let others: [Archive.Part] = try await sheet.ranges.parts(
-                of: archive, addingTableColumns: sheet.newTableColumns.map(\.cell.text), in: folder)
-            note = sheet.note
+            let sheet = try await SheetEditor(
+                sets, outline: outline, layout: layout, newRows: newRows, source: source, in: archive)
+            newLines = sheet.newLines
+            note = sheet.notes.isEmpty ? nil : sheet.notes.joined(separator: "; ")
             workbookEnding = try await Self.ending(of: archive)
-            packing = .workbook(original: file, path: outline.path, sheet: try .nameless(in: folder), others: others)
+            packing = .workbook(
+                try await WorkbookCopy(
+                    of: file, archive, editing: source, with: sheet, outline: outline, layouts: [layout] + otherColumns,
+                    in: folder))
             editor = sheet
         }
         edits = try editor.edits(in: source).sorted { $0.span.lowerBound < $1.span.lowerBound }[...]
@@ -96,32 +105,46 @@ package final class AnsweredCopy {
 
     /// Adds the answers to the next row of the file. An answer that is `nil` keeps the cell that is there.
     package func add(_ answers: [Cell?], to row: TableRow, _ write: ([UInt8]) async throws -> Void) async throws {
-        try await copy(upTo: row.span.lowerBound, write)
+        guard !newLines.contains(row.line) else { return }
         let own: [UInt8] = try source.read(row.span.count, at: row.span.lowerBound)
-        try await put(editor.row(own, line: row.line, with: answers), write)
-        position = row.span.upperBound
+        let bytes: [UInt8] = try editor.row(own, line: row.line, with: answers)
+        guard newLines.isEmpty || row.line < newLines.lowerBound else {
+            let start: Int = laterRows.last?.bytes.upperBound ?? 0
+            laterRows.append((row.span, start..<start + bytes.count))
+            return try laterBytes.write(bytes)
+        }
+        try await apply(Edit(span: row.span, bytes: bytes), write)
     }
 
-    /// Adds a row below the last one.
+    /// Adds a new row. Call it after ``add(_:to:_:)`` for all rows of the file.
     ///
     /// - Parameter own: the cells under the owner's headings.
     package func append(_ own: [Cell], with answers: [Cell], _ write: ([UInt8]) async throws -> Void) async throws {
         guard let line = newLines.popFirst() else { preconditionFailure("more rows are appended than announced") }
         let cells: [PlacedCell] = zip(ownColumns, own).map { ($0, $1) }
-        let edit: Edit = try editor.newRow(line: line, own: cells, answers: answers, at: position, in: source)
-        try await copy(upTo: edit.span.lowerBound, write)
-        try await put(edit.bytes, write)
-        position = edit.span.upperBound
+        try await apply(editor.newRow(line: line, own: cells, answers: answers, at: position, in: source), write)
+        if case .workbook(let workbook) = packing { try workbook.link(cells, line: line) }
     }
 
     package func finish(_ write: ([UInt8]) async throws -> Void) async throws {
+        for (span, bytes) in laterRows where span.lowerBound >= position {
+            try await apply(Edit(span: span, bytes: laterBytes.read(bytes.count, at: bytes.lowerBound)), write)
+        }
+        if case .workbook(let workbook) = packing {
+            edits = try (edits + workbook.lastEdits()).sorted { $0.span.lowerBound < $1.span.lowerBound }[...]
+        }
         try await copy(upTo: source.size, write)
         try await flush(write)
         switch packing {
         case .text(_, let converter): try await write(converter?.finish() ?? [])
-        case .workbook(let original, let path, let sheet, let others):
-            try await Archive.pack([(path, sheet)] + others, over: original, scratchFolder: folder, to: write)
+        case .workbook(let workbook): try await workbook.finish(write)
         }
+    }
+
+    private func apply(_ edit: Edit, _ write: ([UInt8]) async throws -> Void) async throws {
+        try await copy(upTo: edit.span.lowerBound, write)
+        try await put(edit.bytes, write)
+        position = edit.span.upperBound
     }
 
     private func copy(upTo end: Int, _ write: ([UInt8]) async throws -> Void) async throws {
@@ -152,7 +175,7 @@ package final class AnsweredCopy {
         switch packing {
         case .text(let mark, let converter):
             try await write((hasBegun ? [] : mark) + (converter?.convert(waiting[...]) ?? waiting))
-        case .workbook(_, _, let sheet, _): try sheet.write(waiting)
+        case .workbook(let workbook): try workbook.sheet.write(waiting)
         }
         waiting = []
         hasBegun = true
@@ -183,12 +206,6 @@ package final class AnsweredCopy {
         guard offset == file.size else { throw changed }
         return (text, encoding)
     }
-}
-
-/// Replaces a range of bytes.
-struct Edit {
-    let span: Range<Int>
-    let bytes: [UInt8]
 }
 
 /// Puts answers into the rows of one format.

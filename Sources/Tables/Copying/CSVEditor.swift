@@ -1,4 +1,5 @@
 import Files
+import Values
 
 /// Adds answers to the lines of a CSV or similar text file. The owner's cells keep their quotation marks and spaces.
 struct CSVEditor: RowEditor {
@@ -34,13 +35,36 @@ struct CSVEditor: RowEditor {
         self.line(own, with: placement.placed(answers))
     }
 
-    func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile) -> Edit {
-        Edit(span: position..<position, bytes: lineEnd + self.line([], with: own + placement.placed(answers)))
+    func newRow(line: Int, own: [PlacedCell], answers: [Cell], at position: Int, in source: ScratchFile)
+        throws(TableError) -> Edit
+    {
+        let cells: [PlacedCell] = own.filter { !$0.cell.text.isEmpty } + placement.placed(answers)
+        let width: Int = own.last.map { $0.column + 1 } ?? 0
+        guard let span = try freeLine(after: position, in: source) else {
+            return Edit(span: position..<position, bytes: lineEnd + self.line([], with: cells, width: width))
+        }
+        return Edit(
+            span: span, bytes: self.line(try source.read(span.count, at: span.lowerBound), with: cells, width: width))
     }
 
-    private func line(_ own: [UInt8], with cells: [PlacedCell]) -> [UInt8] {
+    /// The next line, if it is empty or has only empty tick boxes. Empty lines at the end of the file stay there.
+    private func freeLine(after position: Int, in source: ScratchFile) throws(TableError) -> Range<Int>? {
+        var near: [UInt8] = try source.read(TableLimits.pieceBytes, at: position)
+        guard near.contains(where: { $0 > .space }) || near.count == TableLimits.pieceBytes else { return nil }
+        if near.dropFirst(2).allSatisfy({ $0 != .lineFeed && $0 != .carriageReturn }) {
+            near = try source.read(2 * TableLimits.rowBytes, at: position)
+        }
+        let line: ArraySlice<UInt8> = near.dropFirst(near.starts(with: [.carriageReturn, .lineFeed]) ? 2 : 1)
+            .prefix { $0 != .lineFeed && $0 != .carriageReturn }
+        let isFree: Bool = CSVFields(separator: separator).cells(of: line).cells.allSatisfy {
+            $0.isBlank || $0.isEmptyTick || $0.text == AnswerFlag.invalid.rawValue
+        }
+        return isFree ? position + line.startIndex..<position + line.endIndex : nil
+    }
+
+    private func line(_ own: [UInt8], with cells: [PlacedCell], width least: Int = 0) -> [UInt8] {
         var fields: [ArraySlice<UInt8>] = CSVFields(separator: separator).written(in: own)
-        let width: Int = cells.reduce(placement.end) { max($0, $1.column + 1) }
+        let width: Int = cells.reduce(max(least, placement.end)) { max($0, $1.column + 1) }
         while fields.count < width { fields.append([]) }
         for (column, cell) in cells {
             var written: [UInt8] = []

@@ -11,6 +11,8 @@ struct ListRanges {
     private let tables: [ExcelTable]
     /// The last column of the answers, and the last appended row.
     var end: (column: Int, line: Int) = (0, 0)
+    /// The line of the last row of totals above the appended rows.
+    var totalsLine: Int = 0
 
     init(of outline: SheetOutline, heading: (line: Int, column: Int), header: [String], in archive: Archive)
         async throws
@@ -39,6 +41,25 @@ struct ListRanges {
     /// The last column of the list's filter or table before it is extended; `nil` if the list has neither.
     var lastSortedColumn: Int? { (tableColumns ?? filters.first?.columns)?.upperBound }
 
+    /// The line that the list's Excel table reserves for totals.
+    var tableTotals: Int? { table?.hasTotals == true ? table?.range?.rows.upperBound : nil }
+    var tableFormulas: [PlacedFormula] { table?.calculatedColumns ?? [] }
+
+    /// The last line of the list's Excel table, if totals keep it from growing downwards. Its own totals must stay its
+    /// last row, and others would count themselves.
+    private var fixedTableEnd: Int? {
+        guard let last = table?.range?.rows.upperBound else { return nil }
+        return tableTotals != nil || totalsLine > last ? last : nil
+    }
+
+    /// A formula of the list as it must be written in a line; `nil` if it cannot be. Below an Excel table, the table's
+    /// names for the cells of a row mean nothing.
+    func formula(_ text: String, inLine line: Int) -> String? {
+        guard let table, let last = fixedTableEnd, line > last else { return text }
+        let plain: String = table.withAddresses(text, line: line)
+        return plain.contains(Formula.thisRow) ? nil : plain
+    }
+
     /// Whether a range belongs to the list: it contains the heading or the cell below it. The range of a saved sort
     /// order begins below the heading.
     private func isOfList(_ range: CellRange?) -> Bool {
@@ -46,8 +67,7 @@ struct ListRanges {
     }
 
     private func extended(_ range: CellRange) -> CellRange {
-        // A row of totals must stay the last row of its table.
-        range.extended(toColumn: end.column, row: table?.hasTotals == true ? 0 : end.line)
+        range.extended(toColumn: end.column, row: fixedTableEnd == nil ? end.line : 0)
     }
 
     /// Throws if the ranges cannot be extended safely, for example because they would overlap another table. Excel
@@ -110,14 +130,7 @@ struct ListRanges {
             changes.append((table.path, part, try edits(extending: table.tags, in: part) + table.edits(adding: names)))
         }
         return try changes.filter { !$0.edits.isEmpty }.map { path, old, edits in
-            var bytes: [UInt8] = try old.read(old.size, at: 0)
-            guard !bytes.prefix(4).contains(0) else { throw SheetEditor.unusual }
-            for edit in edits.sorted(by: { $0.span.lowerBound > $1.span.lowerBound }) {
-                bytes.replaceSubrange(edit.span, with: edit.bytes)
-            }
-            let new: ScratchFile = try .nameless(in: folder)
-            try new.write(bytes)
-            return (path, new)
+            (path, try EditedPart(old, in: folder).finish(with: edits))
         }
     }
 
@@ -132,14 +145,6 @@ struct ListRanges {
     }
 }
 
-extension Edit {
-    /// Writes a changed tag over the one that it was read from.
-    fileprivate init(replacing tag: KeptTag, in part: ScratchFile) throws(TableError) {
-        let isEmpty: Bool = try part.read(1, at: tag.span.upperBound - 2) == [UInt8(ascii: "/")]
-        self.init(span: tag.span, bytes: tag.bytes(isEmpty: isEmpty))
-    }
-}
-
 /// The part of a workbook that defines one Excel table.
 private final class ExcelTable: XMLHandler {
     let path: String
@@ -148,6 +153,9 @@ private final class ExcelTable: XMLHandler {
     private var columnList: KeptTag?
     private var columnListEnd: Int = 0
     private var highestColumnID: Int = 0
+    /// The name of each column, and its formula if it is calculated.
+    private var columns: [(name: String, formula: [UInt8])] = []
+    private var isInFormula: Bool = false
 
     init(path: String) { self.path = path }
 
@@ -156,6 +164,22 @@ private final class ExcelTable: XMLHandler {
     /// Whether columns can be added. A table that is filled by a query cannot grow, because the query lists its columns
     /// too.
     var acceptsColumns: Bool { highestColumnID > 0 && tags.first?["tableType"] != "queryTable" }
+
+    /// Their formulas are written for the first row below the headings.
+    var calculatedColumns: [PlacedFormula] {
+        guard let range else { return [] }
+        return zip(range.columns, columns).filter { !$1.formula.isEmpty }.map {
+            PlacedFormula(formula: Formula($1.formula), line: range.rows.lowerBound + 1, column: $0)
+        }
+    }
+
+    /// Replaces each `Table1[[#This Row],[name]]` with the address of that cell.
+    func withAddresses(_ formula: String, line: Int) -> String {
+        guard let range, let table = tags.first?["displayName"] else { return formula }
+        return zip(range.columns, columns).reduce(formula) {
+            $0.replacing("\(table)[\(Formula.thisRow),[\($1.1.name)]]", with: "$\($1.0.columnLetters)\(line)")
+        }
+    }
 
     func edits(adding names: [String]) -> [Edit] {
         guard !names.isEmpty, var list = columnList, let range else { return [] }
@@ -178,11 +202,22 @@ private final class ExcelTable: XMLHandler {
             columnList = tag.kept
         } else if tag.isCalled("tableColumn") {
             highestColumnID = max(highestColumnID, Int(tag["id"].flatMap { UInt32($0) } ?? 0))
+            if columns.count < TableLimits.columns { columns.append((tag["name"] ?? "", [])) }
         }
+        isInFormula = tag.isCalled("calculatedColumnFormula")
     }
 
-    func end(_ tag: XMLTag) { if tag.isCalled("tableColumns") { columnListEnd = tag.span.lowerBound } }
-    func text(_ bytes: UnsafeRawBufferPointer) {}
+    func end(_ tag: XMLTag) {
+        isInFormula = false
+        if tag.isCalled("tableColumns") { columnListEnd = tag.span.lowerBound }
+    }
+
+    func text(_ bytes: UnsafeRawBufferPointer) {
+        guard isInFormula, let last = columns.indices.last, columns[last].formula.count < TableLimits.cellBytes else {
+            return
+        }
+        columns[last].formula += bytes
+    }
 }
 
 /// Finds the defined names that repeat the ranges of one sheet's filters.

@@ -17,32 +17,39 @@ struct SheetEditor: RowEditor {
     /// The last column with a heading, and the widths of the columns that are new.
     private let lastOwn: Int
     private let newWidths: [(column: Int, width: Int)]
-    /// The byte ranges, by line number, of the empty but formatted rows that appended rows will reuse.
-    private let emptyRows: [Int: Range<Int>]
+    /// The lines of the rows that will be appended, and what they take from the rows above.
+    let newLines: Range<Int>
+    private let model: RowModel?
     let ranges: ListRanges
     /// The headings of the columns that the list's Excel table gains.
     private(set) var newTableColumns: [PlacedCell] = []
     /// The cells to write into the header.
     private var newHeadings: [PlacedCell]
-    /// A message about a change to the sheet that its owner may not expect.
-    private(set) var note: String?
+    /// Messages about changes to the sheet that its owner may not expect.
+    private(set) var notes: [String] = []
+
+    var answerColumns: [Int] { placement.columns.map(\.index) + placement.emptied }
+    var writesFormulas: Bool { model?.calculations.isEmpty == false }
 
     init(
-        _ sets: [AnswerHeadings], outline: SheetOutline, layout: TableLayout, newLines: Range<Int>, in archive: Archive
+        _ sets: [AnswerHeadings], outline: SheetOutline, layout: TableLayout, newRows: Int, source: ScratchFile,
+        in archive: Archive
     )
         async throws
     {
         let shape: FileShape = layout.shape
         let headings: [(column: AnswerColumn, heading: String)] = sets.flatMap(\.columns)
-        guard newLines.last ?? 0 <= TableLimits.sheetRows else {
-            throw TableError("its sheet has no room for \(newLines.count) more rows; save it as CSV")
-        }
+        guard try !source.read(4, at: 0).contains(0) else { throw Self.unusual }
         guard let header = shape.header else {
             throw TableError("its sheet has no row of headings, which the answers need; add one")
         }
         var ranges = try await ListRanges(
             of: outline, heading: (header.line, layout.filePositions[layout.accountColumn]), header: shape.keys,
             in: archive)
+        let newLines: Range<Int> = shape.end.lines(for: newRows, tableTotals: ranges.tableTotals)
+        guard newLines.last ?? 0 <= TableLimits.sheetRows else {
+            throw TableError("its sheet has no room for \(newRows) more rows; save it as CSV")
+        }
         let tableColumns: ClosedRange<Int>? = ranges.tableColumns
         var free: Int = max(outline.width, (tableColumns?.upperBound ?? 0) + 1)
         // Place the answers after hidden columns, so that those stay hidden. The exception is a hidden range that
@@ -60,18 +67,21 @@ struct SheetEditor: RowEditor {
                     + "before, or delete those columns")
         }
         ranges.end = (placement.end - 1, newLines.last ?? 0)
+        if shape.end.totalsLine < newLines.lowerBound { ranges.totalsLine = shape.end.totalsLine }
         try ranges.requireRoom()
         self.ranges = ranges
         self.outline = outline
         self.header = header
         newHeadings = placement.placed(placement.newHeadings)
-        emptyRows = Dictionary(outline.emptyRows.filter { newLines.contains($0.line) }.map { ($0.line, $0.span) }) {
-            $1
-        }
+        self.newLines = newLines
+        model =
+            newLines.isEmpty
+            ? nil : try RowModel(of: shape.end, in: source, outline: outline, tableFormulas: ranges.tableFormulas)
         lastOwn = outline.width - 1
         newWidths = zip(placement.columns, headings).filter { $0.0.heading != nil }.map {
             ($0.index, Self.widths[$1.column] ?? Self.usualWidth)
         }
+        if let note = shape.end.note(for: newLines, tableTotals: ranges.tableTotals) { notes.append(note) }
         guard let last = ranges.lastSortedColumn, last + 1 < placement.end else { return }
         if tableColumns != nil { try nameTableColumns(last + 1..<placement.end, header: shape.keys) }
         if let first = placement.columns.map(\.index).min(), last + 1 < first {
@@ -82,9 +92,9 @@ struct SheetEditor: RowEditor {
                     "sorting the list would leave its answers behind, because it cannot grow over the table after column "
                         + "\(apart.startIndex.columnLetters); move that table to another sheet")
             }
-            note =
+            notes.append(
                 "to reach the answers, the list's filter now also covers the range \((last + 1).columnLetters):"
-                + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list"
+                    + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list")
         }
     }
 
@@ -110,11 +120,9 @@ struct SheetEditor: RowEditor {
     }
 
     func edits(in source: ScratchFile) throws(TableError) -> [Edit] {
-        guard let rows = outline.rows, try !source.read(4, at: 0).contains(0) else { throw Self.unusual }
+        guard let rows = outline.rows else { throw Self.unusual }
         let own: [UInt8] = try source.read(header.span.count, at: header.span.lowerBound)
-        let written = WrittenRow()
-        try XMLStream(written).push(own, isLast: true)
-        for cell in written.cells where cell.hasValue && !cell.isText {
+        for cell in try WrittenRow(own).cells where cell.hasValue && !cell.isText {
             if newTableColumns.contains(where: { $0.column == cell.column }) {
                 throw Self.unfitHeading(in: cell.column)
             }
@@ -162,7 +170,7 @@ struct SheetEditor: RowEditor {
         throws(TableError) -> Edit
     {
         let name: String = (outline.rows?.prefix ?? "") + "row"
-        let span: Range<Int> = emptyRows[line] ?? position..<position
+        let span: Range<Int> = try WrittenRow.span(ofLine: line, after: position, in: source)
         var empty: [UInt8] =
             span.isEmpty ? Array("<\(name) r=\"\(line)\"/>".utf8) : try source.read(span.count, at: span.lowerBound)
         if empty.suffix(2).elementsEqual("/>".utf8) { empty = empty.dropLast(2) + "></\(name)>".utf8 }
@@ -174,11 +182,15 @@ struct SheetEditor: RowEditor {
         -> [UInt8]
     {
         let isHeader: Bool = line == header.line
-        let written = WrittenRow()
-        try XMLStream(written).push(own, isLast: true)
+        let written = try WrittenRow(own)
         guard var tag = written.tag else { throw Archive.damaged }
-        let new: [PlacedCell] = placement.emptied.map { ($0, Cell("")) } + cells
-        if isNew { tag["hidden"] = nil }
+        var new: [PlacedCell] = placement.emptied.map { ($0, Cell("")) } + cells
+        let model: RowModel? = isNew ? self.model : nil
+        if let model {
+            tag["hidden"] = nil
+            let others = Set(model.styles.keys).union(model.calculations.keys).subtracting(new.map(\.column))
+            new += others.map { ($0, Cell("")) }
+        }
         // This optional attribute lists the row's columns, and would now be wrong.
         tag["spans"] = nil
         var bytes: [UInt8] = tag.bytes(isEmpty: false)
@@ -188,49 +200,28 @@ struct SheetEditor: RowEditor {
             let next: WrittenRow.Place? = written.cells.first { $0.column >= column && $0.span.lowerBound >= position }
             let old: WrittenRow.Place? = next?.column == column ? next : nil
             // Never overwrite a formula. It is the owner's, such as a count below the verdicts.
-            guard old?.hasFormula != true, old != nil || !cell.text.isEmpty else { continue }
+            guard old?.formula == nil else { continue }
+            let isLeftToOwner: Bool = isNew && cell.text.isEmpty && !answerColumns.contains(column)
+            // A new row keeps the empty tick boxes that were prepared for it.
+            if isLeftToOwner, old?.hasValue == true { continue }
+            let calculation: RowModel.Calculation? = isLeftToOwner ? model?.calculations[column] : nil
+            let formula: String? = calculation?.formula.text(inLine: line, column: column).flatMap {
+                ranges.formula($0, inLine: line)
+            }
+            let style: String? = headerStyle ?? old?.style ?? model?.styles[column]
+            guard old != nil || !cell.text.isEmpty || formula != nil || isNew && style != nil else { continue }
             let start: Int = max(position, next?.span.lowerBound ?? written.cells.last?.span.upperBound ?? position)
             bytes += own[position..<start]
-            bytes.append(
-                sheetCell: cell, at: "\(column.columnLetters)\(line)", style: headerStyle ?? old?.style,
-                prefix: tag.prefix)
+            let place: String = "\(column.columnLetters)\(line)"
+            if let formula {
+                bytes.append(
+                    formula: formula, isArray: calculation?.isArray == true, at: place, style: style, prefix: tag.prefix
+                )
+            } else {
+                bytes.append(sheetCell: cell, at: place, style: style, prefix: tag.prefix)
+            }
             position = old?.span.upperBound ?? start
         }
         return bytes + own[position...]
     }
-}
-
-/// Collects the byte ranges of the cells in the XML of one row.
-private final class WrittenRow: XMLHandler {
-    struct Place {
-        let column: Int
-        let style: String?
-        let isText: Bool
-        var span: Range<Int>
-        var hasValue: Bool = false
-        var hasFormula: Bool = false
-    }
-
-    private(set) var tag: KeptTag?
-    private(set) var cells: [Place] = []
-
-    func start(_ tag: XMLTag) {
-        if self.tag == nil {
-            self.tag = tag.kept
-        } else if tag.isCalled("c") {
-            let column: Int = tag["r"].flatMap(SheetParser.column) ?? (cells.last?.column ?? -1) + 1
-            let isText: Bool = tag["t"] == "s" || tag["t"] == "inlineStr"
-            cells.append(Place(column: column, style: tag["s"], isText: isText, span: tag.span))
-        } else if let last = cells.indices.last {
-            cells[last].hasValue = true
-            if tag.isCalled("f") { cells[last].hasFormula = true }
-        }
-    }
-
-    func end(_ tag: XMLTag) {
-        guard tag.isCalled("c"), let last = cells.indices.last else { return }
-        cells[last].span = cells[last].span.lowerBound..<tag.span.upperBound
-    }
-
-    func text(_ bytes: UnsafeRawBufferPointer) {}
 }

@@ -1,6 +1,9 @@
+import Files
+import Foundation
+
 /// Reads the ZIP archive in which X exports a user's data. Its two lists, `following.js` and `follower.js`, are
 /// selected with `--sheet`.
-struct XArchive {
+package struct XArchive {
     /// The maximum number of files per list, which is far more than the largest dataset needs. There is a limit because
     /// each lookup scans all file names in the archive.
     private static let mostParts: Int = 1000
@@ -22,6 +25,26 @@ struct XArchive {
             return parts.isEmpty ? nil : (stem + ".js", parts)
         }
         if lists.isEmpty { return nil }
+    }
+
+    /// A small archive with only the lists of the X archive at `path`; `nil` for any other file, and for a pipe.
+    ///
+    /// With its pictures and videos, an archive can have many gigabytes. So it is neither copied nor uploaded. The same
+    /// lists always give the same bytes.
+    ///
+    /// - Parameter path: `-` is standard input.
+    package static func lists(at path: String, scratchFolder folder: String) async throws -> ScratchFile? {
+        let name: String = path == "-" ? "/dev/stdin" : path
+        var status = stat()
+        guard stat(name, &status) == 0, status.st_mode & S_IFMT == S_IFREG, let file = try? ScratchFile.reading(name),
+            (try? file.read(2, at: 0)) == Array("PK".utf8), let archive = try? Archive(file),
+            let found = XArchive(archive)
+        else { return nil }
+        var parts: [Archive.Part] = []
+        for part in found.lists.flatMap(\.parts) { parts.append((part, try await archive.unpack(part, in: folder))) }
+        let small: ScratchFile = try .nameless(in: folder)
+        try await Archive.pack(parts, scratchFolder: folder) { try small.write($0) }
+        return small
     }
 
     func read(_ options: ReadingOptions, each: (TableLayout, [TableRow]) async throws -> Void) async throws

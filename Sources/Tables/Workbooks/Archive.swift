@@ -78,6 +78,18 @@ final class Archive {
         return file
     }
 
+    /// Whether a part has these bytes. Searching for a tag's name is much faster than parsing.
+    func mentions(_ text: String, in path: String) async throws -> Bool {
+        let name = Data(text.utf8)
+        var searched = Data()
+        var isFound: Bool = false
+        try await read(path) { piece in
+            searched = Data(searched.suffix(name.count)) + piece
+            isFound = isFound || searched.range(of: name) != nil
+        }
+        return isFound
+    }
+
     /// Calls `each` with every start tag of a part.
     func tags(in path: String, each: @escaping (XMLTag) throws(TableError) -> Void) async throws {
         try await parse(path, with: TagHandler(each))
@@ -89,6 +101,9 @@ extension Archive {
 
     /// zlib's default compression level. libzip's default takes twice as long, and saves only about 1 %.
     private static let compression: UInt32 = 6
+    /// 1 January 1980 in the format of ZIP. The parts of a new archive have this date, as in Excel's, so that the same
+    /// parts give the same bytes.
+    private static let firstDay: UInt16 = 0x21
 
     /// Writes an archive with these parts, and with all others of `original` as they are.
     static func pack(
@@ -133,9 +148,19 @@ extension Archive {
             if index < 0 { zip_source_free(source) }
             return index >= 0
                 && zip_set_file_compression(archive, zip_uint64_t(index), ZIP_CM_DEFLATE, compression) == 0
+                && (!isNew || zip_file_set_dostime(archive, zip_uint64_t(index), 0, firstDay, 0) == 0)
         }
         if areAdded, zip_close(archive) == 0 { return nil }
         defer { zip_discard(archive) }
         return String(cString: zip_strerror(archive))
+    }
+}
+
+extension OpenFile where Failure == TableError {
+    /// Parses an unpacked part.
+    func parse(with handler: any XMLHandler) async throws {
+        let stream = try XMLStream(handler)
+        try await pieces { try stream.push($0, isLast: false) }
+        try stream.push([], isLast: true)
     }
 }

@@ -10,7 +10,7 @@ struct CellRange: Hashable, Sendable {
     init?(_ text: some StringProtocol) {
         let corners: [String] = String(text).filter { $0 != "$" }.split(separator: ":").map { String($0) }
         let columns: [Int] = corners.compactMap(SheetParser.column(of:)).sorted()
-        let rows: [Int] = corners.compactMap { Int($0.drop(while: \.isLetter)) }.sorted()
+        let rows: [Int] = corners.compactMap { Int32($0.drop(while: \.isLetter)) }.map { Int($0) }.sorted()
         guard let first = columns.first, let last = columns.last, corners.count <= 2 else { return nil }
         self.columns = first...last
         self.rows = (rows.first ?? 1)...(rows.last ?? TableLimits.sheetRows)
@@ -28,6 +28,13 @@ struct CellRange: Hashable, Sendable {
     }
 
     func overlaps(_ other: CellRange) -> Bool { columns.overlaps(other.columns) && rows.overlaps(other.rows) }
+
+    /// The same columns in other rows.
+    func moved(toRows rows: ClosedRange<Int>) -> CellRange {
+        var range: CellRange = self
+        range.rows = rows
+        return range
+    }
 
     /// The range grown to the right and downwards. It never shrinks.
     func extended(toColumn column: Int, row: Int) -> CellRange {

@@ -8,12 +8,15 @@ struct SheetOutline: Sendable {
     /// The sheet's path in the archive.
     let path: String
     let allSheets: Int
+    /// The sheets that have cells, this one among them.
+    let sheets: [(name: String, path: String)]
     /// The path of the XML part that lists the sheets, and this sheet's index in that list, from 0.
     let listing: (path: String, index: Int)
     /// The paths of the sheet's Excel tables.
     let tablePaths: [String]
-    /// The rows below the last value, which have formatting but no contents.
-    private(set) var emptyRows: [(line: Int, span: Range<Int>)] = []
+    /// The formulas that several cells share, by their number (the attribute `si`).
+    private(set) var sharedFormulas: [String: PlacedFormula] = [:]
+    private var sharedBytes: Int = 0
     private(set) var dimension: KeptTag?
     /// The `col` tags, which set the widths of columns or hide them, and the byte range of the enclosing `cols`
     /// element.
@@ -32,9 +35,13 @@ struct SheetOutline: Sendable {
     /// The number of columns up to the last with a value, a formula, or a merged cell beside the table.
     var width: Int = 0
 
-    init(path: String, allSheets: Int, listing: (path: String, index: Int), tablePaths: [String]) {
+    init(
+        path: String, allSheets: Int, sheets: [(name: String, path: String)], listing: (path: String, index: Int),
+        tablePaths: [String]
+    ) {
         self.path = path
         self.allSheets = allSheets
+        self.sheets = sheets
         self.listing = listing
         self.tablePaths = tablePaths
     }
@@ -45,8 +52,10 @@ struct SheetOutline: Sendable {
         return (1...allColumns).contains(first) && first <= last ? first - 1..<min(last, allColumns) : 0..<0
     }
 
-    mutating func pass(_ row: Record) {
-        if row.isBlank { emptyRows.append((row.line, row.span)) } else { emptyRows.removeAll(keepingCapacity: true) }
+    /// - Parameter size: the length of the formula's text.
+    mutating func share(_ formula: PlacedFormula, as number: String, size: Int) {
+        sharedBytes += size + number.utf8.count + MemoryLayout<PlacedFormula>.stride
+        if sharedBytes <= TableLimits.batchBytes { sharedFormulas[number] = formula }
     }
 
     /// - Parameter headerLine: merged cells above it are titles.

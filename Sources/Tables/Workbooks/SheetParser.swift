@@ -167,7 +167,6 @@ final class SheetParser: XMLHandler {
             }
             for column in hidden.indices where hidden[column] { look[column].isHidden = true }
         }
-        outline.pass(record)
         try collector.add(record)
     }
 
@@ -194,6 +193,7 @@ final class SheetParser: XMLHandler {
         }
         if !formula.isEmpty || sharedNumber != nil {
             outline.width = max(outline.width, column + 1)
+            noteFormula()
             let text = String(decoding: formula, as: UTF8.self)
             let link: LinkFormula? = LinkFormula(text, row: record.line) ?? sharedNumber.flatMap { sharedLinks[$0] }
             if let sharedNumber, sharedLinks.count < TableLimits.columns { sharedLinks[sharedNumber] = link }
@@ -217,6 +217,19 @@ final class SheetParser: XMLHandler {
             return Cell(String(text.dropLast(midnight?.count ?? 0)), kind: .date)
         case nil, "n": return number(text)
         default: return Cell(text)
+        }
+    }
+
+    private func noteFormula() {
+        var placed = PlacedFormula(formula: Formula(formula), line: record.line, column: column)
+        if let sharedNumber, formula.isEmpty {
+            placed = outline.sharedFormulas[sharedNumber] ?? placed
+        } else if let sharedNumber {
+            outline.share(placed, as: sharedNumber, size: formula.count)
+        }
+        let sums: Bool = placed.formula.sumsUpRows(in: placed.line)
+        if column < TableLimits.columns, sums || placed.formula.isAboutOwnRow(placed.line) {
+            record.formulas[column] = sums
         }
     }
 

@@ -3,12 +3,7 @@ extension [UInt8] {
     ///
     /// - Parameter prefix: that of the sheet's namespace.
     mutating func append(sheetCell cell: Cell, at place: String, style: String?, prefix: String = "") {
-        self += "<\(prefix)c r=\"\(place)\"".utf8
-        if let style {
-            self += " s=\"".utf8
-            append(xml: style)
-            append(.quote)
-        }
+        beginCell(at: place, style: style, prefix: prefix)
         guard !cell.text.isEmpty else { return self += "/>".utf8 }
         if let value = cell.sheetValue {
             self += "\(cell.kind == .flag ? " t=\"b\"" : "")><\(prefix)v>\(value)</\(prefix)v></\(prefix)c>".utf8
@@ -19,6 +14,22 @@ extension [UInt8] {
         append(UInt8(ascii: ">"))
         append(xml: SheetText.escaped(cell.text))
         self += "</\(prefix)t></\(prefix)is></\(prefix)c>".utf8
+    }
+
+    /// Appends a cell with a formula, which has no value yet.
+    mutating func append(formula: String, isArray: Bool, at place: String, style: String?, prefix: String) {
+        beginCell(at: place, style: style, prefix: prefix)
+        self += "><\(prefix)f\(isArray ? " t=\"array\" ref=\"\(place)\"" : "")>".utf8
+        append(xml: formula)
+        self += "</\(prefix)f></\(prefix)c>".utf8
+    }
+
+    private mutating func beginCell(at place: String, style: String?, prefix: String) {
+        self += "<\(prefix)c r=\"\(place)\"".utf8
+        guard let style else { return }
+        self += " s=\"".utf8
+        append(xml: style)
+        append(.quote)
     }
 }
 

@@ -94,7 +94,9 @@ struct Workbook {
             collector.notes.otherSheets.append(other.name)
         }
         let outline = SheetOutline(
-            path: path, allSheets: all.count, listing: (main, all.firstIndex { $0.relation == sheet.relation } ?? 0),
+            path: path, allSheets: all.count,
+            sheets: sheets.map { ($0.name, Self.path(relations[$0.relation]?.target ?? "", from: main)) },
+            listing: (main, all.firstIndex { $0.relation == sheet.relation } ?? 0),
             tablePaths: try await self.relations(of: path).values.filter { $0.kind == "table" }.map {
                 Self.path($0.target, from: path)
             })
@@ -196,9 +198,13 @@ struct Workbook {
 
     // MARK: Other parts
 
+    static func relationsPath(of part: String) -> String {
+        path("_rels/\(part.split(separator: "/").last ?? "").rels", from: part)
+    }
+
     /// The relations of a part by their ids.
     private func relations(of part: String) async throws -> [String: Relation] {
-        let path = Self.path("_rels/\(part.split(separator: "/").last ?? "").rels", from: part)
+        let path = Self.relationsPath(of: part)
         guard archive.contains(path) else { return [:] }
         var relations: [String: Relation] = [:]
         var room = Self.listBytes
@@ -255,15 +261,7 @@ struct Workbook {
 
     /// The merged cells that cover several rows. A sheet lists them after its rows.
     private func mergedRanges(in sheet: String) async throws -> [CellRange] {
-        // Most sheets have none, and searching for the tag's name is much faster than parsing.
-        let name = Data("mergeCell".utf8)
-        var searched = Data()
-        var isFound: Bool = false
-        try await archive.read(sheet) { piece in
-            searched = Data(searched.suffix(name.count)) + piece
-            isFound = isFound || searched.range(of: name) != nil
-        }
-        guard isFound else { return [] }
+        guard try await archive.mentions("mergeCell", in: sheet) else { return [] }
         var ranges: [CellRange] = []
         try await archive.tags(in: sheet) { tag throws(TableError) in
             guard tag.isCalled("mergeCell"), let range = tag.kept.range, range.rows.count > 1 else { return }

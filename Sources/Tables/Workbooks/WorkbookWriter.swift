@@ -1,6 +1,7 @@
 import Files
+import Values
 
-/// Writes a workbook of one sheet, with a bold and frozen header, a filter and fitting widths.
+/// Writes a workbook of one sheet, with a bold and frozen header, a filter, fitting widths and links to profiles.
 ///
 /// The rows wait in a temporary file, because the widths stand before them.
 final class WorkbookWriter {
@@ -16,8 +17,8 @@ final class WorkbookWriter {
     private static let margin: Int = 4
     /// Excel takes a few more.
     private static let mostFormats: Int = 200
-    /// The styles before those of the number formats: the plain one, and the header's.
-    private static let fixedStyles: Int = 2
+    /// The styles before those of the number formats: the plain one, the header's, and that of links.
+    private static let fixedStyles: Int = 3
 
     private let folder: String
     private let body: ScratchFile
@@ -26,10 +27,14 @@ final class WorkbookWriter {
     private var columns: [Column] = []
     private var formats: [String] = []
     private var rows: Int = 0
+    private let linked: LinkedColumns
+    private let links: ProfileLinks
 
-    init(headings: [String], scratchFolder: String) throws(TableError) {
+    init(headings: [String], accountColumns: [Int], scratchFolder: String) throws(TableError) {
         folder = scratchFolder
         body = try .nameless(in: scratchFolder)
+        linked = LinkedColumns(accounts: accountColumns, headings: headings)
+        links = try ProfileLinks(in: scratchFolder)
         try add(headings.map { Cell($0) }, look: nil)
     }
 
@@ -41,6 +46,7 @@ final class WorkbookWriter {
         let number = String(rows)
         while columns.count < cells.count { columns.append(Column(letters: columns.count.columnLetters)) }
         bytes += "<row r=\"\(number)\"\(look?.isHidden == true ? " hidden=\"1\"" : "")>".utf8
+        let profiles: [Int: ScreenName] = rows == 1 ? [:] : linked.links(in: cells)
         for (index, cell) in cells.enumerated() {
             let place: RowLook.Place = look?[index] ?? RowLook.Place()
             if place.isHidden { columns[index].isHidden = true }
@@ -51,7 +57,9 @@ final class WorkbookWriter {
                         + "\(rows), column \(index + 1) has more; write .csv instead")
             }
             let style: String? = rows == 1 ? "1" : style(of: cell, format: place.format)
-            bytes.append(sheetCell: cell, at: columns[index].letters + number, style: style)
+            let address: String = columns[index].letters + number
+            let isLinked: Bool = if let name = profiles[index] { try links.add(name, at: address) } else { false }
+            bytes.append(sheetCell: cell, at: address, style: style ?? (isLinked ? "2" : nil))
             // A format shows few of a number's decimals, and may spell a month out.
             let digits: Int = cell.kind == .number && style != nil ? cell.text.prefix { $0 != "." }.count + 3 : .max
             let shown: Int = max(min(cell.text.unicodeScalars.count, digits), place.format.utf8.count + 2)
@@ -76,14 +84,20 @@ final class WorkbookWriter {
         let sheet: ScratchFile = try part(sheetBeginning(lastColumn: last))
         try await body.pieces { try sheet.write($0) }
         try body.truncate(to: 0)
-        try sheet.write(bytes + "</sheetData><autoFilter ref=\"A1:\(last)\(rows)\"/></worksheet>".utf8)
+        try sheet.write(bytes + "</sheetData><autoFilter ref=\"A1:\(last)\(rows)\"/>".utf8)
+        if links.count > 0 {
+            try sheet.write(Array("<hyperlinks>".utf8))
+            try await links.elements.pieces { try sheet.write($0) }
+            try sheet.write(Array("</hyperlinks>".utf8))
+        }
+        try sheet.write(Array("</worksheet>".utf8))
         let workbook: String = """
             <workbook xmlns="\(Self.main)" xmlns:r="\(Self.office)"><bookViews><workbookView/></bookViews>\
             <sheets><sheet name="Answers" sheetId="1" r:id="rId1"/></sheets><definedNames>\
             <definedName name="_xlnm._FilterDatabase" localSheetId="0" hidden="1">Answers!$A$1:$\(last)$\(rows)\
             </definedName></definedNames></workbook>
             """
-        let parts: [(path: String, file: ScratchFile)] = try [
+        var parts: [(path: String, file: ScratchFile)] = try [
             ("[Content_Types].xml", part(Self.contentTypes)),
             ("_rels/.rels", part(Self.relations([("officeDocument", "xl/workbook.xml")]))),
             ("xl/workbook.xml", part(workbook)),
@@ -92,6 +106,12 @@ final class WorkbookWriter {
                 part(Self.relations([("worksheet", "worksheets/sheet1.xml"), ("styles", "styles.xml")]))
             ), ("xl/styles.xml", part(styles)), ("xl/worksheets/sheet1.xml", sheet),
         ]
+        if links.count > 0 {
+            let addresses: ScratchFile = try part(Self.relationsBeginning)
+            try await links.relations.pieces { try addresses.write($0) }
+            try addresses.write(Array("</Relationships>".utf8))
+            parts.append(("xl/worksheets/_rels/sheet1.xml.rels", addresses))
+        }
         try await Archive.pack(parts, scratchFolder: folder, to: write)
     }
 
@@ -100,6 +120,7 @@ final class WorkbookWriter {
     private static let schemas: String = "http://schemas.openxmlformats.org"
     private static let main: String = "\(schemas)/spreadsheetml/2006/main"
     private static let office: String = "\(schemas)/officeDocument/2006/relationships"
+    private static let relationsBeginning: String = "<Relationships xmlns=\"\(schemas)/package/2006/relationships\">"
 
     private func part(_ text: String) throws(TableError) -> ScratchFile {
         let file: ScratchFile = try .nameless(in: folder)
@@ -133,12 +154,14 @@ final class WorkbookWriter {
             "<xf numFmtId=\"\(format)\" fontId=\"\(font)\" fillId=\"0\" borderId=\"0\"\(more)/>"
         }
         let all: [String] =
-            [style(), style(font: 1, " applyFont=\"1\"")] + ids.map { style($0, " applyNumberFormat=\"1\"") }
+            [style(), style(font: 1, " applyFont=\"1\""), style(font: 2, " applyFont=\"1\"")]
+            + ids.map { style($0, " applyNumberFormat=\"1\"") }
         let own = String(decoding: codes.joined(), as: UTF8.self)
         let font: String = "<sz val=\"11\"/><name val=\"Calibri\"/>"
         return """
             <styleSheet xmlns="\(Self.main)">\(own.isEmpty ? "" : "<numFmts count=\"\(codes.count)\">\(own)</numFmts>")\
-            <fonts count="2"><font>\(font)</font><font><b/>\(font)</font></fonts><fills count="2">\
+            <fonts count="3"><font>\(font)</font><font><b/>\(font)</font>\
+            <font><u/><sz val="11"/><color rgb="FF0563C1"/><name val="Calibri"/></font></fonts><fills count="2">\
             <fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills>\
             <borders count="1"><border><left/><right/><top/><bottom/><diagonal/></border></borders>\
             <cellStyleXfs count="1">\(style())</cellStyleXfs><cellXfs count="\(all.count)">\(all.joined())</cellXfs>\
@@ -162,6 +185,6 @@ final class WorkbookWriter {
         let tags: [String] = zip(1..., all).map {
             "<Relationship Id=\"rId\($0)\" Type=\"\(office)/\($1.kind)\" Target=\"\($1.target)\"/>"
         }
-        return "<Relationships xmlns=\"\(schemas)/package/2006/relationships\">\(tags.joined())</Relationships>"
+        return relationsBeginning + tags.joined() + "</Relationships>"
     }
 }

@@ -23,13 +23,15 @@ package final class TableWriter {
     private let keys: [String]
     private let workbook: WorkbookWriter?
 
-    package init(_ format: TableFormat, headings: [String], scratchFolder: String) throws {
+    /// - Parameter accountColumns: the owner's columns of accounts in an answer table. A workbook links their cells to
+    ///   the profiles.
+    package init(_ format: TableFormat, headings: [String], accountColumns: [Int] = [], scratchFolder: String) throws {
         self.format = format
         width = headings.count
         keys = format == .ndjson ? Self.keys(for: headings) : []
         workbook =
             format == .xlsx
-            ? try WorkbookWriter(headings: headings, scratchFolder: scratchFolder) : nil
+            ? try WorkbookWriter(headings: headings, accountColumns: accountColumns, scratchFolder: scratchFolder) : nil
         if format == .csv || format == .tsv { header = try add([headings.map { Cell($0) }]) }
     }
 

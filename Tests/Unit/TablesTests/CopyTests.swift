@@ -16,7 +16,16 @@ struct CopyTests {
         ]
     }
 
-    /// Each answer is its heading and the line of its row, behind a mark. The names stay empty.
+    /// An answer is its heading and the line of its row, behind a mark. The names stay empty, and verdicts are real ones.
+    private static func answer(_ heading: String, line: Int, mark: String = "~") -> String {
+        heading == "currentName"
+            ? "" : heading == "verdict" ? (mark == "~" ? "dm" : "unknown") : "\(mark)\(heading)\(line)"
+    }
+
+    private static func earlier(_ text: String) -> String {
+        text.replacing("~", with: "earlier ").replacing("dm", with: "unknown")
+    }
+
     private static func copy(_ bytes: [UInt8], _ headings: [String] = usual, mark: String = "~") async throws -> [UInt8]
     {
         let (table, file) = (try await Table(bytes), try ScratchFile.nameless(in: Table.scratch))
@@ -26,7 +35,7 @@ struct CopyTests {
             adding: sets(headings, in: table))
         var result: [UInt8] = []
         for row in table.rows {
-            let answers = headings.map { Cell($0 == "currentName" ? "" : "\(mark)\($0)\(row.line)") }
+            let answers = headings.map { Cell(answer($0, line: row.line, mark: mark)) }
             try await copy.add(row.replacements(answers), to: row) { result += $0 }
         }
         try await copy.finish { result += $0 }
@@ -66,11 +75,11 @@ struct CopyTests {
             let row = gap + ["Person \(number)", account, some(cells)].joined(separator: separator)
             let line = (input + gap).replacing("\r\n", with: "\n").unicodeScalars.count { $0 == "\n" || $0 == "\r" } + 1
             input += row
-            expected += row + Self.usual.map { separator + ($0 == "currentName" ? "" : "~\($0)\(line)") }.joined()
+            expected += row + Self.usual.map { separator + Self.answer($0, line: line) }.joined()
         }
         let last = some(["", end, end + end])
         let first = try await Self.copy(encoded(input + last), mark: "earlier ")
-        #expect(first == encoded((expected + last).replacing("~", with: "earlier ")))
+        #expect(first == encoded(Self.earlier(expected + last)))
         #expect(try await Self.copy(first) == encoded(expected + last))
     }
 
@@ -110,7 +119,7 @@ struct CopyTests {
             table.layout.headings == ["Name", "handle", "Share", "", ""] && table.layout.notes.otherSheets == ["Lookup"]
         )
         #expect(
-            table.texts == [["Ann", "a.example", "0.25", "", ""]] && table.rows.first?.earlier?.verdict == "~verdict3")
+            table.texts == [["Ann", "a.example", "0.25", "", ""]] && table.rows.first?.earlier?.verdict == "dm")
         #expect(table.rows.first?.look?.places.map(\.isHidden) == [false, false, false, false, true])
         #expect(table.rows.first?.look?.places[2].format == "\u{1}9")
     }
@@ -121,17 +130,16 @@ struct CopyTests {
             "handle,\(Self.usual.joined(separator: ","))\na.example,,,dm,then,\nno,,a.example,dm,then,\n,,mine,,,"
         #expect(
             try await Self.copy(text).hasSuffix(
-                "\nno,~accountID3,,~verdict3,~checkedAt3,~flags3\n,~accountID4,mine,~verdict4,~checkedAt4,~flags4"))
+                "\nno,~accountID3,,dm,~checkedAt3,~flags3\n,~accountID4,mine,dm,~checkedAt4,~flags4"))
     }
 
     /// Gives the file back with `new.example` in a further row.
     private static func appending(to bytes: [UInt8]) async throws -> [UInt8] {
         let (table, file) = (try await Table(bytes), try ScratchFile.nameless(in: Table.scratch))
         try file.write(bytes)
-        let line = (table.rows.last?.line ?? 0) + 1
         let copy = try await AnsweredCopy(
             of: file, layout: table.layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
-            adding: sets(usual, in: table), newLines: line..<line + 1)
+            adding: sets(usual, in: table), newRows: 1)
         var result: [UInt8] = []
         func answers(_ flags: String) -> [Cell] { ["", "", "", "", flags].map { Cell($0) } }
         for row in table.rows {
@@ -227,12 +235,12 @@ struct CopyTests {
         ]
         func file(_ headings: [String]) -> String {
             zip(1..., own).map { line, start -> String in
-                let members: [String] = headings.map { ",\"\($0)\":\"\($0 == "currentName" ? "" : "~\($0)\(line)")\"" }
+                let members: [String] = headings.map { ",\"\($0)\":\"\(Self.answer($0, line: line))\"" }
                 return start + members.joined() + " }\r\n"
             }.joined()
         }
         #expect(try await Self.copy(file([])) == file(Self.usual))
-        #expect(try await Self.copy(file(Self.usual).replacing("~", with: "earlier ")) == file(Self.usual))
+        #expect(try await Self.copy(Self.earlier(file(Self.usual))) == file(Self.usual))
         let fewer = Self.usual.filter { $0 != "verdict" }
         #expect(try await Self.copy(file(Self.usual), fewer) == file(fewer))
     }

@@ -14,11 +14,11 @@ struct DoubtTests {
             "- a_1 b_2 c_3 scientists? d_4 low_wall?"
         ),
         ("Twitter\nJournalists\na_1\nb_2\nReuters\n\nScientists\nd_4", "journalists? a_1 b_2 reuters scientists? d_4"),
-        ("Twitter\nJournalists\na_1\nb_2\nScientists\nc_3", "journalists? a_1 b_2 scientists? c_3"),
-        ("Twitter\nPresse\na_1\nb_2\nPOLITIK\nc_3\noldgate", "presse? a_1 b_2 politik? c_3 oldgate"),
-        ("Twitter\nBBCNews\nOprah\na_1\nNGOs\nOxfam\nb_2\nc_3", "bbcnews oprah a_1 ngos? oxfam b_2 c_3"),
-        ("Twitter\na_1\nb_2\nMedia\nc_3\nd_4", "a_1 b_2 media? c_3 d_4"),
-        ("Twitter\nJournalists\n\na_1\nb_2", "journalists? a_1 b_2"),
+        ("handle\nJournalists\na_1\nb_2\nScientists\nc_3", "journalists? a_1 b_2 scientists? c_3"),
+        ("handle\nPresse\na_1\nb_2\nPOLITIK\nc_3\noldgate", "presse? a_1 b_2 politik? c_3 oldgate"),
+        ("handle\nBBCNews\nOprah\na_1\nNGOs\nOxfam\nb_2\nc_3", "bbcnews oprah a_1 ngos? oxfam b_2 c_3"),
+        ("handle\na_1\nb_2\nMedia\nc_3\nd_4", "a_1 b_2 media? c_3 d_4"),
+        ("handle\nJournalists\n\na_1\nb_2", "journalists? a_1 b_2"),
         (#"[{"handle":"a_1"},{"handle":"Reuters"},{"handle":"b_2"}]"#, "a_1 reuters b_2"),
         ("Name,Twitter\nAnn,a_1\nBo,b_2\n\ncity,country\nrome,italy", "a_1 b_2 country? italy?"),
         ("Name,Twitter\nAnn Oak,a_1\nBo Elm,b_2\n\nItem,Status\nVenue,booked", "a_1 b_2 status? booked?"),
@@ -31,7 +31,7 @@ struct DoubtTests {
         ("Twitter\nJack\noldgate\n\nwetstone\n@b_2", "jack oldgate wetstone b_2"),
         ("handle\na.example\nalice\nb.example\n@bob\nc.example", "a.example - b.example bob c.example"),
         ("handle\na.example\nold_gate\nb.example", "a.example old_gate b.example"),
-        ("Twitter\na_1\nnincs\nb_2\nnincs\nnincs\n0", "a_1 nincs? b_2 nincs? nincs? -"),
+        ("handle\na_1\nnincs\nb_2\nnincs\nnincs\n0", "a_1 nincs? b_2 nincs? nincs? -"),
         ("handle\nann\nann\nann\nbob\nbob\nbob", "ann ann ann bob bob bob"),
         ("Twitter,user_id\n@a_1,783214\n@b_2,\n@c_3,\nReuters,1652541", "a_1 b_2 c_3 reuters"),
         ("Kennung\noldgate\nwetstone", "kennung? oldgate wetstone"), ("alice\nbob\ncarol", "alice bob carol"),
@@ -118,7 +118,23 @@ struct DoubtTests {
             "a_1|b_2|Media?|c_3", "a_1|BBCNews|Journalists?|c_3|Press?|WetStone|Members?|d_4",
             "a_1|BBCNews|Writers?|Oprah|c_3|Sports?|WetStone|Reuters?|d_4",
         ])
-    func plainTitle(marked: String) async throws { try await Self.expectDoubts(in: "Twitter|" + marked) }
+    func plainTitle(marked: String) async throws { try await Self.expectDoubts(in: "handle|" + marked) }
+
+    @Test(
+        "under a heading that names the platform, spelling and repetition cause no doubt",
+        arguments: ["Twitter", "Twitter handle", "Twitter account", "Our people on Twitter"],
+        [
+            "OldGateNews|wet_stone|Annoakes|redpump|mill_lane", "Oxfam|a_1|b_2|oldgate|NASA|c_3|d_4|e_5|f_6|g_7",
+            "a_1|Desk12|Desk12|Desk12|b_2|c_3", "a_1|b_2|c_3|w_d|w_d|w_d|w_d|w_d",
+        ])
+    func namedPlatform(heading: String, names: String) async throws {
+        try await Self.expectDoubts(in: heading + "|" + names, column: "1")
+    }
+
+    @Test("below an empty row, a capitalised name in a whole row is an account")
+    func wholeRow() async throws {
+        try await Self.expectDoubts(in: "Ward,Twitter|1,a_1|2,b_2|3,c_3||4,Annoakes|5,Oxfam|6,d_4")
+    }
 
     @Test(
         "an honest list has no doubtful row",
