@@ -161,7 +161,9 @@ struct CheckInput: Sendable {
                     })
             }
         }
-        try await roster?.forEachNewcomer { members in
+        var place: Int = 0
+        while let (members, end) = try await roster?.newcomers(after: place) {
+            place = end
             try await body(
                 members.map { member in
                     let cells: [Cell] = member.cells(in: layout)

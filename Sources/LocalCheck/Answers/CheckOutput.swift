@@ -55,6 +55,7 @@ struct CheckOutput: Sendable {
         }
         if plan.isLikeInput {
             advice = try await validatedCopy().note
+            if input.newRows > 0 { try await requireRoomForNewcomers() }
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
             let kept: String =
                 layout.shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
@@ -164,14 +165,19 @@ struct CheckOutput: Sendable {
             return Omissions(doubtful: answers.count(where: plan.filter.dropsAsDoubtful))
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
-        guard input.newRows > 0 else { return try await writeCopy(answer: answer, to: write) }
-        let written: ScratchFile = try .nameless(in: input.options.scratchFolder)
-        let omissions: Omissions = try await writeCopy(answer: answer) { bytes in
-            try written.write(bytes)
-            try await write(bytes)
-        }
-        try await input.requireSameReading(of: written, name: plan.source.name)
-        return omissions
+        return try await writeCopy(answer: answer, to: write)
+    }
+
+    /// Tries the newcomers of an update in a temporary copy, so that a refusal comes before any look-up.
+    private func requireRoomForNewcomers() async throws {
+        let trial: ScratchFile = try .nameless(in: input.options.scratchFolder)
+        _ = try await writeCopy(
+            answer: { _, row in
+                let answer: AccountAnswer? =
+                    row.member?.answer ?? row.table.earlierAnswer ?? row.table.user.map { AccountAnswer(user: $0) }
+                return AnswerRow(ownCells: row.table.cells, answer: answer)
+            }, to: trial.write)
+        try await input.requireSameReading(of: trial, name: plan.source.name)
     }
 
     private func writeCopy(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {

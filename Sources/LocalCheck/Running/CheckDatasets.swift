@@ -59,9 +59,9 @@ struct CheckDatasets: Sendable {
 
     /// Makes the next run read all ties again.
     func forgetTies() async throws {
-        for record in all where record.hasSenders {
-            try await access.apply(DatasetChange(senders: Senders([])), to: record.name)
-        }
+        if main.hasSenders { try await access.apply(DatasetChange(senders: Senders([])), to: main.name) }
+        // Other rows may lack their ties then.
+        if let kept { try await access.remove(kept.name) }
     }
 
     /// Reads the rows of both datasets in the file's order.

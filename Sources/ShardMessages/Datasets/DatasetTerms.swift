@@ -205,7 +205,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
 extension DatasetTerms {
     /// The current version of the senders or the group, whichever a lease of this kind reads.
-    fileprivate func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
+    package func edition(of kind: PrivateLeaseRecord.Kind) -> Int? {
         kind == .senders ? senders?.edition : group?.edition
     }
 }
