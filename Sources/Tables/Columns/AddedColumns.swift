@@ -45,7 +45,11 @@ struct AddedColumns {
 
     /// The account id in the row's earlier answer; `nil` if it is missing or may have been rounded.
     func accountID(in record: Record) -> AccountID? {
-        guard case .known(let id) = AccountCell.Identifier(text(.accountID, record)) else { return nil }
+        let text: String = text(.accountID, record)
+        if text.hasSuffix(".0"), let id = AccountID(String(text.dropLast(2))), !AccountCell.mayBeRounded(id) {
+            return id
+        }
+        guard case .known(let id) = AccountCell.Identifier(text) else { return nil }
         // dmcheck writes ids as text, so a numeric cell has been converted by another program and may be rounded.
         let isNumber: Bool = positions[.accountID].map { record.cells[$0].kind == .number } ?? false
         return (areIDsRounded || isNumber) && AccountCell.mayBeRounded(id) ? nil : id

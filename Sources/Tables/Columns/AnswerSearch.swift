@@ -56,8 +56,9 @@ struct AnswerSearch {
             case .followings, .followers: return isPrefixed || isInPlaceOfCounts(column)
             case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: return hasDetails
             case .joinedAt, .leftAt:
-                // A list of members may have had such a column before its first check.
-                return isPrefixed || followsOwnColumns(column) || isExact(.joinedAt) && isExact(.leftAt)
+                // A list of members may have had such a column before its first check, but hardly with milliseconds.
+                return isPrefixed || followsOwnColumns(column) || found[.joinedAt] != nil && found[.leftAt] != nil
+                    || rows.map { text(column, $0) }.allSatisfy { $0.isEmpty || $0.drop { $0 != ":" }.contains(".") }
             }
         }
     }

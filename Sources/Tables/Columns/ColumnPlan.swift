@@ -105,7 +105,7 @@ struct ColumnPlan {
         var chosen: (AnswerSets, ColumnChoice, Int)?
         do { chosen = try choose(usual) } catch {
             // A table that only resembles an answer table may have its accounts under `accountID` or `currentName`.
-            for column in usual.columnsThatMayBeOwn where chosen == nil {
+            for column in usual.columnsThatMayBeOwn(choices) where chosen == nil {
                 chosen = try? choose(AnswerSets(header ?? [], rows: rows, options, leavingOut: column))
             }
             if chosen == nil { throw error }

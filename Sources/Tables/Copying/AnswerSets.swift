@@ -38,9 +38,9 @@ struct AnswerSets {
         all = Set(byPrefix.values.flatMap(\.all)).union(unprefixed?.all ?? [])
     }
 
-    /// The columns of names and of ids in a set that lacks some of the columns that every check writes.
-    var columnsThatMayBeOwn: [Int] {
-        guard let unprefixed, !unprefixed.isComplete else { return [] }
+    /// The columns of names and of ids, if the user has chosen a column, or the set may be no answer table at all.
+    func columnsThatMayBeOwn(_ choices: ReadingChoices) -> [Int] {
+        guard let unprefixed, !unprefixed.isComplete || choices.column != nil else { return [] }
         return [.currentName, .accountID].compactMap { unprefixed.positions[$0] }
     }
 

@@ -15,7 +15,8 @@ struct EarlierAnswerTests {
         ("handle,accountID,verdict,canWrite,checkedAt", "did:plc:a,dm,ask first,", "handle,canWrite"),
         ("handle,Follows you,why,accountID,verdict,flags", "yes,,did:plc:a,dm,", "handle,Follows you,why"),
         ("handle,Account ID,currentName,verdict,flags", "C-17,a.example,dm,", "handle,Account ID"),
-        ("handle,joinedAt,accountID,verdict,flags,leftAt", "2020-01-01,did:plc:a,dm,,", "handle,joinedAt"),
+        ("handle,joinedAt,accountID,verdict,flags", "2020-01-01,did:plc:a,dm,", "handle,joinedAt"),
+        ("handle,LEFTAT,accountID,verdict,flags", "2020-01-01 10:00:00.123,did:plc:a,dm,", "handle"),
         ("handle,accountID,verdict,followers,checkedAt,flags,bio", "did:plc:a,dm,3,,,mine", "handle,bio"),
         ("handle,accountID,verdict,flags,followers,checkedAt", "did:plc:a,dm,,3,", "handle,followers"),
         ("Bluesky,BLUESKY_VERDICT,bluesky_accountID,Bluesky_flags", "dm,did:plc:a,", "Bluesky"),
@@ -33,6 +34,12 @@ struct EarlierAnswerTests {
         let rows = (1...10).map { "a\($0).example,a\($0).example,\($0 == 1 ? "?" : "dm"),yes\n" }.joined()
         #expect(
             try await Table("handle,currentName,verdict,canWrite\n\(rows)Total,10,9,10").layout.headings == ["handle"])
+    }
+
+    @Test("if the column of accounts is deleted, --column can name that of the present names")
+    func deletedColumn() async throws {
+        let text = "bio,accountID,currentName,verdict,checkedAt,flags\nHello there,1134030472427835393.0,ann,dm,,"
+        #expect(try await Table(text, column: "currentName").accounts == "ann:1134030472427835393")
     }
 
     @Test("the answers show which column was checked")

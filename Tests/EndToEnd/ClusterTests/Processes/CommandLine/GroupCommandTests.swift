@@ -243,6 +243,18 @@ extension RealNodes {
             }
         }
 
+        @Test("a terminal gets the beginning of a long table, and the name of a file with all of it")
+        func longTable() async throws {
+            try await Desk.with { desk in
+                let line = "check bsky.app/profile/size100.example/followers"
+                let shown = try await desk.start(line, onTerminal: true).ended().output
+                #expect(shown.matches(of: /\nm\d+\.example /).count == 19)
+                let path = try #require(shown.firstMatch(of: /answers +(\S+\.csv)/)?.1)
+                #expect(Files.lines(String(path)).contains { $0.hasPrefix("m98.example,") })
+                #expect(try await desk.start(line).ended().output.contains("m98.example,"))
+            }
+        }
+
         @Test("a name without its @ is told so, and a missing file is not")
         func missingAtSign() async throws {
             try await Desk.with { desk in
