@@ -141,7 +141,7 @@ def compare(owner, month, file, shown, said, truth):
     to_do = ["write" if answer == "yes" else "skip" for answer in can_write]
     check("the calculated column", [row["To do"] for row in people], to_do)
     check("the last account's row", lines[-1], len(people) + 1 + (owner is totals))
-    check("a word about totals", "totals" in said, owner is totals and month == 1)
+    check("a word about totals", "below the totals" in said, owner is totals and month == 1)
 
     sheet = openpyxl.load_workbook(file)["Answers"]
     last = sheet[f"A{lines[-1]}"]

@@ -108,7 +108,7 @@ struct DoubtTests {
             "Media?,,13", "Media?,Papers and radio,", "|media?,see below,", "Reuters,Reuters,8", "oldgate,,",
         ])
     func filledTitle(row: String) async throws {
-        try await Self.expectDoubts(in: "Twitter,Name,n|a_1,Ann Oak,5|b_2,Bo Elm,6|\(row)|c_3,Cy Ash,7")
+        try await Self.expectDoubts(in: "handle,Name,n|a_1,Ann Oak,5|b_2,Bo Elm,6|\(row)|c_3,Cy Ash,7")
     }
 
     @Test(

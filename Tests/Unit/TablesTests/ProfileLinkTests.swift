@@ -1,6 +1,7 @@
 import Packing
 import Tables
 import Testing
+import Values
 
 @Suite("In a new workbook, an account links to its profile")
 struct ProfileLinkTests {
