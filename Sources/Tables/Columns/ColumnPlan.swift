@@ -101,16 +101,18 @@ struct ColumnPlan {
             if let nested { return (sets, choice, nested.column) }
             return (sets, choice, try choice.names(choices, answeredIn: sets))
         }
-        let usual = AnswerSets(header ?? [], rows: rows, options)
-        var chosen: (AnswerSets, ColumnChoice, Int)?
-        do { chosen = try choose(usual) } catch {
-            // A table that only resembles an answer table may have its accounts under `accountID` or `currentName`.
-            for column in usual.columnsThatMayBeOwn(choices) where chosen == nil {
-                chosen = try? choose(AnswerSets(header ?? [], rows: rows, options, leavingOut: column))
+        func chooseBesideAnswers() throws(TableError) -> (AnswerSets, ColumnChoice, Int) {
+            let usual = AnswerSets(header ?? [], rows: rows, options)
+            do { return try choose(usual) } catch {
+                // The only accounts may be those under `accountID` or `currentName`.
+                for column in usual.columnsThatMayBeOwn(choices) {
+                    let sets = AnswerSets(header ?? [], rows: rows, options, leavingOut: column)
+                    if let chosen = try? choose(sets) { return chosen }
+                }
+                throw error
             }
-            if chosen == nil { throw error }
         }
-        guard let (sets, choice, names) = chosen else { preconditionFailure("a failed choice has thrown") }
+        let (sets, choice, names) = try chooseBesideAnswers()
         self.origin = origin
         self.header = header
         self.count = count
