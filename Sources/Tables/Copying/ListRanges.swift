@@ -56,8 +56,23 @@ struct ListRanges {
     /// names for the cells of a row mean nothing.
     func formula(_ text: String, inLine line: Int) -> String? {
         guard let table, let last = fixedTableEnd, line > last else { return text }
-        let plain: String = table.withAddresses(text, line: line)
+        let plain: String = table.replacingColumns(in: text, mayOmitName: true) {
+            (ownRow: "$\($0)\(line)", whole: nil)
+        }
         return plain.contains(Formula.thisRow) ? nil : plain
+    }
+
+    /// A formula with addresses in place of the columns of the list's Excel table, as far as it names them simply.
+    ///
+    /// - Parameter isBesideTable: whether the formula is on the list's sheet, where it may omit the table's name.
+    func withAddresses(_ formula: String, isBesideTable: Bool) -> String {
+        guard let table, let range = table.range, let sheet = outline.sheets.first(where: { $0.path == outline.path })
+        else { return formula }
+        let prefix: String = "'\(sheet.name.replacing("'", with: "''"))'!"
+        let (first, last): (Int, Int) = (range.rows.lowerBound, extended(range).rows.upperBound)
+        return table.replacingColumns(in: formula, mayOmitName: isBesideTable && tables.count == 1) {
+            (ownRow: "\(prefix)\($0)\(first)", whole: "\(prefix)\($0)\(first):\($0)\(last)")
+        }
     }
 
     /// Whether a range belongs to the list: it contains the heading or the cell below it. The range of a saved sort
@@ -173,12 +188,25 @@ private final class ExcelTable: XMLHandler {
         }
     }
 
-    /// Replaces each `Table1[[#This Row],[name]]` with the address of that cell.
-    func withAddresses(_ formula: String, line: Int) -> String {
+    /// Replaces each `Table1[[#This Row],[name]]` and `Table1[name]`.
+    ///
+    /// - Parameter addresses: what to write for the column with these letters; `nil` keeps the name.
+    func replacingColumns(
+        in formula: String, mayOmitName: Bool, with addresses: (String) -> (ownRow: String, whole: String?)
+    )
+        -> String
+    {
         guard let range, let table = tags.first?["displayName"] else { return formula }
-        return zip(range.columns, columns).reduce(formula) {
-            $0.replacing("\(table)[\(Formula.thisRow),[\($1.1.name)]]", with: "$\($1.0.columnLetters)\(line)")
+        var text: String = formula
+        for (column, name) in zip(range.columns, columns.map(\.name)) where formula.contains("[\(name)]") {
+            let (ownRow, whole): (String, String?) = addresses(column.columnLetters)
+            for prefix in mayOmitName ? [table, ""] : [table] {
+                text.replace("\(prefix)[\(Formula.thisRow),[\(name)]]", with: ownRow)
+            }
+            guard let whole else { continue }
+            for prefix in mayOmitName ? [table, ""] : [table] { text.replace("\(prefix)[\(name)]", with: whole) }
         }
+        return text
     }
 
     func edits(adding names: [String]) -> [Edit] {

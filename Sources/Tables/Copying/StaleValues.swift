@@ -18,6 +18,7 @@ final class StaleValues {
     private static let mostSources: Int = 100_000, longestChain: Int = 32
 
     private let outline: SheetOutline
+    private let ranges: ListRanges
     private let answers: [Int]
     private let newLines: Range<Int>
     /// The cells of the list whose values dmcheck needs to read it again.
@@ -26,15 +27,18 @@ final class StaleValues {
     /// For each sheet, the columns that have a stale formula.
     private var stale: [Int: Set<Int>] = [:]
     private var isAllStale: Bool = false
+    /// By sheet and text, the formulas that name columns of a table. A calculated column has the same text in each row.
+    private var withAddresses: [Int: [[UInt8]: Formula]] = [:]
 
     /// Reads the formulas of all sheets.
     init(
-        in archive: Archive, outline: SheetOutline, answers: [Int], newLines: Range<Int>,
+        in archive: Archive, outline: SheetOutline, editor: SheetEditor,
         isRead: @escaping (_ line: Int, _ column: Int) -> Bool
     ) async throws {
         self.outline = outline
-        self.answers = answers
-        self.newLines = newLines
+        ranges = editor.ranges
+        answers = editor.answerColumns
+        newLines = editor.newLines
         self.isRead = isRead
         sheetNumbers = Dictionary(outline.sheets.enumerated().map { ($1.name.lowercased(), $0) }) { first, _ in first }
         var readers: [Area: Set<Area>] = [:]
@@ -67,10 +71,22 @@ final class StaleValues {
 
     private func isStale(_ area: Area) -> Bool { stale[area.sheet]?.contains(where: area.columns.contains) == true }
 
+    private func formula(_ text: [UInt8], inSheet sheet: Int) -> Formula {
+        guard text.contains(.openBracket) else { return Formula(text) }
+        if let known = withAddresses[sheet]?[text] { return known }
+        guard withAddresses[sheet]?.count ?? 0 < SheetOutline.mostRanges else { return Formula(text) }
+        let plain: String = ranges.withAddresses(
+            String(decoding: text, as: UTF8.self), isBesideTable: outline.sheets[sheet].path == outline.path)
+        let formula = Formula(Array(plain.utf8))
+        withAddresses[sheet, default: [:]][text] = formula
+        return formula
+    }
+
     private func sources(of written: FormulaCells.Written, inSheet own: Int) -> Sources {
-        guard !written.formula.hasHiddenReferences else { return nil }
+        let formula: Formula = self.formula(written.text, inSheet: own)
+        guard !formula.hasHiddenReferences else { return nil }
         var areas: [Area] = []
-        for reference in written.formula.references {
+        for reference in formula.references {
             guard let sheet = reference.sheet.map({ sheetNumbers[$0.lowercased()] }) ?? own else { return nil }
             // The cells that share the formula read further to the right and further down.
             let columns = reference.columns.lowerBound...reference.columns.upperBound + written.columns.count - 1
@@ -127,7 +143,7 @@ final class StaleValues {
 /// Finds the cells of a sheet whose values are computed.
 private final class FormulaCells: XMLHandler {
     struct Written {
-        let formula: Formula
+        let text: [UInt8]
         /// The cells that share it, or that show its result.
         let columns: ClosedRange<Int>, rows: ClosedRange<Int>
     }
@@ -183,7 +199,7 @@ private final class FormulaCells: XMLHandler {
             formula.isEmpty
             ? nil
             : Written(
-                formula: Formula(formula), columns: range?.columns ?? column...column, rows: range?.rows ?? line...line)
+                text: formula, columns: range?.columns ?? column...column, rows: range?.rows ?? line...line)
         try each(Computed(tag: cell, line: line, column: column, formula: written, value: value))
     }
 }

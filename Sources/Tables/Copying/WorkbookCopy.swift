@@ -36,7 +36,7 @@ final class WorkbookCopy {
         let lastAccount: Int = layouts.map(\.shape.end.lastAccountLine).max() ?? 0
         let columns = Set(layouts.flatMap(Self.readColumns))
         staleValues = try await StaleValues(
-            in: archive, outline: outline, answers: editor.answerColumns, newLines: editor.newLines
+            in: archive, outline: outline, editor: editor
         ) { line, column in line == header || line > header && line <= lastAccount && columns.contains(column) }
 
         guard !editor.newLines.isEmpty else { return }

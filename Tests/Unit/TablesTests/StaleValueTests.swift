@@ -21,6 +21,21 @@ struct StaleValueTests {
         #expect(file.cell("G2") == "><f>\(formula)</f>" + (isStale ? "" : "<v>7</v>"))
     }
 
+    @Test(
+        "in an Excel table, the named columns decide",
+        arguments: [
+            ("T[[#This Row],[verdict]]", true), ("COUNTA([verdict])", true), ("COUNTA(T[[handle]:[More]])", true),
+            ("SUM(Other[More])", true), ("COUNTA(T[#All])", true), ("SUBTOTAL(109,[More])", false),
+            ("T[[#This Row],[More]]/SUM(T[More])", false),
+        ])
+    func table(formula: String, isStale: Bool) async throws {
+        let columns = (UpdatedFile.header + ["Mine", "More"]).map { #"<tableColumn id="1" name="\#($0)"/>"# }
+        let table = #"<table displayName="T" ref="A1:H2"><tableColumns>\#(columns.joined())</tableColumns></table>"#
+        let original = UpdatedFile.workbook([("a.example", Self.formula(formula, at: "G2"))], table: table)
+        #expect(try await UpdatedFile(original).cell("G2")?.contains("<v>") == !isStale)
+        #expect(try await UpdatedFile(original, newRows: 1).cell("G2")?.contains("<v>") == false)
+    }
+
     @Test("through other formulas, shared ones and the results of arrays")
     func chains() async throws {
         let other = [
