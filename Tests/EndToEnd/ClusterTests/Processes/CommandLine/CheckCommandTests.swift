@@ -103,7 +103,7 @@ extension RealNodes {
                 #expect(
                     try desk.table("in.csv", "Name", "accountID", "verdict", "flags") == [
                         "Ann did:plc:a.example dm", "Bob failed", "Cy did:plc:c.example non_dm", "Di nonexistent",
-                        "Total invalid",
+                        "Total",
                     ])
 
                 let before = desk.asked.count
