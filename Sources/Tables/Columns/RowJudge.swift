@@ -59,6 +59,7 @@ struct RowJudge {
         var row = TableRow(line: record.line, cells: record.cells)
         row.look = record.look
         row.span = record.span
+        let hadNameWithoutDomain: Bool = hasNameWithoutDomain
         form.advance(to: record)
         while row.cells.count > plan.count, plan.origin != .objects, row.cells.last?.isBlank == true {
             row.cells.removeLast()
@@ -81,6 +82,7 @@ struct RowJudge {
         }
         if !hasOwnID || row.user?.accountID == nil { applyForm(to: &row, of: record) }
         row.takeRole(from: record, plan)
+        if row.isBesideList { hasNameWithoutDomain = hadNameWithoutDomain }
         // A line that is not a valid JSON object has no keys, so its text is put in the account column.
         if plan.origin == .objects, record.fault != nil {
             row.cells = Array(repeating: Cell(""), count: layout.accountColumn) + record.cells

@@ -248,7 +248,7 @@ extension RealNodes {
             try await Desk.with { desk in
                 let line = "check bsky.app/profile/size100.example/followers"
                 let shown = try await desk.start(line, onTerminal: true).ended().output
-                #expect(shown.matches(of: /\nm\d+\.example\s/).count == 19)
+                #expect(shown.matches(of: /m\d+\.example\s/).count == 19)
                 let path = try #require(shown.firstMatch(of: /answers +(\S+\.csv)/)?.1)
                 #expect(Files.lines(String(path)).contains { $0.hasPrefix("m98.example,") })
                 #expect(try await desk.start(line).ended().output.contains("m98.example,"))
