@@ -177,7 +177,12 @@ struct GroupDownload: Sendable {
         guard let reads else {
             throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
         }
-        let cost = Cost(of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform)
+        let mayBeOwn: Bool =
+            self.group.kind.ownerOfFollows != nil
+            && (!pagesTellTies || senders?.position(ofOwnerOf: self.group.kind, on: platform) != nil)
+        let cost = Cost(
+            of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform,
+            inOwnList: mayBeOwn ? reads - group.lookups - ownAccountReads : 0)
         guard source.limit == nil else {
             tell(cost.text)
             return nil
@@ -190,9 +195,10 @@ struct GroupDownload: Sendable {
         let own: [String] = Member.headings(withTexts: withAnswers && !source.details)
         let table = AnswerTable(
             ownHeadings: own, questions: [.dm], hasDetails: withAnswers && source.details, hasSenders: pagesTellTies)
+        let layout = TableLayout(headings: own, accountColumn: 0)
         return members.flatMap { member in
             var row = AnswerRow(
-                ownCells: member.cells(under: own, accountColumn: 0), answer: member.answer, profile: member.profile)
+                ownCells: member.cells(in: layout), answer: member.answer, profile: member.profile)
             if let senders, let ties = member.ties { row.reach = Reach(of: member.answer, ties: ties, from: senders) }
             return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8
         }

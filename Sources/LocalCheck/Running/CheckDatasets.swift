@@ -20,6 +20,8 @@ struct CheckDatasets: Sendable {
         of input: CheckInput, keeping answers: KeptAnswers, senders: Senders?, upload: DatasetUpload,
         in access: DatasetAccess
     ) async throws {
+        // The graph is made from these rows.
+        let marked: [Int] = input.layout.columnsWithMarks
         let earlier: [DatasetRecord] = try await access.allRecords()
         func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws
             -> DatasetRecord
@@ -30,7 +32,8 @@ struct CheckDatasets: Sendable {
                 try await upload.store(with: access) { store in
                     var count: Int = 0
                     try await input.forEachBatch { rows in
-                        try await store(zip(count..., rows).map { takes($0, $1) ? $1.table : nil })
+                        try await store(
+                            zip(count..., rows).map { takes($0, $1) ? $1.table.withoutMarks(in: marked) : nil })
                         count += rows.count
                     }
                     return input.layout
