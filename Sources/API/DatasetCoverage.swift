@@ -43,6 +43,23 @@ extension Dataset {
         }
     }
 
+    /// What the last reading of a dataset's group has found.
+    public struct Members: Model {
+        /// Accounts that it has added.
+        public var new: Int = 0
+        /// Accounts that have left since the reading before it.
+        public var left: Int = 0
+        /// The time of the reading before it; `nil` if there was none.
+        public var since: Date?
+        /// Members that it has left out because they have opted out; `nil` if that is not known.
+        public var optedOut: Int?
+
+        package static let schemaName: String = "DatasetMembers"
+        package static let schemaNote: String =
+            "new, left: by the last reading of the group; since: the reading before; optedOut: members that it has left out"
+        package init() {}
+    }
+
     /// The progress of one question, counted in accounts.
     public struct QuestionProgress: Model {
         /// Accounts that have an answer.

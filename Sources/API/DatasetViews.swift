@@ -2,6 +2,9 @@ import Foundation
 import Values
 
 package struct ViewDataset: APIOperation {
+    /// The most rows of one answer.
+    package static let mostRows: Int = 200
+
     package static let endpoint: Endpoint<DatasetView> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/view", "The answer table, filtered, sorted and counted", access: .operator,
         answers: .json(200, "Some rows, and the counts"), .text("text/csv", "With a format: all rows that match"),
@@ -9,18 +12,27 @@ package struct ViewDataset: APIOperation {
         .text("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", "A workbook"),
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
-    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
+    @QueryItem(note: ExportDataset.onlyNote) package var only: String? = nil
+    @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
+    @QueryItem(note: "true: notContacted, and canWrite is yes, or the verdict is dm on a platform without a sender")
+    package var worklist: Bool = false
+    @QueryItem(.length(1...1000), note: "only the rows that this sender can write to") package var via: String? = nil
+    @QueryItem(note: "only the rows that a later reading has flagged left") package var leftSince: Timestamp? = nil
     @QueryItem(note: "only the rows with all these flags, with commas") package var flags: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
     @QueryItem(.length(0...1000), note: "only the rows with this text in an own cell, a name or a bio")
     package var q: String? = nil
+    @QueryItem(.length(0...1000), note: "like q, for words that must all occur; quotation marks make a phrase")
+    package var words: String? = nil
     @QueryItem(note: #"only the rows with these cells, as JSON: {"party":"Amber"}"#) package var cells: String? = nil
     @QueryItem(note: "a heading; numbers come before texts, and empty cells last") package var sort: String? = nil
     @QueryItem(note: "true: the largest first") package var descending: Bool = false
     @QueryItem(note: "a heading by which the matching rows are counted") package var by: String? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: "matching rows to pass over") package var offset: Int? = nil
-    @QueryItem(.range(0...200), note: "25 if not given") package var limit: Int? = nil
+    @QueryItem(.range(0...ViewDataset.mostRows), note: "25 if not given") package var limit: Int? = nil
     @QueryItem(note: "true: answer at once, from the first rows alone") package var glimpse: Bool = false
+    @QueryItem(.length(1...4000), note: "just the rows with these numbers, with commas; nothing is filtered or counted")
+    package var rows: String? = nil
     @QueryItem(note: "stream all matching rows as a file") package var format: TableFormat? = nil
 }
 
@@ -56,9 +68,23 @@ package struct DatasetView: Model {
     package struct Row: Model {
         package var cells: [String] = []
         package var account: String?
+        package var number: Int?
+        package var contact: DatasetNote?
 
         package static let schemaName: String = "DatasetViewRow"
-        package static let schemaNote: String = "account: its name or id:ID; absent if the row is invalid"
+        package static let schemaNote: String =
+            "account: its name or id:ID; absent if the row is invalid; number: for the parameter rows; contact: if it has an id"
+        package init() {}
+    }
+
+    package struct LeftOut: Model {
+        package var contacted: Int = 0
+        package var contactedElsewhere: Int = 0
+        package var doNotContact: Int = 0
+
+        package static let schemaName: String = "DatasetViewLeftOut"
+        package static let schemaNote: String =
+            "rows that would match but for a tick or the mark; each counts once, the mark first, and then its own tick"
         package init() {}
     }
 
@@ -91,11 +117,12 @@ package struct DatasetView: Model {
     package var groups: [Group] = []
     package var choices: [Choice] = []
     package var flags: [String: Int] = [:]
+    package var leftOut: LeftOut?
     package var outdatedSince: Date?
 
     package static let schemaNote: String =
         "added: the heading of each added column; flags: of all rows; "
-        + "outdatedSince: answers that came after this time may be missing, while a large dataset is being checked"
+        + "outdatedSince: answers that came after this time may be missing from the counts and the choice of rows, while a large dataset is being checked"
     package init() {}
 }
 

@@ -24,6 +24,12 @@ package struct AddDataset: APIOperation {
     @QueryItem(note: ChangeDataset.detailsNote) package var details: Bool = false
     @QueryItem(.length(1...4000), note: ChangeDataset.fromNote) package var from: String? = nil
     @QueryItem(.length(1...1000), note: ChangeDataset.sourceNote) package var source: String? = nil
+    @QueryItem(.range(0...Int(Int32.max)), note: "members of source that the file lacks because they have opted out")
+    package var optedOut: Int? = nil
+    @QueryItem(note: "with replace, for a corrected file: the group stays, and so do new and left")
+    package var keepSource: Bool = false
+    @QueryItem(.length(1...1000), note: "the heading of a column with a date or any word for those who were contacted")
+    package var contactedColumn: String? = nil
 
     package init(name: String = "") { self.name = name }
 }
@@ -93,6 +99,10 @@ package struct ShowDataset: APIOperation {
 }
 
 package struct ExportDataset: APIOperation {
+    static let onlyNote: String =
+        "only the rows with these verdicts or canWrite, with commas; new and left narrow that; never one marked doNotContact"
+    static let notContactedNote: String = "true: without those who are ticked in any dataset, or marked doNotContact"
+
     package static let endpoint: Endpoint<Done> = Endpoint(
         Self(), .GET, "/v1/datasets/{name}/export", "The answer table, streamed", access: .operator,
         answers: .text("text/csv", "The dataset's rows in their order, with the answers beside them"),
@@ -101,8 +111,9 @@ package struct ExportDataset: APIOperation {
         problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
     @QueryItem(note: "csv if not given") package var format: TableFormat? = nil
-    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
+    @QueryItem(note: ExportDataset.onlyNote) package var only: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
+    @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
 }
 
 package struct ListDatasetRows: APIOperation {
@@ -110,9 +121,10 @@ package struct ListDatasetRows: APIOperation {
         Self(), .GET, "/v1/datasets/{name}/rows", "The rows of the answer table", access: .operator,
         answers: .json(200, "A page of rows, which can be short"), problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
-    @QueryItem(note: "only the rows with these verdicts or canWrite, with commas") package var only: String? = nil
+    @QueryItem(note: ExportDataset.onlyNote) package var only: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
     @QueryItem(note: "only the rows with this text in an own cell, in any letter case") package var q: String? = nil
+    @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
 }
 
 package struct ExportDatasetGraph: APIOperation {
@@ -170,6 +182,14 @@ extension Call {
         }
     }
 
+    /// The rows of those who are not ticked in any dataset, and not marked `doNotContact`.
+    ///
+    /// - Parameter only: Keeps the rows with these verdicts. `canWrite` keeps those that a sender can write to.
+    public static func notContactedRows(_ name: String, only: [String]? = nil) -> Self
+    where Answer == Page<DatasetItem> {
+        Self(ListDatasetRows(only: only?.joined(separator: ","), notContacted: true)) { $0.$name = name }
+    }
+
     /// Queues a dataset's accounts to be checked again: all, or those whose answers are older than an age.
     public static func recheckDataset(_ name: String, olderThanSeconds: Int? = nil) -> Self
     where Answer == RecheckOutcome {
@@ -225,15 +245,25 @@ extension Call {
     package static func addDataset(_ operation: AddDataset) -> Self where Answer == Dataset { Self(operation) }
 
     /// The head of an export, whose answer is a stream.
-    package static func exportDataset(_ name: String, format: String, only: String?, changedSince: String?) -> Self
-    where Answer == Done {
-        Self(ExportDataset(only: only)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
+    package static func exportDataset(
+        _ name: String, format: String, only: String?, changedSince: String?, notContacted: Bool = false
+    ) -> Self where Answer == Done {
+        Self(ExportDataset(only: only, notContacted: notContacted)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
     }
 
     /// Counts, as `matching`, the rows that an export leaves out only because they are doubtful.
     package static func doubtfulRows(_ name: String, only: String, changedSince: String?) -> Self
     where Answer == DatasetView {
         Self(ViewDataset(only: only, flags: AnswerFlag.doubtful.rawValue, limit: 0), waitSeconds: secondsForAllRows) {
+            $0.$name = name
+            $0.$changedSince = changedSince
+        }
+    }
+
+    /// Counts, as `leftOut`, the rows that an export leaves out because of a tick or a mark.
+    package static func contactedRows(_ name: String, only: String?, changedSince: String?, notContacted: Bool) -> Self
+    where Answer == DatasetView {
+        Self(ViewDataset(only: only, notContacted: notContacted, limit: 0), waitSeconds: secondsForAllRows) {
             $0.$name = name
             $0.$changedSince = changedSince
         }
@@ -283,12 +313,21 @@ public struct Dataset: Model {
     @Field(.valid(.verdict)) public var byVerdict: [String: Int] = [:]
     /// The senders by their present names; `nil` if it has none.
     public var from: [String]?
-    /// Accounts by whether a sender can write to them; `nil` if it has no senders.
+    /// The ids of the senders, as far as they are known; `nil` if it has none.
+    public var fromIDs: [String]?
+    /// Accounts by whether a sender can write to them; `nil` if it has no senders. Those that are marked `doNotContact`
+    /// count as `no`.
     public var byCanWrite: ByCanWrite?
     /// The address of the group that each recheck reads again.
     public var source: String?
     /// When that group was last read.
     public var sourceReadAt: Date?
+    /// What the last reading of that group has found.
+    public var members: Members?
+    /// Accounts that are ticked as contacted in this dataset; `nil` while the cluster has nodes of an earlier release.
+    public var contacted: Int?
+    /// Accounts that have a note with a text in this dataset; `nil` like ``contacted``.
+    public var notes: Int?
     /// Sentences that say why work does not move, and what to do.
     public var waitingFor: [String] = []
     /// Longer lists are skipped.
@@ -358,8 +397,10 @@ package struct DatasetPreview: Model {
     package var rows: [Row] = []
     package var reading: FileReading?
     package var byPlatform: [String: Int] = [:]
+    package var contactedColumn: String?
 
     package static let schemaNote: String =
-        "column: the number of the accounts' column, from 1; byPlatform: the rows that name an account there"
+        "column: the number of the accounts' column, from 1; byPlatform: the rows that name an account there; "
+        + "contactedColumn: a heading that seems to say who was contacted"
     package init() {}
 }

@@ -101,11 +101,12 @@ package struct PrivateResults: Model {
     @Field(.length(1...1000)) package var source: String? = nil
     @Field(.oneOf(Ending.allCases.map(\.rawValue))) package var ending: String? = nil
     @Field(.length(0...Self.faultLength)) package var fault: String? = nil
+    package var optedOut: Int?
 
     package static let schemaNote: String =
         "A report with members and without ending renews the lease. Every other report ends it, and work that it does not "
         + "mention is handed out again. senders: in the lease's order; failed: accounts for which alone the platform fails; "
-        + "members: without those that have opted out; source: the group's address with its owner's DID; fault: why the "
+        + "members: without those that have opted out, whose number optedOut gives beside ending; source: the group's address with its owner's DID; fault: why the "
         + "ending is not whole. A list has at most \(entries) entries"
     package init() {}
 }

@@ -113,6 +113,12 @@ package enum Limits {
     /// After this time, a sender that was gone or had opted out is looked up again.
     package static let senderRetrySeconds: Int = 900
 
+    /// The contacts of a file in one command or event, and the bytes of their texts. Each touches about four rows.
+    static let contactsPerEntry: Int = 125
+    static let contactBytesPerEntry: Int = 64 * 1024
+    /// How many of the last changes of contacts the catalog remembers.
+    package static let contactChanges: Int = 500
+
     // MARK: Accounts
 
     /// Users with the same id that one user exchanges its state with. There are more only if a client has invented the id.

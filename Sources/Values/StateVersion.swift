@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 9
+    package static let newest: UInt32 = 10
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -43,4 +43,7 @@ package enum StateVersion {
     package static let keptAccounts: UInt32 = 8
     /// Added the senders, the ties, the group and the notes of a dataset.
     package static let reach: UInt32 = 9
+    /// Added the mark `doNotContact`, the authors and revisions of notes, ticks from a file, and a group that outlasts a
+    /// corrected file.
+    package static let contacts: UInt32 = 10
 }

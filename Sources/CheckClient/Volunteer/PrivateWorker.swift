@@ -120,10 +120,14 @@ package final class PrivateWorker: Sendable {
     }
 
     private func report(_ results: PrivateResults, on lease: PrivateLease) async throws {
+        var results: PrivateResults = results
         for attempt in 1... {
             do {
                 _ = try await client.send(.report(private: lease.id, results))
                 return
+            } catch .refused(let problem) where problem.field == "optedOut" && results.optedOut != nil {
+                // A node of an earlier release does not know the field.
+                results.optedOut = nil
             } catch {
                 guard error.isTransient, attempt < Self.reportAttempts else { throw error }
                 try await Task.sleep(for: .seconds(attempt))
@@ -188,7 +192,10 @@ package final class PrivateWorker: Sendable {
             try await report(page, on: lease)
         }
         var results = PrivateResults()
-        if withMembers { results = Self.ending(progress.isCutShort ? .cutShort : .whole, because: progress.shortfall) }
+        if withMembers {
+            results = Self.ending(progress.isCutShort ? .cutShort : .whole, because: progress.shortfall)
+            results.optedOut = progress.hidden
+        }
         results.source = progress.group.address
         return results
     }

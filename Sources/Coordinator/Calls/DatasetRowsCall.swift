@@ -13,7 +13,7 @@ package struct DatasetRowsCall: OperatorCall {
     /// The reading of the dataset's group that has shown the rows' accounts; `nil` for the rows of an upload.
     private let reading: (begunAt: Timestamp, client: ClientID)?
     /// The commands of each shard that are not sent yet.
-    private var unsent: [ShardID: Deque<[DatasetRow]>] = [:]
+    private var unsent: [ShardID: Deque<DatasetCommand>] = [:]
     private var outstanding: Int = 0
 
     package init(
@@ -25,6 +25,7 @@ package struct DatasetRowsCall: OperatorCall {
     }
 
     var needs: Needs {
+        if rows.contains(where: { $0.contact != nil }) { return Needs(version: StateVersion.contacts) }
         if reading != nil || rows.contains(where: { $0.writtenName != nil }) {
             return Needs(version: StateVersion.reach)
         }
@@ -41,10 +42,13 @@ package struct DatasetRowsCall: OperatorCall {
                 ?? node.shards[row.number % node.shards.count]
         }
         for (shard, rows) in byShard {
-            unsent[shard] =
-                Self.commands(of: rows.filter { $0.knownUser == nil && $0.writtenName == nil })
-                + Self.commands(of: rows.filter { $0.writtenName != nil })
-                + Self.commands(of: rows.filter { $0.knownUser != nil })
+            let pieces: [[DatasetRow]] =
+                Self.pieces(of: rows.filter { $0.knownUser == nil && $0.writtenName == nil })
+                + Self.pieces(of: rows.filter { $0.writtenName != nil })
+                + Self.pieces(of: rows.filter { $0.knownUser != nil })
+            let contacts: [Filed<Int>] = rows.compactMap { row in row.contact.map { Filed($0, for: row.number) } }
+            let filings: [DatasetCommand] = Filed.pieces(of: contacts).map { .reach(.file(dataset, $0)) }
+            unsent[shard] = Deque(pieces.map(command) + filings)
         }
         rows = []
         for shard in unsent.keys.sorted() {
@@ -61,9 +65,9 @@ package struct DatasetRowsCall: OperatorCall {
     }
 
     private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
-        guard let rows = unsent[shard]?.popFirst() else { return }
+        guard let command = unsent[shard]?.popFirst() else { return }
         outstanding += 1
-        node.admit(.dataset(command(for: rows)), to: shard, then(shard))
+        node.admit(.dataset(command), to: shard, then(shard))
     }
 
     private func command(for rows: [DatasetRow]) -> DatasetCommand {
@@ -77,8 +81,8 @@ package struct DatasetRowsCall: OperatorCall {
         return rows.first?.knownUser == nil ? .store(dataset, rows) : .storeKnown(dataset, rows, uids: uids)
     }
 
-    private static func commands(of rows: [DatasetRow]) -> Deque<[DatasetRow]> {
-        var commands: Deque<[DatasetRow]> = []
+    private static func pieces(of rows: [DatasetRow]) -> [[DatasetRow]] {
+        var pieces: [[DatasetRow]] = []
         var current: [DatasetRow] = []
         var bytes: Int = 0
         for row in rows {
@@ -86,14 +90,14 @@ package struct DatasetRowsCall: OperatorCall {
             if current.count == CommonLimits.rowsPerEntry
                 || !current.isEmpty && bytes + size > Limits.bytesPerCommand
             {
-                commands.append(current)
+                pieces.append(current)
                 current = []
                 bytes = 0
             }
             current.append(row)
             bytes += size
         }
-        if !current.isEmpty { commands.append(current) }
-        return commands
+        if !current.isEmpty { pieces.append(current) }
+        return pieces
     }
 }

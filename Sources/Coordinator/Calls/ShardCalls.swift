@@ -257,6 +257,15 @@ extension QueryCall {
         }
     }
 
+    /// The rows with these numbers, which are in ascending order, merged from all shards.
+    package static func rows(of dataset: DatasetID, numbered numbers: [Int]) -> Self where Answer == AnsweredPage {
+        Self(ofAll: .dataset(.chosenRows(dataset, numbers))) {
+            if case .dataset(.rows(let page)) = $0 { page } else { nil }
+        } sum: { (pages: [AnsweredPage], _) in
+            AnsweredPage(merging: pages)
+        }
+    }
+
     /// The sum of all shards' figures for each dataset.
     package static func figures(of datasets: [DatasetID]) -> Self where Answer == [DatasetFigures] {
         Self(ofAll: .dataset(.figures(datasets))) {
@@ -280,6 +289,49 @@ extension QueryCall {
             if case .dataset(.reach(let answer)) = $0 { answer } else { nil }
         } sum: { (answers: [ReachAnswer], _) in
             answers
+        }
+    }
+
+    package static func contacts(of accounts: [AccountID], in name: DatasetName?, _ options: ContactQuery.Options)
+        -> Self where Answer == [Contact]
+    {
+        Self(.dataset(.contacts(.contacts(accounts, in: name, options))), of: .shard(DatasetID.catalog)) {
+            if case .dataset(.contacts(.contacts(let contacts))) = $0 { contacts } else { nil }
+        }
+    }
+
+    package static func marks(before number: Int, limit: Int) -> Self where Answer == [ContactMark] {
+        Self(.dataset(.contacts(.marks(before: number, limit: limit))), of: .shard(DatasetID.catalog)) {
+            if case .dataset(.contacts(.marks(let marks))) = $0 { marks } else { nil }
+        }
+    }
+
+    package static func contactChanges(after version: Int) -> Self where Answer == ContactChanges {
+        Self(.dataset(.contacts(.changes(after: version))), of: .shard(DatasetID.catalog)) {
+            if case .dataset(.contacts(.changes(let changes))) = $0 { changes } else { nil }
+        }
+    }
+
+    /// The sum of all shards' tallies for each dataset.
+    package static func tallies(of datasets: [DatasetID]) -> Self where Answer == [DatasetTally] {
+        Self(ofAll: .dataset(.contacts(.tallies(datasets)))) {
+            if case .dataset(.contacts(.tallies(let parts))) = $0, parts.count == datasets.count { parts } else { nil }
+        } sum: { (shards: [[DatasetTally]], _) in
+            shards.reduce(into: datasets.map { _ in DatasetTally() }) { sums, parts in
+                for (index, part) in parts.enumerated() { sums[index].add(part) }
+            }
+        }
+    }
+
+    /// The counts of each dataset, for these accounts alone.
+    package static func standings(of candidates: [ContactQuery.Candidate], in datasets: [DatasetID]) -> Self
+    where Answer == [DatasetProgress] {
+        Self(ofAll: .dataset(.contacts(.standings(of: candidates, in: datasets)))) {
+            if case .dataset(.contacts(.standings(let parts))) = $0, parts.count == datasets.count { parts } else { nil }
+        } sum: { (shards: [[DatasetProgress]], _) in
+            shards.reduce(into: datasets.map { _ in DatasetProgress() }) { sums, parts in
+                for (index, part) in parts.enumerated() { sums[index].add(part) }
+            }
         }
     }
 

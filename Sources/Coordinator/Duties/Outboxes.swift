@@ -264,7 +264,7 @@ extension OutboxEvent {
         case .leaseEnded, .resultsAccepted: true
         case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
             .measured,
-            .rootChanged, .review:
+            .rootChanged, .review, .contactsFiled:
             false
         }
     }

@@ -8,6 +8,11 @@ package struct DatasetUpload: Sendable {
     /// Passes all rows to its argument. A row that is `nil` is left out, and the others keep their numbers.
     package typealias Rows = (_ take: ([TableRow?]) async throws -> Void) async throws -> TableLayout
 
+    /// The same for a source that needs to know the state version in force, and the dataset that is replaced.
+    private typealias Source = (
+        _ version: UInt32, _ replaced: DatasetRecord?, _ take: ([UploadRow?]) async throws -> Void
+    ) async throws -> TableLayout
+
     /// The interval of an upload's keep-alive. The catalog's timeout is far longer.
     private static let heartbeat: Duration = .seconds(60)
 
@@ -19,6 +24,10 @@ package struct DatasetUpload: Sendable {
     package var choices = ReadingChoices()
     package var lane: Lane = .normal
     package var replaces: Bool = false
+    /// Whether the file corrects the replaced one, so that the dataset keeps its group.
+    package var keepsGroup: Bool = false
+    /// The heading of a column of the file that says who was contacted.
+    package var contactedColumn: String?
 
     package init(name: DatasetName, questions: [Question]) {
         self.name = name
@@ -34,32 +43,46 @@ package struct DatasetUpload: Sendable {
     where Chunks.Element == [UInt8] {
         let options = ReadingOptions(
             purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
-        return try await store(with: access) { take in
+        return try await store(with: access, from: { version, replaced, take in
             var hasAccount: Bool = false
-            let layout: TableLayout = try await TableReader.read(file, options) { _, rows in
+            var contacts: ContactImport?
+            var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
                 hasAccount = hasAccount || rows.contains { $0.user != nil }
-                try await take(rows)
+                contacts =
+                    try contacts
+                    ?? ContactImport(
+                        of: layout, contactedColumn: contactedColumn, replacing: replaced, version: version, with: access)
+                try await take(contacts?.add(rows) ?? [])
             }
             guard hasAccount else { throw TableError.noAccount(in: layout) }
+            while let rows = try contacts?.release() { try await take(rows) }
+            contacts?.finish(&layout)
             return layout
-        }
+        })
     }
 
-    /// The same for rows that are read already.
+    /// The same for rows that are read already. All their cells stay the owner's.
     @discardableResult
     package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
+        try await store(with: access, from: { _, _, take in
+            try await rows { batch in try await take(batch.map { row in row.map { UploadRow($0) } }) }
+        })
+    }
+
+    private func store(with access: DatasetAccess, from source: Source) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
         // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
         let hasJobs: Bool = stateVersion >= StateVersion.jobs
         // A cluster that has old nodes refuses this, before the file is read.
         if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
+        if keepsGroup || contactedColumn != nil { try await access.requireContacts() }
         let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
         let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
         let now: Timestamp = access.environment.now()
         let terms: DatasetTerms? =
             hasJobs || !isUsual
-            ? old?.terms?.replaced(by: settings, of: predecessor, at: now) ?? DatasetTerms(settings, at: now) : nil
+            ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now) ?? DatasetTerms(settings, at: now) : nil
         var owners: RowOwners?
         if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
@@ -76,8 +99,19 @@ package struct DatasetUpload: Sendable {
         let replaced: DatasetID?
         let layout: TableLayout
         do {
-            layout = try await storeRows(rows, in: id, for: owners, version: stateVersion, with: access)
             var record = DatasetRecord(id: id, name: name)
+            var count: Int = 0
+            layout = try await source(stateVersion, old) { rows in
+                var numbered: [DatasetRow] = zip(count..., rows).compactMap { $1?.stored(as: $0, version: stateVersion) }
+                count += rows.count
+                guard !numbered.isEmpty else { return }
+                for contact in numbered.compactMap(\.contact) {
+                    record.hasFiledContacts = true
+                    if contact.note != RowNote() { record.hasFiledNotes = true }
+                }
+                try await owners?.assign(&numbered)
+                try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
+            }
             record.title = title ?? name.text
             record.about = about ?? ""
             record.questions = terms?.questions ?? settings.questions
@@ -87,6 +121,7 @@ package struct DatasetUpload: Sendable {
             try await access.runInAllShards { _ in
                 terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
             }
+            if record.hasFiledContacts { try await access.waitForFiledContacts() }
             replaced = try await access.step(.publish(record, replacing: replaces)).dropped
         } catch {
             // Clean up in a new task, because this task may be cancelled. If the clean-up fails, the upload expires
@@ -98,29 +133,6 @@ package struct DatasetUpload: Sendable {
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
         return (replaced != nil, layout.notes)
-    }
-
-    /// - Parameter version: the state version in force, which decides what all nodes can read of a row.
-    private func storeRows(
-        _ all: Rows, in id: DatasetID, for owners: RowOwners?, version: UInt32, with access: DatasetAccess
-    ) async throws -> TableLayout {
-        var count: Int = 0
-        return try await all { rows in
-            var numbered: [DatasetRow] = zip(count..., rows).compactMap { number, row in
-                guard let row else { return nil }
-                var cells = StoredCells(
-                    cells: row.cells, earlier: row.earlier, look: version >= StateVersion.jobs ? row.look : nil)
-                // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
-                let keepsAccount: Bool = !row.isDoubtful || version >= StateVersion.reach
-                if row.isDoubtful, keepsAccount { cells.markDoubtful() }
-                if version >= StateVersion.reach { cells.keep(row.mergedValues) }
-                return DatasetRow(number: number, user: keepsAccount ? row.user : nil, cells: cells.bytes)
-            }
-            count += rows.count
-            guard !numbered.isEmpty else { return }
-            try await owners?.assign(&numbered)
-            try await access.run(DatasetRowsCall(dataset: id, rows: numbered))
-        }
     }
 }
 

@@ -1,4 +1,5 @@
 import Coding
+import ShardMessages
 import Tables
 
 /// What a dataset keeps of a row besides its account. This encoding is stored: only append to it.
@@ -32,7 +33,49 @@ struct StoredCells: Hashable, PackedRecord {
         mergedValues = values
     }
 
+    /// Takes a column out of the row.
+    mutating func remove(_ column: Int) {
+        if column < cells.count { cells.remove(at: column) }
+        if column < look?.places.count ?? 0 { look?.places.remove(at: column) }
+        mergedValues = mergedValues?.filter { $0.column != column }.map {
+            MergedValue(column: $0.column - ($0.column > column ? 1 : 0), cell: $0.cell, format: $0.format)
+        }
+    }
+
     var bytes: [UInt8] { encoded() }
+}
+
+/// A row of a file on its way into a dataset.
+struct UploadRow: PackedRecord {
+    let user: NamedAccount?
+    var contact: FiledContact
+    var cells: StoredCells
+
+    /// The row as all nodes can read it while this state version is in force.
+    func stored(as number: Int, version: UInt32) -> DatasetRow {
+        var known: StoredCells = cells
+        if version < StateVersion.reach {
+            known = StoredCells(cells: cells.cells, earlier: cells.earlier, look: version >= StateVersion.jobs ? cells.look : nil)
+        }
+        // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
+        let keepsAccount: Bool = cells.isDoubtful != true || version >= StateVersion.reach
+        var row = DatasetRow(number: number, user: keepsAccount ? user : nil, cells: known.bytes)
+        row.contact = contact.isEmpty ? nil : contact
+        return row
+    }
+
+    static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
+        try Self(user: coder.next(\.user), contact: coder.next(\.contact), cells: coder.next(\.cells))
+    }
+}
+
+extension UploadRow {
+    init(_ row: TableRow, contact: FiledContact = FiledContact(note: RowNote(), isMarked: false, author: nil)) {
+        self.init(
+            user: row.user, contact: contact, cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look))
+        if row.isDoubtful { cells.markDoubtful() }
+        cells.keep(row.mergedValues)
+    }
 }
 
 extension RowLook: PackedRecord {

@@ -23,7 +23,11 @@ package struct AnswerRow: Sendable {
     package private(set) var platformReach: Reach = Reach()
     /// The times of the readings that flagged the row `new` and `left`.
     package var joinedAt: Timestamp?, leftAt: Timestamp?
-    package var note = RowNote()
+    /// Whether the dataset has a sender on the platform of its account.
+    private var hasSender: Bool = false
+    /// Its tick, its note and its mark. They are empty until ``take(_:)``.
+    private(set) var contact = Contact()
+    private var filed: FiledContact?
     private var events: [RowEvent] = []
 
     package init(
@@ -46,10 +50,11 @@ package struct AnswerRow: Sendable {
         look = stored.look?.limited(to: columns)
         mergedValues = stored.mergedValues?.filter { (0..<columns).contains($0.column) } ?? []
         events = row.facts.events
-        let moves: [RowEvent] = events.filter { $0.kind == .joined || $0.kind == .left }
-        joinedAt = moves.first?.kind == .joined ? moves.first?.at : nil
-        leftAt = moves.last?.kind == .left ? moves.last?.at : nil
+        joinedAt = row.facts.joinedAt
+        leftAt = row.facts.leftAt
+        filed = row.facts.filed
         guard let senders = dataset.terms?.senders, let answer else { return }
+        hasSender = !senders.on(answer.user.screenName.platform).isEmpty
         if row.facts.fingerprint == senders.fingerprint {
             ties = row.facts.ties
         } else if row.facts.ties != nil {
@@ -63,6 +68,19 @@ package struct AnswerRow: Sendable {
         get { platformReach.respecting(flags) }
         set { platformReach = newValue }
     }
+
+    /// Takes what the catalog has about its account, and adds what its file has said and the catalog does not have yet.
+    mutating func take(_ stored: Contact) {
+        contact = stored
+        if let filed { contact.add(filed) }
+        if contact.isMarked || contact.isContactedElsewhere { answer?.flags.formUnion(contact.flags) }
+    }
+
+    /// Whether the platform's rules let the organiser write to it. Without a sender there, its verdict decides.
+    var isReachable: Bool { hasSender ? platformReach.canWrite == true : answer?.verdict == .dm }
+
+    /// Its account's present name, or `id:ID`.
+    var accountName: String? { answer.map { ($0.currentName ?? $0.user.screenName.withoutVariant).folded } }
 
     /// The row with the values of its merged cells, for a table that may lack the rows above it.
     var withMergedValues: AnswerRow {
@@ -119,7 +137,7 @@ package struct AnswerRow: Sendable {
 package struct AnswerTable: Sendable {
     /// The headings of the notes. They are not ``AnswerColumn``s, because a new check must keep them like the owner's
     /// other columns.
-    private static let noteColumns: [String] = ["contactedAt", "note"]
+    static let noteColumns: [String] = ["contactedAt", "note"]
 
     package let headings: [String]
     /// The name of each column after the owner's. Its heading may have a prefix.
@@ -146,7 +164,7 @@ package struct AnswerTable: Sendable {
     package init(of dataset: DatasetRecord) {
         self.init(
             ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails,
-            hasSenders: dataset.hasSenders, hasGroup: dataset.terms?.group?.kind != nil, hasNotes: dataset.hasNotes)
+            hasSenders: dataset.hasSenders, hasGroup: dataset.hasGroup, hasNotes: dataset.showsNotes)
     }
 
     /// The heading of an added column. The owner's column keeps its own.
@@ -163,7 +181,7 @@ package struct AnswerTable: Sendable {
     package func addedCells(of row: AnswerRow) -> [Cell] {
         let answers: [Cell] = Self.cells(added, of: row)
         guard addedNames.count > added.count else { return answers }
-        return answers + [Cell(row.note.contactedAt?.text ?? ""), Cell(row.note.text)]
+        return answers + [Cell(row.contact.note.contactedAt?.text ?? ""), Cell(row.contact.note.text)]
     }
 
     package static func cells(_ columns: [AnswerColumn], of row: AnswerRow) -> [Cell] {

@@ -41,7 +41,7 @@ package struct DatasetChanges: Sendable {
         let scratch: String = finder.access.environment.scratchFolder
         let changes = try SortedChanges(in: scratch)
         try await finder.catchUp()
-        var rows = DatasetRows(of: record, with: finder.access)
+        var rows = DatasetRows(of: record, contacts: .omitted, with: finder.access)
         while let page = try await rows.next() {
             var members: [Member] = []
             for (_, row) in page {

@@ -6,35 +6,74 @@ import Tables
 ///
 /// It fails if the dataset is replaced or deleted meanwhile. It never skips a row.
 package struct DatasetRows: Sendable {
+    /// How much of the organisers' ticks, notes and marks the rows have.
+    package enum Contacts: Sendable {
+        /// For what people pass on, such as a graph.
+        case omitted
+        case included
+        /// With the notes of other datasets.
+        case withHistory
+    }
+
+    package typealias Row = (number: Int, row: AnswerRow)
+
     /// The range of row numbers that the shards are asked for at a time.
     private static let widths: ClosedRange<Int> = 16...2000
 
     private let access: DatasetAccess
     private let record: DatasetRecord
     private let asOf: Timestamp?
+    private let contacts: Contacts
     /// The number of the next row; `nil` at the end.
     package private(set) var position: Int?
     /// How many row numbers are requested at once. It adapts to the last answer, so that large rows are not read
     /// repeatedly.
     private var width: Int = 256
 
-    package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, with access: DatasetAccess) {
+    package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, contacts: Contacts = .included, with access: DatasetAccess) {
         self.access = access
         self.record = record
         self.asOf = asOf
+        self.contacts = contacts
         position = row
     }
 
     /// The next rows with their numbers; `nil` after the last.
-    package mutating func next(patiently: Bool = true) async throws -> [(number: Int, row: AnswerRow)]? {
+    package mutating func next(patiently: Bool = true) async throws -> [Row]? {
         guard let first = position else { return nil }
-        var page: AnsweredPage = try await access.run(
+        let page: AnsweredPage = try await access.run(
             QueryCall.rows(of: record.id, from: first, count: width, asOf: asOf), patiently: patiently)
         position = page.next
         width = min(max(Self.widths.lowerBound, 2 * ((page.next ?? first) - first)), Self.widths.upperBound)
-        try await joinHistories(of: &page.rows)
-        var rows: [(number: Int, row: AnswerRow)] = try page.rows.map { ($0.number, try AnswerRow($0, of: record)) }
-        if record.hasNotes { try await access.addNotes(to: &rows, of: record) }
+        return try await complete(page.rows)
+    }
+
+    /// The rows with these numbers that exist, in ascending order. The cost does not grow with the dataset.
+    func rows(numbered numbers: [Int]) async throws -> [Row] {
+        var found: [AnsweredRow] = []
+        var rest: [Int] = Set(numbers).sorted()
+        while !rest.isEmpty {
+            let page: AnsweredPage = try await access.run(QueryCall.rows(of: record.id, numbered: rest), patiently: false)
+            found += page.rows
+            rest.removeAll { $0 < page.next ?? .max }
+        }
+        return try await complete(found)
+    }
+
+    private func complete(_ answered: [AnsweredRow]) async throws -> [Row] {
+        var answered: [AnsweredRow] = answered
+        try await joinHistories(of: &answered)
+        var rows: [Row] = try answered.map { ($0.number, try AnswerRow($0, of: record)) }
+        guard contacts != .omitted else { return rows }
+        let accounts: [AccountID] = rows.compactMap(\.row.answer?.user.accountID)
+        var found: ArraySlice<Contact> =
+            try await access.hasContacts()
+            ? access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)[...]
+            : access.contactsDuringUpgrade(of: accounts, in: record)[...]
+        for index in rows.indices {
+            let hasID: Bool = rows[index].row.answer?.user.accountID != nil
+            rows[index].row.take((hasID ? found.popFirst() : nil) ?? Contact())
+        }
         return rows
     }
 

@@ -45,14 +45,18 @@ package struct RowFilter: Sendable {
     package var changedSince: Timestamp?
     /// A part of an own cell, in lower case.
     package var text: String?
+    /// Leaves out those who are ticked in any dataset, or marked.
+    package var notContacted: Bool = false
 
     package init(only: Answers? = nil) { self.only = only }
 
-    package func keeps(_ row: AnswerRow) -> Bool { matches(row) && !dropsAsDoubtful(row) && !dropsAsMarked(row) }
+    package func keeps(_ row: AnswerRow) -> Bool {
+        let isContacted: Bool = row.contact.note.contactedAt != nil || !row.contact.flags.isEmpty
+        return matches(row) && !dropsAsDoubtful(row) && !dropsAsMarked(row) && !(notContacted && isContacted)
+    }
 
     /// The row as the filtered table shows it; `nil` if it is left out.
     package func shown(_ row: AnswerRow) -> AnswerRow? {
-        let leavesRowsOut: Bool = needsVerdicts || text?.isEmpty == false
         let shown: AnswerRow = leavesRowsOut ? row.withMergedValues : row
         return keeps(shown) ? shown : nil
     }
@@ -74,7 +78,8 @@ package struct RowFilter: Sendable {
         return row.ownCells.contains { $0.text.lowercased().contains(text) }
     }
 
-    package var needsVerdicts: Bool { only != nil || changedSince != nil }
+    package var needsVerdicts: Bool { only?.asksForAnswers == true || changedSince != nil }
+    package var leavesRowsOut: Bool { only != nil || changedSince != nil || notContacted || text?.isEmpty == false }
 
     /// Refuses a filter by a column that the dataset lacks, because an empty table would look like an answer.
     package func requireColumns(in record: DatasetRecord) throws(Refusal) {
@@ -84,6 +89,10 @@ package struct RowFilter: Sendable {
         if only?.canWrite == true, !record.hasSenders {
             throw .conflict(
                 "canWrite needs a sender; name one with \"dmcheck dataset set \(record.name) --from ACCOUNT\"")
+        }
+        if only?.flags.isEmpty == false, !record.hasGroup {
+            throw .conflict(
+                "new and left need a group; name one with \"dmcheck dataset set \(record.name) --source LINK\"")
         }
     }
 }

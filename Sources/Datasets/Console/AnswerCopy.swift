@@ -11,24 +11,49 @@ package actor AnswerCopy {
         package var only: RowFilter.Answers?
         package var flags: Set<AnswerFlag> = []
         package var changedSince: Timestamp?
-        /// The text to search for. Letter case does not count.
-        package var text: String?
+        package var leftSince: Timestamp?
+        /// Keeps the rows that the organiser can write to. See ``AnswerRow/isReachable``.
+        package var isReachable: Bool = false
+        /// The texts that must all occur. Letter case does not count.
+        package var texts: [String] = []
 
-        package init(only: RowFilter.Answers? = nil, flags: Set<AnswerFlag> = [], changedSince: Timestamp? = nil, text: String? = nil) {
-            self.only = only
-            self.flags = flags
-            self.changedSince = changedSince
-            self.text = text
+        package init() {}
+
+        /// The words of a search. What stands between quotation marks is one phrase, and the last of them may be missing.
+        package static func texts(inSearch search: String) -> [String] {
+            let parts: [Substring] = search.split(omittingEmptySubsequences: false) { "\"“”„".contains($0) }
+            return parts.enumerated().flatMap { index, part -> [String] in
+                let words: [Substring] = part.split(whereSeparator: \.isWhitespace)
+                // Most cells have a name without its @.
+                return index.isMultiple(of: 2)
+                    ? words.map { String($0.count > 1 ? $0.trimmingPrefix("@") : $0) } : [words.joined(separator: " ")]
+            }.filter { !$0.isEmpty }
         }
     }
 
     struct Row: Sendable {
+        /// Its place in the copy, from 0.
         let number: Int
         let verdict: Values.Verdict?
         let canWrite: Bool?
+        let isContacted: Bool
+        fileprivate let mask: Int
         let cells: JoinedCells
+
+        func has(_ flag: AnswerFlag) -> Bool { mask & AnswerCopy.bits[flag, default: 0] != 0 }
     }
 
+    /// A row as it is shown.
+    package struct ShownRow: Sendable {
+        /// Its number in the dataset.
+        let number: Int
+        let cells: [Cell]
+        let account: String?
+        let look: RowLook?
+    }
+
+    fileprivate static let bits: [AnswerFlag: Int] = Dictionary(
+        uniqueKeysWithValues: AnswerFlag.allCases.enumerated().map { ($1, 1 << $0) })
     /// A column with more distinct values than this gets no filter menu.
     private static let choicesPerColumn: Int = 50
     private static let longestChoice: Int = 200
@@ -47,42 +72,85 @@ package actor AnswerCopy {
     package private(set) var flags: [String: Int] = [:]
     /// The values of each own column; `nil` once they are too many.
     private var values: [Set<String>?]
+    /// The ``ContactChanges/version`` up to which its rows have all ticks, notes and marks.
+    private(set) var contactsVersion: Int
+    private let hasSenders: Bool
 
-    package init(of record: DatasetRecord, in folder: String) throws {
+    package init(of record: DatasetRecord, contactsVersion: Int = 0, in folder: String) throws {
+        self.contactsVersion = contactsVersion
+        hasSenders = record.hasSenders
         let table = AnswerTable(of: record)
         self.table = table
         keys = TableWriter.keys(for: table.headings)
         searchedColumns =
             record.headings.indices
             + zip(record.headings.count..., table.addedHeadings).filter { Self.searched.contains($1.column) }.map(\.0)
-            + (record.hasNotes ? [table.headings.count - 1] : [])
+            + (record.showsNotes ? [table.headings.count - 1] : [])
         values = record.headings.indices.map { $0 == record.accountColumn ? nil : [] }
         sql = try .scratch(
             in: folder,
             tables: """
-                CREATE TABLE answers(number INTEGER PRIMARY KEY, verdict INTEGER, flags INTEGER, changed INTEGER,
-                    account TEXT, look BLOB, cells BLOB, canWrite INTEGER);
+                CREATE TABLE answers(number INTEGER PRIMARY KEY, row INTEGER, id TEXT, verdict INTEGER, flags INTEGER,
+                    changed INTEGER, leftAt INTEGER, canWrite INTEGER, reachable INTEGER, contacted INTEGER,
+                    account TEXT, look BLOB, cells BLOB);
+                CREATE TABLE wanted(text BLOB PRIMARY KEY) WITHOUT ROWID;
                 CREATE TABLE searched(number INTEGER PRIMARY KEY, words BLOB);
                 """)
     }
 
-    package func add(_ rows: [AnswerRow]) throws {
-        for row in rows.lazy.map(\.withMergedValues) {
-            let cells: [Cell] = table.cells(of: row)
-            for column in values.indices where values[column]?.contains(cells[column].text) == false {
-                let isFull: Bool =
-                    values[column]?.count == Self.choicesPerColumn || cells[column].text.utf8.count > Self.longestChoice
-                if isFull { values[column] = nil } else { values[column]?.insert(cells[column].text) }
-            }
-            for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
-            try sql.run(
-                "INSERT INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?)", count, Int(row.answer?.verdict?.rawValue ?? 0),
-                Self.mask(of: row.flags), row.lastChange.at?.milliseconds,
-                row.answer.map { ($0.currentName ?? $0.user.screenName.withoutVariant).folded }, row.look?.encoded(),
-                JoinedCells(cells).bytes, row.reach.canWrite)
+    package func add(_ rows: [DatasetRows.Row]) throws {
+        for (number, row) in rows {
+            try store(row.withMergedValues, numbered: number, at: count)
             count += 1
         }
     }
+
+    private func store(_ row: AnswerRow, numbered number: Int, at place: Int) throws {
+        let cells: [Cell] = table.cells(of: row)
+        for column in values.indices where values[column]?.contains(cells[column].text) == false {
+            let isFull: Bool =
+                values[column]?.count == Self.choicesPerColumn || cells[column].text.utf8.count > Self.longestChoice
+            if isFull { values[column] = nil } else { values[column]?.insert(cells[column].text) }
+        }
+        for flag in row.flags { flags[flag.rawValue, default: 0] += 1 }
+        try sql.run(
+            "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
+            row.answer?.user.accountID?.text, Int(row.answer?.verdict?.rawValue ?? 0), Self.mask(of: row.flags),
+            row.lastChange.at?.milliseconds, row.leftAt?.milliseconds, row.platformReach.canWrite, row.isReachable,
+            row.contact.note.contactedAt != nil, row.accountName, row.look?.encoded(), JoinedCells(cells).bytes)
+    }
+
+    // MARK: Ticks, notes and marks
+
+    /// The dataset's numbers of the rows of these accounts, with their places in the copy.
+    func places(of accounts: [AccountID]) throws -> [Int: Int] {
+        try setWanted(accounts.map { Array($0.text.utf8) })
+        let rows: [(Int, Int)] = try sql.all(
+            "SELECT row, number FROM answers WHERE CAST(id AS BLOB) IN (SELECT text FROM wanted)"
+        ) { try ($0[0], $0[1]) }
+        return Dictionary(uniqueKeysWithValues: rows)
+    }
+
+    /// Replaces the rows whose contacts have changed up to a version, unless another caller has got further already.
+    func replace(_ rows: [DatasetRows.Row], at places: [Int: Int], upTo version: Int) throws {
+        guard version > contactsVersion else { return }
+        for (number, row) in rows {
+            guard let place = places[number] else { continue }
+            let before: Int = try sql.value("SELECT flags FROM answers WHERE number = ?", place) ?? 0
+            for (flag, bit) in Self.bits where before & bit != 0 { flags[flag.rawValue, default: 0] -= 1 }
+            try store(row.withMergedValues, numbered: number, at: place)
+            if place < searchableRows { try makeSearchable(place..<place + 1) }
+        }
+        flags = flags.filter { $0.value > 0 }
+        contactsVersion = version
+    }
+
+    private func setWanted(_ texts: [[UInt8]]) throws {
+        try sql.run("DELETE FROM wanted")
+        for text in texts { try sql.run("INSERT OR IGNORE INTO wanted VALUES(?)", text) }
+    }
+
+    // MARK: Reading
 
     /// The own columns whose values repeat.
     package var choices: [DatasetView.Choice] {
@@ -101,49 +169,58 @@ package actor AnswerCopy {
     }
 
     private func rows(from first: Int, _ conditions: Conditions) throws -> [Row] {
-        if conditions.text != nil { try makeSearchable(before: first + Self.rowsAtOnce) }
-        let verdicts: Int = conditions.only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? -1
-        let hidesDoubtful: Bool = conditions.only != nil && !conditions.flags.contains(.doubtful)
+        let end: Int = min(count, first + Self.rowsAtOnce)
+        if !conditions.texts.isEmpty, searchableRows < end {
+            try makeSearchable(searchableRows..<end)
+            searchableRows = end
+        }
+        try setWanted(conditions.texts.map(\.lowercasedUTF8))
+        let only: RowFilter.Answers? = conditions.only
+        let verdicts: Int = only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? 0
         return try sql.all(
             """
-            SELECT number, verdict, cells, canWrite FROM answers WHERE number >= ?1 AND number < ?2
-                AND ((1 << verdict) & ?3 OR ?7 AND canWrite) AND flags & ?8 = 0
-                AND flags & ?4 = ?4 AND (?5 IS NULL OR changed >= ?5)
-                AND (?6 IS NULL OR (SELECT instr(words, ?6) FROM searched WHERE searched.number = answers.number))
-            """, first, first + Self.rowsAtOnce, verdicts, Self.mask(of: conditions.flags),
-            conditions.changedSince?.milliseconds, conditions.text?.lowercasedUTF8, conditions.only?.canWrite == true,
-            Self.mask(of: hidesDoubtful ? [.doubtful] : [])
-        ) {
-            try Row(
-                number: $0[0], verdict: Values.Verdict(rawValue: UInt8($0[1] as Int)), canWrite: $0[3],
-                cells: JoinedCells(bytes: $0[2]))
+            SELECT number, verdict, flags, canWrite, contacted, cells FROM answers WHERE number >= ?1 AND number < ?2
+                AND ((1 << verdict) & ?3 OR ?4 AND canWrite) AND (?5 = 0 OR flags & ?5) AND flags & ?6 = ?6
+                AND (?7 IS NULL OR changed >= ?7) AND (?8 IS NULL OR leftAt > ?8) AND (reachable OR NOT ?9)
+                AND NOT EXISTS(SELECT 1 FROM wanted CROSS JOIN searched
+                    WHERE searched.number = answers.number AND NOT instr(words, text))
+            """, first, end, only?.asksForAnswers == true ? verdicts : -1, only?.canWrite == true,
+            Self.mask(of: only?.flags ?? []), Self.mask(of: conditions.flags), conditions.changedSince?.milliseconds,
+            conditions.leftSince?.milliseconds, conditions.isReachable
+        ) { found in
+            let mask: Int = try found[2]
+            let isMarked: Bool = mask & Self.bits[.doNotContact, default: 0] != 0
+            return try Row(
+                number: found[0], verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)),
+                canWrite: isMarked && hasSenders ? false : found[3] as Bool?, isContacted: found[4], mask: mask,
+                cells: JoinedCells(bytes: found[5]))
         }
     }
 
     /// Stores the rows' text in lower case. That is left to the first search, because most copies are never searched.
-    private func makeSearchable(before end: Int) throws {
+    private func makeSearchable(_ places: Range<Int>) throws {
         let rows: [[UInt8]] = try sql.all(
-            "SELECT cells FROM answers WHERE number >= ? AND number < ? ORDER BY number", searchableRows, end
+            "SELECT cells FROM answers WHERE number >= ? AND number < ? ORDER BY number", places.lowerBound,
+            places.upperBound
         ) { try $0[0] }
-        for bytes in rows {
+        for (place, bytes) in zip(places, rows) {
             let cells: [Cell] = JoinedCells(bytes: bytes).all
             let words: String = searchedColumns.map { cells[$0].text }.joined(separator: "\n")
-            try sql.run("INSERT INTO searched VALUES(?, ?)", searchableRows, words.lowercasedUTF8)
-            searchableRows += 1
+            try sql.run("REPLACE INTO searched VALUES(?, ?)", place, words.lowercasedUTF8)
         }
     }
 
-    package func rows(numbered numbers: [Int]) throws -> [(cells: [Cell], account: String?, look: RowLook?)] {
+    package func rows(numbered numbers: [Int]) throws -> [ShownRow] {
         try numbers.compactMap { number in
-            try sql.first("SELECT cells, account, look FROM answers WHERE number = ?", number) { row in
-                try (JoinedCells(bytes: row[0]).all, row[1], (row[2] as [UInt8]?).map { try RowLook(encoded: $0) })
+            try sql.first("SELECT row, cells, account, look FROM answers WHERE number = ?", number) { row in
+                try ShownRow(
+                    number: row[0], cells: JoinedCells(bytes: row[1]).all, account: row[2],
+                    look: (row[3] as [UInt8]?).map { try RowLook(encoded: $0) })
             }
         }
     }
 
-    private static func mask(of flags: Set<AnswerFlag>) -> Int {
-        flags.reduce(0) { $0 | 1 << (AnswerFlag.allCases.firstIndex(of: $1) ?? 0) }
-    }
+    private static func mask(of flags: Set<AnswerFlag>) -> Int { flags.reduce(0) { $0 | bits[$1, default: 0] } }
 }
 
 extension String {

@@ -10,19 +10,42 @@ package struct AnswerView: Sendable {
     package var conditions = AnswerCopy.Conditions()
     /// The text that a row must have in these columns.
     package var cells: [Int: String] = [:]
+    /// The name that a row must have in its cell `via`.
+    package var sender: String?
+    /// Leaves out those who are ticked in any dataset, or marked.
+    package var notContacted: Bool = false
     package var sortColumn: Int?
     package var isDescending: Bool = false
     package var groupColumn: Int?
 
-    package init(of copy: AnswerCopy) { self.copy = copy }
+    /// Why a row that matches is left out all the same.
+    private enum Omission { case marked, doubtful, contacted, contactedElsewhere }
+
+    private let viaColumn: Int?
+
+    package init(of copy: AnswerCopy) {
+        self.copy = copy
+        let table: AnswerTable = copy.table
+        viaColumn = table.addedNames.firstIndex(of: AnswerColumn.via.rawValue).map {
+            table.headings.count - table.addedNames.count + $0
+        }
+    }
+
+    /// Whether the view is a list of people to write to, which leaves out the marked and the doubtful.
+    private var isWorkList: Bool { conditions.only != nil || conditions.isReachable }
 
     /// The matching rows at these positions, with the counts of all.
     package func page(_ positions: Range<Int>, scratchFolder: String) async throws -> DatasetView {
         let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
-        var view = DatasetView()
+        var view = DatasetView(headingsOf: copy.table)
         var groups = Groups()
+        var omitted: [Omission: Int] = [:]
         try await copy.scan(conditions) { rows in
-            for row in rows where keeps(row) {
+            for row in rows where matches(row) {
+                if let omission = omission(of: row) {
+                    omitted[omission, default: 0] += 1
+                    continue
+                }
                 view.matching += 1
                 try order.add(key(of: row), number: row.number)
                 if let groupColumn { groups.count(row, under: row.cells[groupColumn]) }
@@ -30,13 +53,20 @@ package struct AnswerView: Sendable {
         }
         let numbers: [Int] = try order.next(positions.count, skipping: positions.lowerBound)
         view.rows = try await copy.rows(numbered: numbers).map { row in
-            .with { ($0.cells, $0.account) = (row.cells.map(\.text), row.account) }
+            .with {
+                $0.number = row.number
+                $0.cells = row.cells.map(\.text)
+                $0.account = row.account
+            }
         }
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
-        view.headings = copy.keys
         view.groups = groups.largest
-        let added: [String] = copy.table.addedNames
-        view.added = Dictionary(uniqueKeysWithValues: zip(added, copy.keys.suffix(added.count)))
+        guard isWorkList || notContacted else { return view }
+        view.leftOut = .with {
+            $0.doNotContact = omitted[.marked] ?? 0
+            $0.contacted = omitted[.contacted] ?? 0
+            $0.contactedElsewhere = omitted[.contactedElsewhere] ?? 0
+        }
         return view
     }
 
@@ -44,7 +74,7 @@ package struct AnswerView: Sendable {
     package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void) async throws {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         try await copy.scan(conditions) { rows in
-            for row in rows where keeps(row) { try order.add(key(of: row), number: row.number) }
+            for row in rows where matches(row) && omission(of: row) == nil { try order.add(key(of: row), number: row.number) }
         }
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
         while case let numbers = try order.next(500), !numbers.isEmpty {
@@ -55,12 +85,47 @@ package struct AnswerView: Sendable {
         try await writer.finish(write)
     }
 
-    private func keeps(_ row: AnswerCopy.Row) -> Bool {
-        cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
+    private func matches(_ row: AnswerCopy.Row) -> Bool {
+        if let sender, let viaColumn, !row.cells[viaColumn].split(separator: " ").contains(sender[...]) { return false }
+        return cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
+    }
+
+    private func omission(of row: AnswerCopy.Row) -> Omission? {
+        guard isWorkList || notContacted else { return nil }
+        if row.has(.doNotContact) { return .marked }
+        if isWorkList, row.has(.doubtful), !conditions.flags.contains(.doubtful) { return .doubtful }
+        guard notContacted else { return nil }
+        return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
     }
 
     private func key(of row: AnswerCopy.Row) -> [UInt8] {
         sortColumn.map { SortKey.of(row.cells[$0], isDescending: isDescending) } ?? []
+    }
+}
+
+extension DatasetView {
+    fileprivate init(headingsOf table: AnswerTable) {
+        self.init()
+        headings = TableWriter.keys(for: table.headings)
+        added = Dictionary(uniqueKeysWithValues: zip(table.addedNames, headings.suffix(table.addedNames.count)))
+    }
+
+    /// A view without counts. It has the rows with these numbers, in that order, as the shards have them now.
+    package init(rows numbers: [Int], of record: DatasetRecord, with access: DatasetAccess) async throws {
+        let table = AnswerTable(of: record)
+        self.init(headingsOf: table)
+        accountColumn = headings[record.accountColumn]
+        let reader = DatasetRows(of: record, contacts: .withHistory, with: access)
+        let found: [Int: AnswerRow] = try await Dictionary(uniqueKeysWithValues: reader.rows(numbered: numbers))
+        rows = numbers.compactMap { number in
+            guard let row = found[number]?.withMergedValues else { return nil }
+            var shown = Row()
+            shown.number = number
+            shown.cells = table.cells(of: row).map(\.text)
+            shown.account = row.accountName
+            shown.contact = row.answer?.user.accountID == nil ? nil : DatasetNote(row.contact)
+            return shown
+        }
     }
 }
 

@@ -106,7 +106,7 @@ package struct FollowGraph: Sendable {
         let asked: [Question] = dataset.questions.filter { question in
             lists.asOf.map { dataset.terms?.firstAsked(question) ?? $0 <= $0 } ?? true
         }
-        var rows = DatasetRows(of: dataset, asOf: lists.asOf, with: access)
+        var rows = DatasetRows(of: dataset, asOf: lists.asOf, contacts: .omitted, with: access)
         while let page = try await rows.next() {
             for (_, row) in page {
                 guard let answer = row.answer else { continue }

@@ -19,6 +19,11 @@ extension DatasetAccess {
         let figures: [DatasetFigures?] =
             registry.stateVersion < StateVersion.jobs
             ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
+        let hasContacts: Bool = registry.stateVersion >= StateVersion.contacts
+        let tallies: [DatasetTally]? = hasContacts ? try await run(QueryCall.tallies(of: records.map(\.id))) : nil
+        let isSettled: Bool = zip(records, progress).contains { $0.hasSenders && $1?.accounts(where: \.isWaiting) == 0 }
+        let marked: [DatasetID: DatasetProgress] = try await countsOfMarked(
+            in: hasContacts ? records.filter(\.hasSenders).map(\.id) : [], isExact: isSettled)
         return records.indices.compactMap { index in
             let record: DatasetRecord = records[index]
             guard let progress = progress[index] else { return nil }
@@ -29,6 +34,7 @@ extension DatasetAccess {
             dataset.describeAnswers(of: record, progress, figures)
             obstacles?.describePace(of: &dataset, record, progress, figures, now: environment.now())
             if let work = privateWork[index] { dataset.describePrivateWork(work, of: record, progress) }
+            if let tally = tallies?[index] { dataset.describeContacts(of: record, tally, marked: marked[record.id]) }
             return dataset
         }
     }
@@ -223,6 +229,7 @@ extension Dataset {
     ) {
         if let senders = work.terms.senders {
             from = senders.all.map(\.label)
+            fromIDs = senders.all.compactMap(\.id?.text)
             var counts = ByCanWrite()
             counts.yes = progress.accounts { $0.canWrite == true }
             counts.no = progress.accounts { $0.canWrite == false }
@@ -237,6 +244,25 @@ extension Dataset {
             work.isUpdatingMembers ? done : work.activity.hasOpenTies && waiting == 0 ? min(1, done) : 0
         waiting += unfinished
         done -= unfinished
+    }
+
+    /// - Parameter marked: how the shards count the accounts that are marked `doNotContact`.
+    fileprivate mutating func describeContacts(of record: DatasetRecord, _ tally: DatasetTally, marked: DatasetProgress?) {
+        contacted = tally.ticks
+        notes = tally.texts
+        if let marked, var counts = byCanWrite {
+            // The two were read a moment apart, so they may disagree while accounts are being checked.
+            counts.yes = max(0, counts.yes - marked.accounts { $0.canWrite == true })
+            counts.no += marked.accounts { $0.canWrite != false }
+            byCanWrite = counts
+        }
+        guard let group = record.terms?.group else { return }
+        var found = Members()
+        found.new = tally.joined
+        found.left = tally.left
+        found.since = group.previousReading < group.reading ? group.previousReading.date : nil
+        found.optedOut = group.optedOut
+        members = found
     }
 
     fileprivate mutating func describeAnswers(

@@ -24,6 +24,11 @@ struct DataFolder: Sendable {
     static let socketName = "dmcheck.sock"
     var shards: String { path + "/shards" }
 
+    /// What an operator gives as `--data` from any other folder; `nil` if this one has no operator's token.
+    var pathForOperators: String? {
+        FileManager.default.fileExists(atPath: operatorToken) ? URL(filePath: path).standardizedFileURL.path : nil
+    }
+
     /// The file of a shard's replica: `shards/NNNN-GENERATION.db`.
     func shard(_ shard: ShardID, generation: UInt64) -> String {
         "\(shards)/\(ShardFolder.name(shard: shard.rawValue, generation: generation))"

@@ -98,6 +98,7 @@ struct NodeServices: ServiceLifecycle.Service {
         environment.bluesky = configuration.bluesky
         environment.shortLinks = configuration.shortLinks
         environment.hasOwnVolunteer = configuration.hasOwnVolunteer
+        environment.operatorsFolder = folder.pathForOperators
         environment.address.proxy = configuration.publicURL
         BackupProvider.discardLeftovers(in: folder)
         environment.scratchFolder = try folder.emptyScratch()

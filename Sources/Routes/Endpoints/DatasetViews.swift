@@ -29,6 +29,11 @@ extension Endpoints {
     }
 
     private func view(_ operation: ViewDataset, _ call: Call) async throws -> Answer {
+        if let numbers = try operation.rowNumbers() {
+            let record: DatasetRecord = try await access(call).record(named: operation.name)
+            return Answer(200, try await DatasetView(rows: numbers, of: record, with: access(call)))
+        }
+        if operation.worklist || operation.notContacted { try await access(call).requireContacts() }
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
@@ -38,20 +43,24 @@ extension Endpoints {
         if operation.glimpse, operation.format == nil {
             copy = try AnswerCopy(of: record, in: folder)
             var rows = DatasetRows(of: record, with: access(call))
-            try await copy.add(rows.next()?.map(\.row) ?? [])
+            try await copy.add(rows.next() ?? [])
         } else {
             // The copy is shared with other callers, so it is always read with full consistency.
             (copy, outdatedSince) = try await answerCopies.copy(
                 of: record, dataset.progress, mayBeBehind: operation.format == nil,
                 with: environment.datasets(for: call.caller))
         }
-        let view = try AnswerView(operation, conditions, of: copy)
+        let view = try AnswerView(operation, conditions, of: copy, in: record)
         guard let format = operation.format else {
             let first: Int = operation.offset ?? 0
             var page: DatasetView = try await view.page(
                 first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
             page.accountColumn = copy.keys[record.accountColumn]
             page.outdatedSince = outdatedSince?.date
+            if try await access(call).hasContacts() {
+                let numbers: [Int] = page.rows.compactMap(\.number)
+                page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows
+            }
             return Answer(200, page)
         }
         if format == .xlsx, dataset.progress.rows >= TableLimits.sheetRows,
@@ -66,8 +75,12 @@ extension Endpoints {
 extension AnswerCopy.Conditions {
     fileprivate init(_ operation: ViewDataset, of record: DatasetRecord) throws {
         let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
-        self.init(only: filter.only, changedSince: operation.changedSince)
-        text = operation.q.flatMap { $0.isEmpty ? nil : $0 }
+        self.init()
+        only = filter.only
+        changedSince = operation.changedSince
+        leftSince = operation.leftSince
+        isReachable = operation.worklist
+        texts = [operation.q ?? ""].filter { !$0.isEmpty } + Self.texts(inSearch: operation.words ?? "")
         for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
             guard let flag = AnswerFlag(rawValue: String(word)) else {
                 throw MalformedCall.notOneOf(AnswerFlag.allCases.map(\.rawValue), in: "flags")
@@ -75,11 +88,14 @@ extension AnswerCopy.Conditions {
             flags.insert(flag)
         }
         try filter.requireColumns(in: record)
+        if isReachable, !record.questions.contains(.dm) {
+            throw Refusal.conflict("a work list needs verdicts, and the dataset does not ask dm")
+        }
     }
 }
 
 extension AnswerView {
-    fileprivate init(_ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy) throws {
+    fileprivate init(_ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy, in record: DatasetRecord) throws {
         func column(_ heading: String, in field: String) throws -> Int {
             guard let column = copy.keys.firstIndex(of: heading) else {
                 throw MalformedCall(.invalidRequest("\(field) names a column that the table lacks.", field: field))
@@ -88,12 +104,32 @@ extension AnswerView {
         }
         self.init(of: copy)
         self.conditions = conditions
+        notContacted = operation.notContacted || operation.worklist
+        if let via = operation.via {
+            let senders: [Sender] = record.terms?.senders?.all ?? []
+            guard let found = senders.first(where: { $0.label == via.lowercased() || $0.id?.text == via }) else {
+                throw MalformedCall(.invalidRequest("via must be one of the dataset's senders.", field: "via"))
+            }
+            sender = found.label
+        }
         isDescending = operation.descending
         sortColumn = try operation.sort.map { try column($0, in: "sort") }
         groupColumn = try operation.by.map { try column($0, in: "by") }
         guard let wanted = try? JSONCoding.decode([String: String].self, from: Array((operation.cells ?? "{}").utf8))
         else { throw MalformedCall(.invalidRequest("cells must be a JSON object of texts.", field: "cells")) }
         for (heading, text) in wanted { cells[try column(heading, in: "cells")] = text }
+    }
+}
+
+extension ViewDataset {
+    fileprivate func rowNumbers() throws(MalformedCall) -> [Int]? {
+        guard let words = rows?.split(separator: ",", omittingEmptySubsequences: false) else { return nil }
+        let numbers: [Int] = words.compactMap { UInt32($0).map(Int.init) }
+        guard numbers.count == words.count, numbers.count <= Self.mostRows, format == nil else {
+            throw MalformedCall(
+                .invalidRequest("rows takes up to \(Self.mostRows) numbers, with commas, and no format.", field: "rows"))
+        }
+        return numbers
     }
 }
 

@@ -62,18 +62,6 @@ extension Endpoints {
                 let sum = try await access(call).recheck(record, olderThanSeconds: operation.olderThanSeconds)
                 return .with { ($0.requeued, $0.running, $0.unsuitable) = (sum.requeued, sum.running, []) }
             }.withOptionalBody,
-            Route(PutNote.self) { operation, call in
-                let record: DatasetRecord = try await access(call).record(named: operation.name)
-                guard let account = AccountID(operation.accountID) else {
-                    throw HTTPProblem.notFound("The path must end with the account's id, as in the column accountID.")
-                }
-                let note: RowNote = try await access(call).changeNote(
-                    about: account, in: record, contacted: operation.contacted, text: operation.note)
-                var answer = DatasetNote()
-                answer.contactedAt = note.contactedAt?.date
-                answer.note = note.text
-                return answer
-            },
             Route(DeleteDataset.self) { operation, call in
                 try await access(call).remove(operation.name)
                 return Done()
@@ -82,6 +70,10 @@ extension Endpoints {
     }
 
     func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
+
+    /// Whether the cluster's state version has marks and contacts from files. This node's copy of the registry may lag
+    /// slightly.
+    var knowsContacts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.contacts }
 
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
         guard let name = DatasetName(operation.name) else {
@@ -107,6 +99,12 @@ extension Endpoints {
         try upload.settings.take(from: operation.from, source: operation.source) {
             HTTPProblem.invalidRequest($0, field: $1).closing()
         }
+        guard !operation.keepSource || operation.source == nil else {
+            throw MalformedCall(.invalidRequest("Give source or keepSource, not both.", field: "keepSource").closing())
+        }
+        upload.keepsGroup = operation.keepSource
+        upload.contactedColumn = operation.contactedColumn
+        if knowsContacts { upload.settings.group?.optedOut = operation.optedOut }
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
             stored = try await upload.store(file.bytes, with: access(call))
@@ -132,6 +130,7 @@ extension Endpoints {
         )
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
+        var contactHint: String?
         do {
             let whole: TableLayout = try await TableReader.read(file.bytes, options) { layout, rows in
                 for user in rows.compactMap(\.user) {
@@ -139,6 +138,9 @@ extension Endpoints {
                 }
                 (preview.columns, preview.column) = (layout.headings, layout.accountColumn + 1)
                 (preview.otherSheets, preview.reading) = (layout.shape.otherSheets, FileReading(layout.notes))
+                let contacts = try ContactColumns(of: layout)
+                preview.contactedColumn = contacts.suggestion(in: layout)
+                contactHint = contacts.hint(about: layout)
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
                     .with {
                         $0.cells = row.cells.map(\.text)
@@ -151,6 +153,11 @@ extension Endpoints {
         } catch let error as TableError {
             // A preview gets a truncated file, so an error after the first rows is expected.
             if preview.rows.isEmpty { throw HTTPProblem(error).closing() }
+        }
+        if !knowsContacts { preview.contactedColumn = nil }
+        if knowsContacts, let contactHint {
+            let hints: [String] = preview.reading?.hints ?? []
+            preview.reading?.hints = hints + [contactHint]
         }
         return preview
     }
@@ -177,10 +184,12 @@ extension Endpoints {
 
     private func export(_ operation: ExportDataset, _ call: Call) async throws -> Answer {
         let format: TableFormat = operation.format ?? .csv
-        let filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
+        filter.notContacted = operation.notContacted
+        if filter.notContacted { try await access(call).requireContacts() }
         let (record, count) = try await readable(operation.name, call)
         try filter.requireColumns(in: record)
-        if format == .xlsx, !filter.needsVerdicts, count >= TableLimits.sheetRows {
+        if format == .xlsx, !filter.leavesRowsOut, count >= TableLimits.sheetRows {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
         let rows = DatasetRows(of: record, with: access(call))
@@ -190,6 +199,8 @@ extension Endpoints {
     private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {
         var filter = try RowFilter(only: operation.only, changedSince: operation.changedSince)
         filter.text = operation.q?.lowercased()
+        filter.notContacted = operation.notContacted
+        if filter.notContacted { try await access(call).requireContacts() }
         let record: DatasetRecord = try await access(call).record(named: operation.name)
         try filter.requireColumns(in: record)
         let table = AnswerTable(of: record)
@@ -235,7 +246,7 @@ private struct RowCursor: PackedRecord {
 }
 
 extension MalformedCall {
-    fileprivate static let invalidCursor: MalformedCall = MalformedCall(
+    static let invalidCursor: MalformedCall = MalformedCall(
         .invalidRequest("cursor must be a nextCursor of this listing.", field: "cursor"))
 }
 

@@ -10,13 +10,16 @@ extension Endpoints {
     var exports: [Route] { [Route(custom: Export.self, handler: export)] }
 
     private func export(_ operation: Export, _ call: Call) async throws -> Answer {
-        let format = operation.format ?? .ndjson
+        let format = operation.format ?? (operation.what == .doNotContact ? .csv : .ndjson)
         let subject = operation.what ?? (format == .graphml ? .follows : .users)
         switch (subject, format) {
         case (.users, .ndjson):
             return try await exportUsers(operation, call, as: NDJSONExport<ExportRow> { $1.write($0) })
         case (.users, .csv): return try await exportUsers(operation, call, as: CSVExport.users)
-        case (.users, .graphml):
+        case (.doNotContact, .ndjson):
+            return try await exportMarks(operation, call, as: NDJSONExport<MarkedAccount> { $1.write($0) })
+        case (.doNotContact, .csv): return try await exportMarks(operation, call, as: CSVExport.marks)
+        case (.users, .graphml), (.doNotContact, .graphml):
             throw MalformedCall(.invalidRequest("graphml is a format for follows and relations.", field: "format"))
         case (.relations, .ndjson):
             return try await exportRelations(operation, call, as: NDJSONExport { $1.write(edge: $0) })
@@ -100,6 +103,16 @@ extension Endpoints {
             format, [{ try await call.run(RelationsCall(of: .everyone, filter: filter, page: $0)) }])
     }
 
+    private func exportMarks(_ operation: Export, _ call: Call, as format: some FileFormat<MarkedAccount>) async throws
+        -> Answer
+    {
+        guard operation.service == nil, operation.asOf == nil else {
+            let field: String = operation.service == nil ? "asOf" : "service"
+            throw MalformedCall(.invalidRequest("\(field) does not work in an export of do-not-contact.", field: field))
+        }
+        return try await stream(format, [{ try await markedAccounts($0, call) }])
+    }
+
     private typealias PageReader<Item: Hashable & Sendable> = @Sendable (PageRequest) async throws -> Listing<Item>
 
     /// Writes the listings in order, each with all of its pages. `listings` must not be empty.
@@ -177,6 +190,12 @@ extension CSVExport<ShardMessages.Relation> {
     }
 }
 
+extension CSVExport<MarkedAccount> {
+    static let marks = CSVExport(header: "account,accountID,markedAt\r\n") {
+        [$0.account, $0.accountID, Timestamp($0.markedAt).text]
+    }
+}
+
 /// Declares each node before its first edge. In a graph of more than ``HTTPLimits/exportedNodes`` users, some nodes are
 /// declared again.
 private struct GraphML: FileFormat {
@@ -227,6 +246,14 @@ extension JSONWriter {
             $0.field("flags", row.flags.text)
             $0.field("unconfirmedVerdict", orNull: row.unconfirmedVerdict?.name)
             if let name = row.currentName { $0.field("currentName", plain: name.ascii) }
+        }
+    }
+
+    fileprivate mutating func write(_ marked: MarkedAccount) {
+        object {
+            $0.field("account", marked.account)
+            $0.field("accountID", marked.accountID)
+            $0.field("markedAt", time: Timestamp(marked.markedAt))
         }
     }
 

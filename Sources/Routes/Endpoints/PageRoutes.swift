@@ -12,7 +12,7 @@ extension Endpoints {
     func dashboard(reading operations: RouteTable) -> [Route] {
         let setup = ConsoleSetup(
             bluesky: environment.bluesky, shortLinks: environment.shortLinks,
-            hasOwnVolunteer: environment.hasOwnVolunteer)
+            hasOwnVolunteer: environment.hasOwnVolunteer, dataFolder: environment.operatorsFolder)
         let pages: [Route] = Dashboard.pages(setup).map { page in
             Route(page, access: .operatorUnlessLoopback, problems: [.unauthenticated, .forbidden, .notFound]) { call in
                 // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.
@@ -86,6 +86,7 @@ private struct LocalAPI: PageSource {
     let isSignedIn: Bool
 
     var isOperator: Bool { call.caller != .nobody }
+    var nodeCount: Int { endpoints.environment.registry()?.members.count ?? 1 }
 
     func get(_ text: String) async throws -> [UInt8] {
         let target: RequestTarget = try RequestTarget(text)

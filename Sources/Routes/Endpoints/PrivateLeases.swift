@@ -33,7 +33,8 @@ extension Endpoints {
     private func takeReport(_ operation: ReportPrivateResults, _ call: Call) async throws -> Done {
         let work: PrivateWork = try await work(of: call)
         let results: PrivateResults = operation.results
-        let report = try PrivateReport(results)
+        var report = try PrivateReport(results)
+        if knowsContacts { report.optedOut = results.optedOut }
         guard let lease = PrivateLeaseID(operation.lease) else { throw HTTPProblem.leaseGone }
         do {
             if let members = results.members { try await work.take(members.compactMap(\.account), under: lease) }

@@ -26,6 +26,8 @@ package struct HTTPEnvironment: Sendable {
     package var shortLinks: WebAddress = .blueskyLinks
     /// Whether a volunteer runs in this process.
     package var hasOwnVolunteer: Bool = false
+    /// The absolute path of the data folder, if it has an operator's token, with which commands can reach the node.
+    package var operatorsFolder: String?
     /// SHA-256 of the authority's certificate (DER). Join tokens carry it, so that a new node can verify the cluster.
     package var authorityFingerprint: @Sendable () -> [UInt8]
     package var metrics: PrometheusRegistry

@@ -96,7 +96,11 @@ final class AccountWork: ShardPart {
                 _ = try deleting.delete(name)
                 return
             }
-            if entry.state.isDeleted { try erasure.allowReturn(of: id) }
+            if entry.state.isDeleted {
+                try erasure.allowReturn(of: id)
+                // The contacts of its rows have waited for this.
+                if context.hasContacts { datasets.noteChange(ofUser: user.uid) }
+            }
         }
         identities.point(.id, from: ScreenName(id: id), to: user.uid)
         guard user.marks.contains(.renamed) else { return }

@@ -4,7 +4,7 @@ import TrustRules
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .graph, .revert, .datasetDropped, .datasetChanged, .account, .review: break
+        case .graph, .revert, .datasetDropped, .datasetChanged, .contactsFiled, .account, .review: break
         case .rootChanged(_, let status): if status.camp == .contested { try reinstateVictims() }
         case .trustChanged(let client, let status):
             try distrustAllies(of: client, status)

@@ -7,6 +7,7 @@ struct DatasetCalls: ShardPart {
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
     private var answers: AnswerReader { AnswerReader(stores: stores) }
     private var reach: ReachCalls { ReachCalls(stores: stores) }
+    private var contacts: ContactCalls { ContactCalls(stores: stores) }
     private var lists: ListSource { ListSource(stores: stores) }
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
@@ -65,7 +66,14 @@ struct DatasetCalls: ShardPart {
         case .progress(let ids): return .dataset(.progress(ids.map { datasets.whole($0)?.progress }))
         case .rows(let id, let from, let count, let asOf):
             guard let part = datasets.whole(id) else { return .refused(.unknownDataset) }
-            return .dataset(.rows(try answeredRows(of: part, from: from, count: count, asOf: asOf)))
+            let (rows, next) = try datasets.tables.rows(of: id, from: from, before: from + max(1, count))
+            return .dataset(.rows(try answer(to: rows, of: part, next: next, asOf: asOf)))
+        case .chosenRows(let id, let numbers):
+            guard let part = datasets.whole(id) else { return .refused(.unknownDataset) }
+            let (rows, next) = try datasets.tables.rows(of: id, numbered: numbers)
+            return .dataset(.rows(try answer(to: rows, of: part, next: next, asOf: nil)))
+        case .contacts(let query):
+            return context.hasContacts ? .dataset(.contacts(try contacts.answer(query))) : .refused(.notConfigured)
         case .follows(let filter, let page):
             if let id = filter.dataset, datasets.whole(id) == nil { return .refused(.unknownDataset) }
             return .dataset(.follows(try FollowReader(filter, page, in: lists, datasets: datasets).page()))
@@ -84,18 +92,17 @@ struct DatasetCalls: ShardPart {
         return figures
     }
 
-    private func answeredRows(of part: DatasetPart, from first: Int, count: Int, asOf: Timestamp?) throws
-        -> AnsweredPage
-    {
-        let (rows, next) = try datasets.tables.rows(of: part.id, from: first, before: first + max(1, count))
-        var (page, profileBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
+    private func answer(to rows: [DatasetRow], of part: DatasetPart, next: Int?, asOf: Timestamp?) throws -> AnsweredPage {
+        var (page, addedBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
         for row in rows {
             if let asOf, let addedAt = row.addedAt, asOf < addedAt { continue }
-            guard profileBytes < Limits.datasetBytesPerStep else {
+            guard addedBytes < Limits.datasetBytesPerStep else {
                 return AnsweredPage(rows: page.rows, next: row.number)
             }
-            page.rows.append(try answer(to: row, of: part, asOf: asOf))
-            profileBytes += page.rows.last?.profile.utf8.count ?? 0
+            var answered: AnsweredRow = try answer(to: row, of: part, asOf: asOf)
+            try contacts.complete(&answered, in: part)
+            page.rows.append(answered)
+            addedBytes += answered.profile.utf8.count + (answered.facts.filed?.note.text.utf8.count ?? 0)
         }
         return page
     }

@@ -13,7 +13,7 @@ final class DatasetCatalog {
         CREATE UNIQUE INDEX dataset_catalog_name ON dataset_catalog(name) WHERE record IS NOT NULL;
         """
 
-    let notes: NotesTable
+    let contacts: ContactBook
     private let context: ShardContext
     private let sql: StatementCache
     /// The time at which the next inactive upload expires.
@@ -22,7 +22,7 @@ final class DatasetCatalog {
     init(_ context: ShardContext, _ sql: StatementCache) throws {
         self.context = context
         self.sql = sql
-        notes = NotesTable(sql: sql)
+        contacts = ContactBook(context: context)
         try noteExpiry()
     }
 
@@ -63,13 +63,13 @@ final class DatasetCatalog {
         if let previous {
             guard replacing else { throw CheckRefusal.datasetExists }
             try sql.run("DELETE FROM dataset_catalog WHERE id = ?", previous.id)
-            record.hasNotes = previous.hasNotes
             if var terms = previous.terms {
                 noteChecks(in: &terms)
                 record.terms?.timeline = terms.timeline
             }
         }
         if context.hasReach { record.terms?.noteChecks(scheduledAt: nil) }
+        record.hasNotes = try contacts.hasNotes(in: record.name)
         record.createdAt = context.now
         try sql.run(
             "UPDATE dataset_catalog SET name = ?, touched = NULL, replaced = ?, record = ? WHERE id = ?",
@@ -92,9 +92,13 @@ final class DatasetCatalog {
 
     func noteChangeOfNotes(in name: DatasetName) throws {
         guard var record = try record(named: name) else { return }
-        record.hasNotes = try notes.hasAny(in: name)
-        record.noteEdits += 1
+        record.hasNotes = try contacts.hasNotes(in: name)
+        if !context.hasContacts { record.noteEdits += 1 }
         try save(record)
+    }
+
+    func countEarlierNotes() throws {
+        for record in try publishedRecords() { try contacts.countEarlierNotes(in: record.name) }
     }
 
     func save(_ record: DatasetRecord) throws {
@@ -135,8 +139,13 @@ final class DatasetCatalog {
     }
 
     func delete(_ id: DatasetID) throws {
-        if let record = try record(id), record.hasNotes { try notes.erase(in: record.name) }
+        let wasPublished: Bool = try record(id) != nil
+        let name: DatasetName? = try sql.value("SELECT name FROM dataset_catalog WHERE id = ?", id)
         try sql.run("DELETE FROM dataset_catalog WHERE id = ?", id)
+        // An upload may have brought notes too. They stay if another version of the dataset is there.
+        if let name, try wasPublished || !sql.exists("SELECT 1 FROM dataset_catalog WHERE name = ?", name) {
+            try contacts.erase(in: name)
+        }
         try noteExpiry()
     }
 
@@ -158,6 +167,11 @@ final class DatasetCatalog {
         try sql.first("SELECT record FROM dataset_catalog WHERE id = ? AND record IS NOT NULL", id) {
             try $0.record(0) as DatasetRecord
         }
+    }
+
+    /// The name of a dataset, of an upload, or of a version that has just been replaced.
+    func name(of id: DatasetID) throws -> DatasetName? {
+        try sql.value("SELECT name FROM dataset_catalog WHERE id = ?1 OR replaced = ?1 ORDER BY id", id)
     }
 
     /// One page of the datasets, ordered by name.

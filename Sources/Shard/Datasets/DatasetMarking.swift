@@ -25,6 +25,7 @@ struct DatasetMarking: ShardPart {
         (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
         part.detailsSince = terms?.hasDetails == true ? context.now : nil
         part.hasPrivateData = terms?.stateVersion ?? 0 >= StateVersion.reach
+        part.groupReadAt = terms?.predecessorWithGroup.flatMap(datasets.whole)?.groupReadAt
         // A replaced dataset continues the last recheck of its previous version.
         part.scheduledAt = terms?.lastScheduled(at: context.now)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
@@ -110,13 +111,14 @@ struct DatasetMarking: ShardPart {
             try tables.updateRow(row, of: part.id) { $0.addedAt = time }
         }
         guard try tables.firstRow(of: user.uid, in: part.id, otherID: otherID) == nil else {
+            if part.hasFiledContacts { datasets.noteChange(ofUser: user.uid) }
             if user.marks.contains(.unboundRows) { _ = try ask(about: &user, for: part, lane: lane) }
             return
         }
         if part.state != .whole, part.terms?.senders != nil, let old = part.terms?.predecessor {
             try datasets.reach.copyTies(of: user.uid, from: old, to: part.id)
         }
-        try GroupMembers(stores: stores).noteAdoption(of: user.uid, into: part)
+        try GroupMembers(stores: stores).noteAdoption(of: user.uid, inRow: row, into: part)
         var standing: Standing = .otherAccount
         if otherID.isEmpty {
             _ = try ask(about: &user, for: part, firstTime: isNew ? part.questions : [], lane: lane)

@@ -43,6 +43,8 @@ struct DatasetPart: NumberedRecord {
     /// Only in the catalog's shard: the leases on senders and group, and the row numbers that new members have taken.
     var catalogLeases: [CatalogLease] = []
     var addedRows: Int = 0
+    /// Whether ``FiledContacts`` may have rows for it.
+    var hasFiledContacts: Bool = false
 
     var isDropped: Bool { state == .erasing || state == .erased }
 
@@ -57,7 +59,7 @@ struct DatasetPart: NumberedRecord {
             pass: coder.field(11, \.pass), detailsSince: coder.field(12, \.detailsSince),
             hasPrivateData: coder.field(13, \.hasPrivateData), groupReadAt: coder.field(14, \.groupReadAt),
             privateWorkAt: coder.field(15, \.privateWorkAt), catalogLeases: coder.rows(16, \.catalogLeases),
-            addedRows: coder.field(17, \.addedRows))
+            addedRows: coder.field(17, \.addedRows), hasFiledContacts: coder.field(18, \.hasFiledContacts))
     }
 }
 
@@ -124,8 +126,12 @@ struct DatasetTables {
 
     private static let rowsPerDataset: Int = 1 << 32
 
-    private static func key(_ id: DatasetID, _ row: Int) -> Int {
+    static func key(_ id: DatasetID, _ row: Int) -> Int {
         id.rawValue * rowsPerDataset + min(row, rowsPerDataset - 1)
+    }
+
+    static func row(withKey key: Int) -> (dataset: DatasetID, number: Int) {
+        (DatasetID(rawValue: key / rowsPerDataset), key % rowsPerDataset)
     }
 
     // MARK: Parts
@@ -183,9 +189,23 @@ struct DatasetTables {
         return (rows, next)
     }
 
+    /// The same for the rows with these numbers, which are in ascending order.
+    func rows(of id: DatasetID, numbered numbers: [Int]) throws -> (rows: [DatasetRow], next: Int?) {
+        var found: [DatasetRow] = []
+        var bytes: Int = 0
+        for number in numbers where (0..<Self.rowsPerDataset).contains(number) {
+            guard found.count < Limits.rowsPerEntry, bytes < Limits.datasetBytesPerStep else { return (found, number) }
+            guard let row = try rows(of: id, from: number, before: number + 1).rows.first else { continue }
+            found.append(row)
+            bytes += row.size
+        }
+        return (found, nil)
+    }
+
     /// - Parameter uid: the row's user, if `dataset_members` may have an entry for the row.
     func deleteRow(_ number: Int, of id: DatasetID, uid: Int64?) throws {
         try sql.run("DELETE FROM dataset_rows WHERE key = ?", Self.key(id, number))
+        try sql.run("DELETE FROM filed_contacts WHERE key = ?", Self.key(id, number))
         if let uid { try removeMember(uid, row: number, of: id) }
     }
 
@@ -234,8 +254,7 @@ struct DatasetTables {
         try sql.all("SELECT key FROM dataset_members WHERE uid = ? ORDER BY key", uid) {
             let key: Int = try $0[0]
             try $0.require(key >= 0, at: 0)
-            let (id, number) = key.quotientAndRemainder(dividingBy: Self.rowsPerDataset)
-            return (DatasetID(rawValue: id), number)
+            return Self.row(withKey: key)
         }
     }
 

@@ -12,6 +12,7 @@ final class Datasets {
     let figures: FiguresTable
     let profiles: Profiles
     let reach: ReachTables
+    let filed: FiledContacts
     private let context: ShardContext
     private let channels: Channels
     private let users: UsersTable
@@ -41,6 +42,7 @@ final class Datasets {
         figures = FiguresTable(sql: sql)
         profiles = Profiles(context)
         reach = ReachTables(sql: sql)
+        filed = FiledContacts(sql: sql, channels: channels)
         watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
     }
@@ -81,6 +83,14 @@ final class Datasets {
         for row in rows { try tables.insert(row, into: id) }
         save(part)
         return DatasetStep()
+    }
+
+    func store(_ contacts: [Filed<Int>], in id: DatasetID) throws {
+        var part: DatasetPart = try livePart(id)
+        guard part.state == .filling else { return }
+        for contact in contacts { try filed.insert(contact, into: id) }
+        part.hasFiledContacts = true
+        save(part)
     }
 
     // MARK: Accounts
@@ -172,6 +182,7 @@ final class Datasets {
         guard isInUse else { return }
         for key in changedTasks { if let task = try store.tasks.table.task(key) { changedUsers.insert(task.uid) } }
         for uid in changedUsers.sorted() { try recount(uid, needs) }
+        try filed.send()
         for id in changedParts.sorted() {
             guard let part = parts[id] else { continue }
             try tables.save(part)
@@ -197,6 +208,12 @@ final class Datasets {
                 own = try TieKeeping(stores: needs.stores).update(user, in: part, standing: own)
                 try GroupMembers(stores: needs.stores).update(user, in: part)
                 if isCounted { standing = own }
+            }
+            if part.hasFiledContacts, try ContactCalls(stores: needs.stores).handOver(contactsOf: user, in: part),
+                standing != .countedElsewhere
+            {
+                // The node finds the other marked accounts in the catalog.
+                standing.canWrite = false
             }
             try setFigures(figures, of: uid, in: part.id)
             guard standing != account.standing else { continue }
@@ -345,7 +362,10 @@ final class Datasets {
             try tables.deleteRow(row.number, of: id, uid: uid)
             if let uid { try forget(uid, in: part) }
         }
-        if next == nil { save(DatasetPart(id: id, state: .erased)) }
+        if next == nil {
+            try filed.eraseRest(of: id)
+            save(DatasetPart(id: id, state: .erased))
+        }
         return DatasetStep(next: next)
     }
 

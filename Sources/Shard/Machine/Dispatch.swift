@@ -14,7 +14,9 @@ extension ShardMachine {
             let sampled: [ServiceName] = context.sampledServices
             let notedDowntime: Bool = context.notesDowntime
             let limits: [Int]? = context.listLimits
+            let hadContacts: Bool = context.hasContacts
             try context.configure(configuration)
+            if context.hasContacts, !hadContacts { try parts.datasets.catalog.countEarlierNotes() }
             if context.listLimits != limits { parts.datasetPasses.beginAll() }
             if context.notesDowntime, !notedDowntime { try parts.restartWaits() }
             try parts.trust.review(sampled.filter { !context.sampledServices.contains($0) })
@@ -98,6 +100,7 @@ extension OutboxEvent {
         case .graph, .compared, .trustChanged, .revert: context.hasVersion3
         case .datasetDropped: context.hasDatasets
         case .datasetChanged(_, let terms): context.configuration.stateVersion >= terms.stateVersion
+        case .contactsFiled: context.hasContacts
         case .account: context.hasAccounts
         case .measured, .rootChanged, .review: context.hasRoots
         }
@@ -131,6 +134,7 @@ extension ShardMachine {
         case .account(let event): try parts.accountWork.take(event, from: source)
         case .datasetDropped(let id): try parts.datasets.drop(id)
         case .datasetChanged(let id, let terms): parts.datasetPasses.adopt(terms, of: id)
+        case .contactsFiled(let id, let contacts): try ContactCalls(stores: parts.stores).take(contacts, of: id)
         case .review(.wanted(let order)): try home.reverts.wantReview(for: order)
         case .review(.begin(let order, let stage)): try parts.revertJobs.start(stage, of: order)
         case .review(.finished(let order, let stage)): try home.reverts.noteEnd(of: stage, for: order, in: source)

@@ -89,7 +89,8 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs, hasReach].count { $0 }
+        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs, hasReach, hasContacts]
+            .count { $0 }
         try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
@@ -122,6 +123,9 @@ final class ShardContext {
 
     /// Whether state version 9 is in force.
     var hasReach: Bool { configuration.stateVersion >= StateVersion.reach }
+
+    /// Whether state version 10 is in force.
+    var hasContacts: Bool { configuration.stateVersion >= StateVersion.contacts }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -16,6 +16,7 @@ enum ShardSchema {
         deferredSteps: [
             version3.joined(), Datasets.schema, Streaks.table + TasksTable.turnIndex + JobReports.table,
             version7.joined(), FiguresTable.table + ListLimits.table + Profiles.table, version9.joined(),
+            version10.joined(),
         ],
         conversion: FirstReleaseShard.convert)
 
@@ -40,7 +41,9 @@ enum ShardSchema {
         TrustStatuses.rootsTable, DoubtsTable.table, RevertOrders.reviewsTable, ClientsTable.namesTable,
     ]
 
-    private static let version9: [String] = [ReachTables.tables, NotesTable.table]
+    private static let version9: [String] = [ReachTables.tables, ContactBook.notesTable]
+
+    private static let version10: [String] = [ContactBook.tables, FiledContacts.table, ReachTables.movesIndex]
 
     private static let users = """
         CREATE TABLE state(key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;

@@ -49,6 +49,9 @@ extension ShardMachine {
                 // A backup copies the catalog first, so the other shards must have heard from it by then.
                 if case .datasetDropped = event { return true }
                 if case .account(let event) = event { return event.concernsOtherUsers }
+                if case .contactsFiled(_, let contacts) = event {
+                    return try contacts.contains { try parts.graph.deleted.hides(parts.graph.key($0.key)) }
+                }
                 guard case .graph(.found(let findings)) = event else { return false }
                 return try findings.flatMap(\.users).contains { try parts.graph.hides($0.screenName, $0.accountID) }
             }
@@ -73,6 +76,7 @@ extension ShardMachine {
     /// - Therefore a slot is closed if its lease's shard shows the lease as ended or never granted. Otherwise it would
     ///   count against its client's cap for ever.
     /// - They also carry deletions, ids and discovered users. ``AccountWork`` and ``GraphWork`` repeat those.
+    /// - They also carry the contacts of uploaded files, which ``FiledContacts`` hands over again.
     /// - A dataset that some shards do not hold whole is dropped.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
@@ -87,6 +91,9 @@ extension ShardMachine {
                 try from.file.openTransaction()
                 let (sent, taken) = (from.channels.sent(to: target), to.channels.taken(source))
                 losesEvents = losesEvents || taken < sent.delivered || taken > sent.last
+                if target == DatasetID.catalog {
+                    try from.parts.datasets.filed.repeatEvents(after: taken, through: sent.delivered)
+                }
                 try from.channels.skip(to: to.channels.taken(source), toward: target)
                 to.channels.take(source, through: from.channels.sent(to: target).delivered)
             }

@@ -120,18 +120,42 @@ struct GroupMembers: ShardPart {
     }
 
     /// Marks a user that has taken over rows as seen in the last reading. Otherwise it would look as if it had left.
-    func noteAdoption(of uid: Int64, into part: DatasetPart) throws {
+    ///
+    /// In a corrected file, an account keeps the membership that it had. One that was typed in gets none yet.
+    func noteAdoption(of uid: Int64, inRow row: Int, into part: DatasetPart) throws {
+        if part.state != .whole, let old = part.terms?.predecessorWithGroup {
+            try tables.copyMembership(of: uid, from: old, to: part.id)
+            if try datasets.tables.rowUser(row, of: part.id)?.user?.accountID == nil,
+                try !datasets.tables.contains(uid, in: old)
+            {
+                return
+            }
+        }
         guard let group = part.terms?.group, group.ending != nil, try tables.membership(of: uid, in: part.id) == nil
         else { return }
         try tables.save(ReachTables.Membership(seen: group.reading), of: uid, in: part.id)
     }
 
-    func flag(of uid: Int64, with answer: AccountAnswer, in part: DatasetPart) throws -> AnswerFlag? {
-        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else {
-            return nil
-        }
+    /// Adds the flag `new`, `left` or `added` to a row, and the times of the readings that have decided them.
+    func complete(_ row: inout AnsweredRow, of uid: Int64, in part: DatasetPart) throws {
+        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else { return }
         let isNew: Bool = membership.joined.map { $0 > group.previousReading } ?? false
-        return GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
-            .flag(showsProfile: answer.showsProfile)
+        let flag: AnswerFlag? = GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
+            .flag(showsProfile: row.answer?.showsProfile == true)
+        if let flag { row.answer?.flags.insert(flag) }
+        row.facts.joinedAt = membership.joined
+        row.facts.leftAt = flag == .left ? membership.seen : nil
+    }
+
+    /// Counts the accounts that the last reading has flagged `new` or `left`.
+    func tally(of part: DatasetPart) throws -> DatasetTally {
+        var tally = DatasetTally()
+        guard let group = part.terms?.group else { return tally }
+        for move in try tables.moves(in: part.id, after: group.previousReading) where move.standing != .countedElsewhere {
+            // On Bluesky, `protected` is the verdict of an account that has opted out.
+            let isShown: Bool = ![.nonexistent, .suspended, .protected].contains(move.standing.verdict)
+            if !move.hasLeft { tally.joined += move.accounts } else if isShown { tally.left += move.accounts }
+        }
+        return tally
     }
 }

@@ -191,6 +191,7 @@ struct PrivateLeasing: ShardPart {
             if terms.group?.isBound == false, let kind = report.group { terms.group?.kind = kind }
             guard let ending = report.ending, lease.kind == .members || ending == .refused else { return }
             terms.group?.noteReading(begunAt: lease.grantedAt, ending: ending, fault: report.fault, from: source)
+            if ending != .refused { terms.group?.optedOut = report.optedOut }
         }
     }
 

@@ -4,6 +4,7 @@ struct ReachCalls: ShardPart {
 
     private var leasing: PrivateLeasing { PrivateLeasing(stores: stores) }
     private var members: GroupMembers { GroupMembers(stores: stores) }
+    private var contacts: ContactCalls { ContactCalls(stores: stores) }
     private var catalog: DatasetCatalog { datasets.catalog }
     private var isCatalog: Bool { context.hasReach && context.shard == DatasetID.catalog }
 
@@ -23,7 +24,18 @@ struct ReachCalls: ShardPart {
                 zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, reading: reading, by: client)
             return ReachAnswer()
         case .note(let name, let account, let contacted, let text):
-            return ReachAnswer(notes: [try note(account, in: name, contacted: contacted, text: text)])
+            let edit = NoteEdit(contacted: contacted, text: text)
+            return ReachAnswer(notes: [try contacts.apply(edit, to: account, in: name).note])
+        case .edit(let name, let account, let edit):
+            var answer = ReachAnswer()
+            answer.contact = try contacts.apply(edit, to: account, in: name)
+            return answer
+        case .unmark(let account):
+            try contacts.unmark(account)
+            return ReachAnswer()
+        case .file(let id, let filed):
+            try datasets.store(filed, in: id)
+            return ReachAnswer()
         }
     }
 
@@ -33,27 +45,17 @@ struct ReachCalls: ShardPart {
         case .activity(let ids): ReachAnswer(activities: try ids.map(leasing.activity))
         case .members(let id, let uids):
             ReachAnswer(members: try uids.filter { try datasets.tables.contains($0, in: id) })
-        case .notes(let name, let accounts): ReachAnswer(notes: try catalog.notes.notes(about: accounts, in: name))
+        case .notes(let name, let accounts):
+            ReachAnswer(notes: try contacts.contacts(of: accounts, in: name, withHistory: false).map(\.note))
         }
-    }
-
-    private func note(_ account: AccountID, in name: DatasetName, contacted: Bool?, text: String?) throws -> RowNote {
-        guard try catalog.record(named: name) != nil else { throw CheckRefusal.unknownDataset }
-        guard try !graph.deleted.entry(graph.key(account)).state.isDeleted else { throw CheckRefusal.unknownUser }
-        var note: RowNote = try catalog.notes.note(about: account, in: name)
-        if let contacted { note.contactedAt = contacted ? note.contactedAt ?? context.now : nil }
-        note.text = text ?? note.text
-        try catalog.notes.save(note, about: account, key: graph.key(account), in: name)
-        try catalog.noteChangeOfNotes(in: name)
-        return note
     }
 
     /// Adds the dataset's ties, group flags and events to a row.
     func complete(_ row: inout AnsweredRow, of user: UserRow, in part: DatasetPart) throws {
         guard part.hasPrivateData, let answer = row.answer else { return }
         let (ties, missing) = try TieKeeping(stores: stores).ties(of: user, with: answer, in: part)
-        let flags: [AnswerFlag?] = [missing, try members.flag(of: user.uid, with: answer, in: part)]
-        row.answer?.flags.formUnion(flags.compactMap(\.self))
+        if let missing { row.answer?.flags.insert(missing) }
+        try members.complete(&row, of: user.uid, in: part)
         row.facts.ties = ties
         row.facts.fingerprint = part.terms?.senders?.fingerprint
         row.facts.events = try datasets.reach.events(of: user.uid, in: part.id, fingerprint: row.facts.fingerprint)
@@ -61,11 +63,11 @@ struct ReachCalls: ShardPart {
 
     // MARK: Deletions and reverts
 
-    /// Erases a deleted account as a sender and as the owner of a group, and the notes about it. The datasets whose sender
+    /// Erases a deleted account as a sender and as the owner of a group, and its notes and mark. The datasets whose sender
     /// it was then erase their ties.
     func accountDeleted(_ key: NameKey) throws {
         guard isCatalog else { return }
-        for name in try catalog.notes.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
+        for name in try catalog.contacts.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
         try reviseAllTerms { terms in
             terms.senders?.erase { graph.key($0) == key }
             if terms.group?.kind?.owner.flatMap({ AccountID($0) }).map(graph.key) == key { terms.group = nil }

@@ -32,6 +32,11 @@ struct ReachTables {
         CREATE INDEX row_events_client ON row_events(client, reported) WHERE client NOT NULL;
         """
 
+    /// From state version 10 on.
+    static let movesIndex: String = """
+        CREATE INDEX group_members_moves ON group_members(dataset) WHERE joined NOT NULL OR has_left = 1;
+        """
+
     struct StoredTies {
         let account: AccountID
         let fingerprint: Int64
@@ -80,6 +85,20 @@ struct ReachTables {
             """
             INSERT OR IGNORE INTO row_events SELECT uid, ?3, number, at, kind, senders, client, reported FROM row_events
             WHERE uid = ?1 AND dataset = ?2 AND senders NOT NULL
+            """, uid, old, new)
+    }
+
+    /// Gives the next version of a dataset the membership of the version that it replaces, with its changes.
+    func copyMembership(of uid: Int64, from old: DatasetID, to new: DatasetID) throws {
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO group_members SELECT uid, ?3, seen, joined, has_left, is_added FROM group_members
+            WHERE uid = ?1 AND dataset = ?2
+            """, uid, old, new)
+        try sql.run(
+            """
+            INSERT OR IGNORE INTO row_events SELECT uid, ?3, number, at, kind, senders, client, reported FROM row_events
+            WHERE uid = ?1 AND dataset = ?2 AND senders IS NULL
             """, uid, old, new)
     }
 
@@ -204,6 +223,17 @@ struct ReachTables {
 
     func eraseMembership(of uid: Int64, in id: DatasetID) throws {
         try sql.run("DELETE FROM group_members WHERE uid = ? AND dataset = ?", uid, id)
+    }
+
+    /// Counts the accounts that a later reading has added or has found to have left.
+    func moves(in id: DatasetID, after reading: Timestamp) throws -> [(hasLeft: Bool, standing: Standing, accounts: Int)] {
+        try sql.all(
+            """
+            SELECT has_left, standing, count(*) FROM group_members CROSS JOIN dataset_accounts USING(uid, dataset)
+            WHERE dataset = ? AND (joined NOT NULL OR has_left = 1) AND NOT is_added AND iif(has_left, seen, joined) > ?
+            GROUP BY 1, 2 ORDER BY 1, 2
+            """, id, reading
+        ) { try ($0[0], $0[1], $0[2]) }
     }
 
     /// Keeps the account's events `joined` from being reverted, if another client than this one has reported them.

@@ -14,6 +14,8 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     case datasetDropped(DatasetID)
     /// From the catalog to all shards: the dataset's new terms.
     case datasetChanged(DatasetID, DatasetTerms)
+    /// To the catalog: what the dataset's file has said about these accounts.
+    case contactsFiled(DatasetID, [Filed<AccountID>])
     case revert(RevertEvent)
     case review(ReviewEvent)
     case account(AccountEvent)
@@ -38,7 +40,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
-        case review = 122, datasetChanged = 130
+        case review = 122, datasetChanged = 130, contactsFiled = 131
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -46,6 +48,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph(let event): writer.put(Tag.graph, event)
         case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
         case .datasetChanged(let id, let terms): writer.put(Tag.datasetChanged, id, Counted(terms))
+        case .contactsFiled(let id, let contacts): writer.put(Tag.contactsFiled, id, contacts)
         case .revert(let event): writer.put(Tag.revert, event)
         case .review(let event): writer.put(Tag.review, event)
         case .account(let event): writer.put(Tag.account, event)
@@ -68,6 +71,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .graph: self = try .graph(reader.take())
         case .datasetDropped: self = try .datasetDropped(reader.take())
         case .datasetChanged: self = try .datasetChanged(reader.take(), reader.take(Counted<DatasetTerms>.self).value)
+        case .contactsFiled: self = try .contactsFiled(reader.take(), reader.take())
         case .revert: self = try .revert(reader.take())
         case .review: self = try .review(reader.take())
         case .account: self = try .account(reader.take())

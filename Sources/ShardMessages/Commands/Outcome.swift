@@ -128,6 +128,8 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
     case unknownDataset
     case datasetExists
     case tooManyDatasets
+    /// The text of a note has changed since its editor saw it.
+    case noteChanged
     /// The shard has not yet adopted the state version that the command needs.
     case notConfigured
     case renewalTooEarly
@@ -146,7 +148,7 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case unknownUser = 11, unknownClient = 12, renewalTooEarly = 13, idempotencyMismatch = 14
         case confirmSlots = 15, notFinished = 16, registeredAgain = 17, givenBack = 18, possiblyListed = 60
         case wrongSchema = 61, unknownRevert = 80, notConfigured = 81, unknownDataset = 90, datasetExists = 91
-        case tooManyDatasets = 92
+        case tooManyDatasets = 92, noteChanged = 93
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -175,6 +177,7 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case .unknownDataset: writer.put(Tag.unknownDataset)
         case .datasetExists: writer.put(Tag.datasetExists)
         case .tooManyDatasets: writer.put(Tag.tooManyDatasets)
+        case .noteChanged: writer.put(Tag.noteChanged)
         case .notConfigured: writer.put(Tag.notConfigured)
         }
     }
@@ -205,6 +208,7 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
         case .unknownDataset: self = .unknownDataset
         case .datasetExists: self = .datasetExists
         case .tooManyDatasets: self = .tooManyDatasets
+        case .noteChanged: self = .noteChanged
         case .notConfigured: self = .notConfigured
         }
     }

@@ -40,11 +40,16 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
     package var createdAt: Timestamp = Timestamp(milliseconds: 0)
     package var terms: DatasetTerms?
     package var hasNotes: Bool = false
-    /// Counts the changes of its notes, so that a copy of its table is known to be outdated.
+    /// Before state version 10: counts the changes of its notes, so that a copy of its table is known to be outdated.
     package var noteEdits: Int = 0
+    /// Whether its file had a ``FiledContact``, and whether any of them was a tick or a text.
+    package var hasFiledContacts: Bool = false, hasFiledNotes: Bool = false
 
     package var hasDetails: Bool { terms?.hasDetails == true }
     package var hasSenders: Bool { terms?.senders != nil }
+    package var hasGroup: Bool { terms?.group?.kind != nil }
+    /// Whether its table has the columns `contactedAt` and `note`.
+    package var showsNotes: Bool { hasNotes || hasFiledNotes }
 
     package init(id: DatasetID, name: DatasetName) {
         self.id = id
@@ -62,6 +67,8 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
         record.terms = try coder.field(9, \.terms)
         record.hasNotes = try coder.field(10, \.hasNotes)
         record.noteEdits = try coder.field(11, \.noteEdits)
+        record.hasFiledContacts = try coder.field(12, \.hasFiledContacts)
+        record.hasFiledNotes = try coder.field(13, \.hasFiledNotes)
         return record
     }
 }
@@ -79,6 +86,8 @@ package struct DatasetRow: Hashable, Sendable, PackedRecord {
     package var addedAt: Timestamp?
     /// The user that the node has found for the row. The row is stored in that user's shard.
     package var knownUser: UserAddress?
+    /// The row's tick, note and mark. They are sent in a command of their own.
+    package var contact: FiledContact?
     /// The owner's cells. A shard does not look into them.
     package var cells: [UInt8]
 
@@ -123,7 +132,7 @@ package struct AnsweredRow: Hashable, Sendable, PackedRecord {
     package var users: [UserAddress] = []
     /// Empty unless the dataset asks for details and the account has some. ``AnsweredPage`` encodes it too.
     package var profile: String = ""
-    /// Empty unless the dataset has senders or a group. ``AnsweredPage`` encodes them too.
+    /// Empty unless the dataset has senders, a group or contacts from a file. ``AnsweredPage`` encodes them too.
     package var facts = PrivateFacts()
 
     package init(number: Int, cells: [UInt8], answer: AccountAnswer?) {
@@ -162,12 +171,12 @@ package struct AnsweredPage: Hashable, Sendable, PackedRecord {
 
     package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         var page = try Self(rows: coder.next(\.rows), next: coder.next(\.next))
+        // A trailing field can only be written after all the fields before it. A row with a profile always has `users`.
+        func hasFacts(_ page: Self) -> Bool { page.rows.contains { $0.facts != PrivateFacts() } }
         let users: [[UserAddress]]? = try coder.trailing {
-            $0.rows.allSatisfy(\.users.isEmpty) ? nil : $0.rows.map(\.users)
+            $0.rows.allSatisfy(\.users.isEmpty) && !hasFacts($0) ? nil : $0.rows.map(\.users)
         }
         for (index, users) in zip(page.rows.indices, users ?? []) { page.rows[index].users = users }
-        // A row that has a profile or private facts always has `users` too, so that earlier trailing field is present.
-        func hasFacts(_ page: Self) -> Bool { page.rows.contains { $0.facts != PrivateFacts() } }
         let profiles: [String]? = try coder.trailing {
             $0.rows.allSatisfy(\.profile.isEmpty) && !hasFacts($0) || users == nil ? nil : $0.rows.map(\.profile)
         }

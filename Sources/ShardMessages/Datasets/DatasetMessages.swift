@@ -44,7 +44,8 @@ package enum DatasetCommand: Hashable, Sendable, Coded {
         case .storeKnown: StateVersion.jobs
         case .change(_, let change): change.stateVersion
         case .adoptUnder(let terms, _, _), .pass(_, let terms): terms.stateVersion
-        case .reach, .storeAliases: StateVersion.reach
+        case .storeAliases: StateVersion.reach
+        case .reach(let command): command.stateVersion
         }
     }
 
@@ -140,9 +141,13 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
     case asked(ServiceName?, asOf: Timestamp?, Page)
     case figures([DatasetID])
     case reach(ReachQuery)
+    /// The shard's rows among these, which are in ascending order. The answer may end early at its size limit.
+    case chosenRows(DatasetID, [Int])
+    case contacts(ContactQuery)
 
     private enum Tag: UInt8, CaseTag {
         case named = 1, all = 2, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
+        case chosenRows = 9, contacts = 10
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -155,6 +160,8 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .asked(let service, let asOf, let page): writer.put(Tag.asked, service, asOf, page)
         case .figures(let ids): writer.put(Tag.figures, ids)
         case .reach(let query): writer.put(Tag.reach, query)
+        case .chosenRows(let id, let numbers): writer.put(Tag.chosenRows, id, numbers)
+        case .contacts(let query): writer.put(Tag.contacts, query)
         }
     }
 
@@ -168,6 +175,8 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .asked: self = try .asked(reader.take(), asOf: reader.take(), reader.take())
         case .figures: self = try .figures(reader.take())
         case .reach: self = try .reach(reader.take())
+        case .chosenRows: self = try .chosenRows(reader.take(), reader.take())
+        case .contacts: self = try .contacts(reader.take())
         }
     }
 
@@ -178,6 +187,8 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
         case .figures: Needs(version: StateVersion.jobs)
         case .reach: Needs(version: StateVersion.reach)
+        case .chosenRows: Needs(version: StateVersion.contacts)
+        case .contacts(let query): query.needs
         }
     }
 }
@@ -192,9 +203,10 @@ package enum DatasetResult: Hashable, Sendable, Coded {
     /// In the order of the query.
     case figures([DatasetFigures])
     case reach(ReachAnswer)
+    case contacts(ContactResult)
 
     private enum Tag: UInt8, CaseTag {
-        case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8
+        case records = 1, progress = 3, rows = 4, follows = 5, asked = 6, figures = 7, reach = 8, contacts = 10
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -206,6 +218,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .asked(let listing): writer.put(Tag.asked, listing)
         case .figures(let figures): writer.put(Tag.figures, figures)
         case .reach(let answer): writer.put(Tag.reach, Counted(answer))
+        case .contacts(let result): writer.put(Tag.contacts, result)
         }
     }
 
@@ -219,6 +232,7 @@ package enum DatasetResult: Hashable, Sendable, Coded {
         case .asked: self = try .asked(reader.take())
         case .figures: self = try .figures(reader.take())
         case .reach: self = try .reach(reader.take(Counted<ReachAnswer>.self).value)
+        case .contacts: self = try .contacts(reader.take())
         }
     }
 }

@@ -16,7 +16,7 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
     package var senders: Senders?
     package var group: DatasetGroup?
 
-    package var stateVersion: UInt32 { senders == nil && group == nil ? StateVersion.jobs : StateVersion.reach }
+    package var stateVersion: UInt32 { group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach) }
 
     package init(questions: [Question] = [], senders: Senders? = nil) {
         self.questions = questions
@@ -72,7 +72,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
     package var questions: [Question] { settings.questions }
     package var hasDetails: Bool { settings.details == true }
-    package var stateVersion: UInt32 { senders == nil && group == nil ? StateVersion.jobs : StateVersion.reach }
+    package var stateVersion: UInt32 { group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach) }
 
     /// Applies `body`, and raises the version if anything has changed. Returns whether it has.
     package mutating func revise(_ body: (inout DatasetTerms) -> Void) -> Bool {
@@ -90,7 +90,7 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             senders?.edition = version
         }
         if let new = change.group, new.kind != group?.kind {
-            group = new.kind.map { DatasetGroup($0, edition: version, at: now) }
+            group = new.kind.map { DatasetGroup($0, optedOut: new.optedOut, edition: version, at: now) }
         }
         let all: [Question] = Question.allCases.filter { questions.contains($0) || change.questions.contains($0) }
         askedAt = all.map { (change.maxAgeSeconds == nil ? asked($0) : nil) ?? now }
@@ -113,7 +113,10 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     /// schedule and the senders that it does not set.
     ///
     /// - Parameter id: the version that is replaced; `nil` before state version 9.
-    package func replaced(by change: DatasetChange, of id: DatasetID? = nil, at now: Timestamp) -> DatasetTerms {
+    /// - Parameter keepingGroup: whether the group stays, with its readings. It needs state version 10.
+    package func replaced(
+        by change: DatasetChange, of id: DatasetID? = nil, keepingGroup: Bool = false, at now: Timestamp
+    ) -> DatasetTerms {
         var change: DatasetChange = change
         change.senders = change.senders ?? senders.map { Senders($0.all) }
         if change.senders?.all.isEmpty == false { change.questions.append(.dm) }
@@ -121,11 +124,14 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
         terms.settings.questions = []
         terms.askedAt = []
         terms.settings.details = nil
-        terms.group = nil
+        if !keepingGroup { terms.group = nil }
         terms.apply(change, at: now, isReplacement: true)
         terms.predecessor = id
         return terms
     }
+
+    /// For the terms of an upload: the version whose group it continues.
+    package var predecessorWithGroup: DatasetID? { group.flatMap { $0.edition < version ? predecessor : nil } }
 
     /// The time up to which the last manual recheck has made answers stale.
     package var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }

@@ -26,16 +26,21 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// Why the last reading was incomplete, as the volunteer has reported it.
     package private(set) var fault: String = ""
     package private(set) var readBy: WorkSource?
+    /// The members that the last reading has left out because they have opted out; `nil` if its reader has not said.
+    package var optedOut: Int?
 
     package init(_ kind: AccountGroup.Kind?) { self.kind = kind }
 
-    init(_ kind: AccountGroup.Kind, edition: Int, at now: Timestamp) {
+    init(_ kind: AccountGroup.Kind, optedOut: Int?, edition: Int, at now: Timestamp) {
         self.kind = kind
+        self.optedOut = optedOut
         self.edition = edition
         reading = now
         previousReading = now
         readAt = now
     }
+
+    var stateVersion: UInt32 { optedOut == nil ? StateVersion.reach : StateVersion.contacts }
 
     /// Whether the group's owner is stored by id, so that a later owner of the same name cannot replace it.
     package var isBound: Bool { kind?.owner.flatMap { AccountID($0) } != nil }
@@ -69,6 +74,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         group.fault = try coder.field(6, \.fault)
         group.readBy = try coder.field(7, \.readBy)
         group.previousReading = try coder.field(8, \.previousReading)
+        group.optedOut = try coder.field(9, \.optedOut)
         return group
     }
 }

@@ -43,6 +43,10 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var fingerprint: Int64?
     /// Oldest first.
     package var events: [RowEvent] = []
+    /// The readings of the group that have flagged the row `new` and `left`.
+    package var joinedAt: Timestamp?, leftAt: Timestamp?
+    /// What the row's file has said about it, until the catalog has that.
+    package var filed: FiledContact?
 
     package init() {}
 
@@ -51,6 +55,9 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
         facts.ties = try coder.field(1, \.ties)
         facts.fingerprint = try coder.field(2, \.fingerprint)
         facts.events = try coder.rows(3, \.events)
+        facts.joinedAt = try coder.field(4, \.joinedAt)
+        facts.leftAt = try coder.field(5, \.leftAt)
+        facts.filed = try coder.field(6, \.filed)
         return facts
     }
 }

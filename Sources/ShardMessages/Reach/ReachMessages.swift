@@ -98,6 +98,8 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
     package var group: AccountGroup.Kind?
     package var ending: DatasetGroup.Ending?
     package var fault: String = ""
+    /// The members that the reading has left out because they have opted out. From state version 10 on.
+    package var optedOut: Int?
 
     package init() {}
 
@@ -108,11 +110,12 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
         report.group = try coder.field(3, \.group)
         report.ending = try coder.field(4, \.ending)
         report.fault = try coder.field(5, \.fault)
+        report.optedOut = try coder.field(6, \.optedOut)
         return report
     }
 }
 
-/// A command about senders, ties, groups or notes. Each needs ``StateVersion/reach``, and is idempotent.
+/// A command about senders, ties, groups or notes. Each is idempotent.
 package enum ReachCommand: Hashable, Sendable, Coded {
     // For every shard
     /// Grants a private lease, if the shard has such work and the client is vouched for.
@@ -122,15 +125,30 @@ package enum ReachCommand: Hashable, Sendable, Coded {
     case seeMembers(DatasetID, ClientID, reading: Timestamp, uids: [Int64])
     /// Adds rows for new members. `uids` has each row's user, or 0 if the node has found none.
     case addMembers(DatasetID, ClientID, reading: Timestamp, [DatasetRow], uids: [Int64])
+    /// Stores the contacts of an upload beside their rows.
+    case file(DatasetID, [Filed<Int>])
 
     // For the catalog
     /// Renews the lease on a group, and reserves row numbers for `newRows` new rows.
     case continueReading(PrivateLeaseID, ClientID, newRows: Int)
     /// Changes the note about an account. A value that is `nil` stays unchanged.
     case note(DatasetName, AccountID, contacted: Bool?, text: String?)
+    /// Takes the place of `note` from state version 10 on.
+    case edit(DatasetName, AccountID, NoteEdit)
+    /// Removes the mark `doNotContact`.
+    case unmark(AccountID)
+
+    package var stateVersion: UInt32 {
+        switch self {
+        case .lease, .seeMembers, .addMembers, .continueReading, .note: StateVersion.reach
+        case .report(_, _, let report): report.optedOut == nil ? StateVersion.reach : StateVersion.contacts
+        case .file, .edit, .unmark: StateVersion.contacts
+        }
+    }
 
     private enum Tag: UInt8, CaseTag {
         case lease = 1, report = 2, seeMembers = 3, addMembers = 4, continueReading = 5, note = 6
+        case file = 7, edit = 8, unmark = 9
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -143,6 +161,9 @@ package enum ReachCommand: Hashable, Sendable, Coded {
             writer.put(Tag.addMembers, id, client, reading, rows, uids)
         case .continueReading(let lease, let client, let rows): writer.put(Tag.continueReading, lease, client, rows)
         case .note(let name, let account, let contacted, let text): writer.put(Tag.note, name, account, contacted, text)
+        case .file(let id, let contacts): writer.put(Tag.file, id, contacts)
+        case .edit(let name, let account, let edit): writer.put(Tag.edit, name, account, Counted(edit))
+        case .unmark(let account): writer.put(Tag.unmark, account)
         }
     }
 
@@ -157,6 +178,9 @@ package enum ReachCommand: Hashable, Sendable, Coded {
                 reader.take(), reader.take(), reading: reader.take(), reader.take(), uids: reader.take())
         case .continueReading: self = try .continueReading(reader.take(), reader.take(), newRows: reader.take())
         case .note: self = try .note(reader.take(), reader.take(), contacted: reader.take(), text: reader.take())
+        case .file: self = try .file(reader.take(), reader.take())
+        case .edit: self = try .edit(reader.take(), reader.take(), reader.take(Counted<NoteEdit>.self).value)
+        case .unmark: self = try .unmark(reader.take())
         }
     }
 }
@@ -241,6 +265,8 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     /// `activities` and `notes` are in the order of the query's datasets or accounts.
     package var activities: [PrivateActivity] = []
     package var notes: [RowNote] = []
+    /// The account after an `edit`.
+    package var contact: Contact?
 
     package init(offer: PrivateOffer = .notVouched, lease: PrivateLeaseRecord? = nil, reading: Timestamp = Timestamp(milliseconds: 0), firstRow: Int = 0, members: [Int64] = [], activities: [PrivateActivity] = [], notes: [RowNote] = []) {
         self.offer = offer
@@ -253,24 +279,11 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
+        var answer = try Self(
             offer: coder.field(1, \.offer), lease: coder.field(2, \.lease), reading: coder.field(3, \.reading),
             firstRow: coder.field(4, \.firstRow), members: coder.rows(5, \.members),
             activities: coder.rows(6, \.activities), notes: coder.rows(7, \.notes))
-    }
-}
-
-/// What an organiser has noted about an account of a dataset.
-package struct RowNote: Hashable, Sendable, PackedRecord {
-    package var contactedAt: Timestamp?
-    package var text: String = ""
-
-    package init(contactedAt: Timestamp? = nil, text: String = "") {
-        self.contactedAt = contactedAt
-        self.text = text
-    }
-
-    package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(contactedAt: coder.next(\.contactedAt), text: coder.next(\.text))
+        answer.contact = try coder.field(8, \.contact)
+        return answer
     }
 }

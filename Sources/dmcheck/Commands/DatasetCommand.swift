@@ -8,7 +8,6 @@ import Tables
 import Values
 
 import struct ShardMessages.DatasetGroup
-import struct ShardMessages.DatasetName
 
 struct DatasetCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -21,113 +20,6 @@ struct DatasetCommand: AsyncParsableCommand {
             Add.self, Change.self, List.self, Show.self, Export.self, Graph.self, Changes.self, Recheck.self, Note.self,
             Delete.self,
         ])
-
-    struct Add: AsyncParsableCommand {
-        static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Add a file, a group or some names, and mark the accounts that have no fresh answer.",
-            discussion: "This command reads a group itself. --checker-token-file and --limit are for a group on X.")
-
-        @OptionGroup var source: DatasetSource
-
-        @Option(help: "1 to 32 of a-z 0-9 -, a letter first (made from the file's name).")
-        var name: String?
-
-        @Option(help: "The title that is shown to people (default: the dataset's name).")
-        var title: String?
-
-        @Option(help: "A description for people.")
-        var about: String?
-
-        @Flag(help: "Check its accounts before others.")
-        var urgent: Bool = false
-
-        @Flag(help: "Replace the dataset of this name, if there is one.")
-        var replace: Bool = false
-
-        @OptionGroup var terms: TermOptions
-        @OptionGroup var cluster: ClusterOptions
-
-        private func chosenName() throws -> DatasetName? {
-            if let name { return DatasetName(name) }
-            return switch try source.rows {
-            case .file(let path): DatasetName(ofFile: path)
-            case .names(let names): DatasetName(words: names.joined(separator: " "))
-            case .group(let group): DatasetName(words: group.label)
-            }
-        }
-
-        func validate() throws {
-            try source.requireFileForChoices()
-            try DatasetSource.requireSenders(in: source.from, isForDataset: true)
-            if source.limit != nil || source.checkerTokenFile != nil {
-                guard case .group = try source.rows else {
-                    throw ValidationError(
-                        "--limit and --checker-token-file are for reading a group; a volunteer gives its own to dmcheck work."
-                    )
-                }
-            }
-            guard try chosenName() == nil else { return }
-            let rule: String = "1 to 32 of a-z 0-9 -, a letter first"
-            throw ValidationError(name == nil ? "Give the dataset a name with --name: \(rule)." : "--name is \(rule).")
-        }
-
-        func run() async throws {
-            let name: String = try chosenName()?.text ?? ""
-            // Reading a group can take long and cost money, so first check that the dataset can be added.
-            var oldRows: Int = 0
-            if case .group = try source.rows { oldRows = try await requireRoom(for: name) }
-            let file = try await SourceFile(source.options(), for: .dataset, isQuiet: cluster.json)
-            var isAdded: Bool = false
-            defer { file.close(isUsed: isAdded) }
-            if let group = file.group, let fault = group.fault, group.members < oldRows {
-                file.close(isUsed: true)
-                throw CommandFailure("the dataset has \(oldRows) rows and stays as it is, because \(fault)")
-            }
-            var upload = AddDataset(name: name)
-            (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.choices.column, source.sheet)
-            (upload.idColumn, upload.encoding, upload.details) = (file.source.choices.idColumn, source.encoding, source.details)
-            (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
-            upload.headerRow = file.source.choices.headerRow
-            upload.priority = urgent ? .urgent : nil
-            (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
-            upload.everySeconds = terms.every?.seconds
-            upload.from = source.from
-            if let address = file.group?.address, try await keepsSources() { upload.source = address }
-            let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
-                try await $0.addDataset(upload, file: file.source.file)
-            }
-            isAdded = true
-            var dataset: Dataset = answer.value
-            if file.group != nil { dataset.reading = nil }
-            if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
-            Terminal.output(cluster.json ? try answer.json.line : dataset.text)
-            if let fault = file.group?.fault {
-                throw CommandFailure("the dataset is added, but \(fault); add --replace when you repeat it")
-            }
-        }
-
-        /// Whether the cluster can store a dataset's source. Warns if it cannot, because it has nodes of an earlier
-        /// release.
-        private func keepsSources() async throws -> Bool {
-            let version: Int = try await cluster.connected { try await $0.send(.cluster()).stateVersion }
-            guard version < StateVersion.reach else { return true }
-            Terminal.printError(
-                "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
-                    + "after the upgrade, run \"dmcheck dataset set NAME --source LINK\"")
-            return false
-        }
-
-        /// Refuses a name that is taken, unless `--replace` is given. Returns the number of rows of the existing
-        /// dataset.
-        private func requireRoom(for name: String) async throws -> Int {
-            let rows: Int? = try await cluster.connected { client in
-                for try await dataset in client.items(of: .datasets) where dataset.name == name { return dataset.rows }
-                return nil
-            }
-            guard rows != nil, !replace else { return rows ?? 0 }
-            throw CommandFailure("there is a dataset \(name) already; give --replace, or another --name")
-        }
-    }
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -230,6 +122,9 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: PointInTime.help("Keep only the rows whose verdict has changed since"))
         var changedSince: PointInTime?
 
+        @Flag(help: "Leave out those who are ticked as contacted in any dataset, or marked \"do not contact\".")
+        var notContacted: Bool = false
+
         @OptionGroup var cluster: ClusterOptions
 
         func validate() throws { _ = try cluster.tableFormat(format, for: output) }
@@ -237,16 +132,29 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             let call = CheckClient.Call.exportDataset(
                 name, format: try cluster.tableFormat(format, for: output).rawValue, only: verdicts.only,
-                changedSince: changedSince?.text)
+                changedSince: changedSince?.text, notContacted: notContacted)
             try await cluster.download(call, of: name, to: OutputFile(output))
+            // The table is written, so a failure to count is no error. An older node does not know the flags.
+            if verdicts.only != nil || notContacted { await reportContacted() }
             guard let only = verdicts.only else { return }
-            // The table is written, so a failure to count is no error. An older node does not know the flag.
             let count: Int? = try? await cluster.connected {
                 try await $0.send(.doubtfulRows(name, only: only, changedSince: changedSince?.text)).matching
             }
             guard let count, count > 0 else { return }
             Terminal.printError(
                 "--only has left out \(Wording.count(count, "doubtful row")); export without it to see them")
+        }
+
+        private func reportContacted() async {
+            let call: CheckClient.Call<DatasetView> = .contactedRows(
+                name, only: verdicts.only, changedSince: changedSince?.text, notContacted: notContacted)
+            guard let counts = try? await cluster.answer(to: call).value.leftOut else { return }
+            let reasons: [(count: Int, text: String)] = [
+                (counts.contacted, "contacted"), (counts.contactedElsewhere, "contacted in another dataset"),
+                (counts.doNotContact, "marked doNotContact"),
+            ]
+            let parts: [String] = reasons.filter { $0.count > 0 }.map { "\(Wording.count($0.count, "row")) \($0.text)" }
+            if !parts.isEmpty { Terminal.printError("left out: \(parts.joined(separator: ", "))") }
         }
     }
 
@@ -349,14 +257,23 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Erase a dataset's rows and cells, and withdraw its waiting tasks. Accounts and results stay.")
+            abstract: "Erase a dataset's rows, ticks and notes, and withdraw its waiting tasks. Accounts and results stay.")
 
         @Argument(help: "The dataset.")
         var name: String
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)") }
+        func run() async throws {
+            // A dataset can be deleted even if its counts cannot be read.
+            let old: Dataset? = try? await cluster.answer(to: .dataset(name)).value
+            try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)")
+            guard let ticks = old?.contacted, let notes = old?.notes, ticks + notes > 0 else { return }
+            Terminal.printError(
+                "dmcheck: \(Wording.count(ticks, "tick")) and \(Wording.count(notes, "note")) are forgotten"
+                    + (ticks > 0 ? ", so other datasets may offer these people again" : "")
+                    + "; the marks \"do not contact\" stay")
+        }
     }
 }
 
@@ -441,26 +358,5 @@ extension ClusterClient {
             guard let piece else { return }
             try await write(piece)
         }
-    }
-}
-
-extension DatasetName {
-    /// `members-2026` for `lists/Members 2026.csv.gz`; `nil` if nothing is left of the name.
-    package init?(ofFile path: String) {
-        var base: String = URL(filePath: path).lastPathComponent.lowercased()
-        if base.hasSuffix(".gz") { base.removeLast(3) }
-        if let dot = base.lastIndex(of: "."), dot != base.startIndex { base = String(base[..<dot]) }
-        guard path != "-" else { return nil }
-        self.init(words: base)
-    }
-
-    /// The letters and digits of a text, as far as they fit.
-    fileprivate init?(words text: String) {
-        let words: [Substring] = text.lowercased().folding(options: .diacriticInsensitive, locale: nil)
-            .split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
-        guard let first = words.first?.first else { return nil }
-        var name: Substring = ((first.isLetter ? [] : ["list"]) + words).joined(separator: "-").prefix(32)
-        if name.hasSuffix("-") { name.removeLast() }
-        self.init(String(name))
     }
 }

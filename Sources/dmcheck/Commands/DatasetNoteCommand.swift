@@ -1,27 +1,30 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Foundation
 import Tables
 import Values
 
 extension DatasetCommand {
     struct Note: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Mark an account as contacted, or write a note about it.",
+            abstract: "Mark an account as contacted or as not to be contacted, or write a note about it.",
             discussion: """
-                The dataset's table then ends with the columns contactedAt and note. Without an option, the note is shown.
+                The dataset's table then ends with the columns contactedAt and note. Without an option, the note is shown, \
+                with the ticks and notes of other datasets.
                 """)
 
         @Argument(help: "The dataset.")
         var name: String
 
-        @Argument(
-            help: "The account's id, its name, or the address of its profile. Put @ before a name that has only digits."
-        )
+        @Argument(help: TypedAccount.help)
         var account: String
 
         @Flag(exclusivity: .exclusive, help: "Whether you have written to it.")
         var contact: Contact?
+
+        @Flag(exclusivity: .exclusive, help: "Whether it must never be written to. That holds in every dataset.")
+        var mark: Mark?
 
         @Option(help: "The note, of at most \(CommonLimits.rowNoteLength) characters. An empty text removes it.")
         var text: String?
@@ -29,34 +32,93 @@ extension DatasetCommand {
         @OptionGroup var cluster: ClusterOptions
 
         enum Contact: EnumerableFlag { case contacted, notContacted }
+        enum Mark: EnumerableFlag { case doNotContact, mayContact }
 
-        private var label: ScreenName? {
-            AccountID(account).map { ScreenName(id: $0) } ?? AccountCell.account(in: account)
-        }
-
-        func validate() throws {
-            guard label != nil else {
-                throw ValidationError("'\(account)' is not an account; write \(ScreenName.writtenFormat).")
-            }
-        }
+        func validate() throws { _ = try TypedAccount(account) }
 
         func run() async throws {
-            let call: CheckClient.Call<DatasetNote> = .note(
-                name, accountID: try await accountID(), contacted: contact.map { $0 == .contacted }, text: text)
-            try await cluster.show(call) { note in
-                TextTable.facts([("contacted", note.contactedAt.map { Wording.time($0) } ?? "no"), ("note", note.note)])
-            }
+            let call: CheckClient.Call<DatasetNote> = .changeNote(
+                name, accountID: try await TypedAccount(account).id(in: cluster),
+                contacted: contact.map { $0 == .contacted }, text: text, doNotContact: mark.map { $0 == .doNotContact })
+            try await cluster.show(call, \.text)
         }
+    }
+}
 
-        private func accountID() async throws -> String {
-            if let id = label?.id { return id.text }
-            let typed: String = label?.folded ?? account
-            guard let id = try await cluster.connected({ try await $0.send(.owner(of: typed)).accountID }) else {
-                throw CommandFailure(
-                    "the cluster knows no id for \(typed), and a note belongs to an id; check the name, or wait until the "
-                        + "account is checked")
-            }
-            return id
+extension UsersCommand {
+    struct MayContact: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Remove the mark \"do not contact\" from an account, which need not be in a dataset.")
+
+        @Argument(help: TypedAccount.help)
+        var account: String
+
+        @OptionGroup var cluster: ClusterOptions
+
+        func validate() throws { _ = try TypedAccount(account) }
+
+        func run() async throws {
+            let id: String = try await TypedAccount(account).id(in: cluster)
+            try await cluster.perform(.mayContact(id), "\(account) may be contacted")
         }
+    }
+}
+
+/// An account as an organiser names it on the command line.
+private struct TypedAccount {
+    static let help: ArgumentHelp =
+        "The account's id, its name, or the address of its profile. Put @ before a name that has only digits."
+
+    private let label: ScreenName
+
+    init(_ text: String) throws {
+        guard let label = AccountID(text).map({ ScreenName(id: $0) }) ?? AccountCell.account(in: text) else {
+            throw ValidationError("'\(text)' is not an account; write \(ScreenName.writtenFormat).")
+        }
+        self.label = label
+    }
+
+    func id(in cluster: ClusterOptions) async throws -> String {
+        if let id = label.id { return id.text }
+        let name: String = label.folded
+        guard let id = try await cluster.connected({ try await $0.send(.owner(of: name)).accountID }) else {
+            throw CommandFailure(
+                "the cluster knows no id for \(name), and notes and marks belong to an id; check the name, or wait until "
+                    + "the account is checked")
+        }
+        return id
+    }
+}
+
+extension DatasetNote {
+    fileprivate var text: String {
+        var facts: [(name: String, value: String)] = [("contacted", Self.tick(contactedAt, by: contactedBy)), ("note", note)]
+        if doNotContact == true { facts.insert(("do not contact", "yes, in every dataset"), at: 0) }
+        for other in elsewhere ?? [] {
+            facts.append(("in \(other.dataset)", "contacted: \(Self.tick(other.contactedAt, by: other.contactedBy))"))
+            if !other.note.isEmpty { facts.append(("  note", other.note)) }
+        }
+        return TextTable.facts(facts)
+    }
+
+    private static func tick(_ time: Date?, by author: String?) -> String {
+        time.map { Wording.time($0) + (author.map { ", by \($0)" } ?? "") } ?? "no"
+    }
+}
+
+extension AccountContacts {
+    /// What deleting the account forgets, as sentences.
+    func losses(isDone: Bool) -> [String] {
+        let verb: String = isDone ? "is" : "would be"
+        var lines: [String] = []
+        if !datasets.isEmpty {
+            lines.append("what was ticked or noted in \(datasets.map(\.dataset).joined(separator: ", ")) \(verb) forgotten")
+        }
+        if doNotContact {
+            lines.append(
+                "its mark \"do not contact\" \(verb) forgotten, so \"dmcheck check\" \(isDone ? "will" : "would") offer the "
+                    + "person again; keep doNotContact in the column flags of your own table")
+        }
+        return lines
     }
 }

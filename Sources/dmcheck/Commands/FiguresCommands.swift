@@ -85,7 +85,7 @@ struct StatsCommand: AsyncParsableCommand {
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write all users with their verdicts, who follows whom, or all relations.",
+        commandName: "export", abstract: "Write all users with their verdicts, who follows whom, all relations, or who is not to be contacted.",
         discussion: """
             For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 
@@ -99,8 +99,8 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(help: "What to write (default: users, or follows with --format graphml).")
     var what: ExportSubject?
 
-    @Option(help: "The output format.")
-    var format = ExportFormat.ndjson
+    @Option(help: "The output format (default: ndjson, or csv for do-not-contact).")
+    var format: ExportFormat?
 
     @Option(help: PointInTime.help("The follows or relations that were valid at this time"))
     var asOf: PointInTime?
@@ -108,11 +108,14 @@ struct ExportCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard !cluster.json || format == .ndjson else {
+        guard !cluster.json || format ?? .ndjson == .ndjson else {
             throw ValidationError("--json writes NDJSON; leave --format out.")
         }
-        if format == .graphml, what == .users {
+        if format == .graphml, what == .users || what == .doNotContact {
             throw ValidationError("--format graphml is for --what follows or relations.")
+        }
+        if what == .doNotContact, service != nil || asOf != nil {
+            throw ValidationError("--what do-not-contact takes neither --service nor --as-of.")
         }
         if asOf != nil, format != .graphml, what ?? .users == .users {
             throw ValidationError("--as-of is for --what follows or relations.")
@@ -120,9 +123,10 @@ struct ExportCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        let chosen: ExportFormat = format ?? (what == .doNotContact && !cluster.json ? .csv : .ndjson)
         try await cluster.connected { client in
             try await client.save(
-                .export(what, service: service, format: format, asOf: asOf?.text), with: Terminal.export)
+                .export(what, service: service, format: chosen, asOf: asOf?.text), with: Terminal.export)
         }
     }
 }

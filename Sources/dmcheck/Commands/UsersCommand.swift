@@ -10,7 +10,7 @@ struct UsersCommand: AsyncParsableCommand {
         subcommands: [
             UsersAddCommand.self, Mark.self, List.self, UsersShowCommand.self, RelationsCommand.self,
             OriginCommand.self,
-            Delete.self, Unblock.self, Recheck.self,
+            Delete.self, Unblock.self, MayContact.self, Recheck.self,
         ])
 
     /// The `--service` and `--priority` options.
@@ -138,7 +138,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Delete: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete a user with its results and relations.")
+        static let configuration = CommandConfiguration(abstract: "Delete a user with its results, relations, ticks, notes and its mark \"do not contact\".")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String
@@ -153,9 +153,10 @@ struct UsersCommand: AsyncParsableCommand {
 
         func run() async throws {
             guard !dryRun else {
-                return try await cluster.show(.owner(of: name)) {
-                    $0.isKnown ? "would delete \(described($0))" : "no account is known under \(name)"
-                }
+                let owner: Verbatim<NameOwner> = try await cluster.answer(to: .owner(of: name))
+                let text: String =
+                    owner.value.isKnown ? "would delete \(described(owner.value))" : "no account is known under \(name)"
+                return try await say(text, owner.json, losses: contacts(of: owner.value)?.losses(isDone: false))
             }
             let owner: Verbatim<NameOwner>?
             do { owner = try await cluster.answer(to: .owner(of: name)) } catch let error as ClientError
@@ -164,9 +165,25 @@ struct UsersCommand: AsyncParsableCommand {
                 // No account is known under this name.
                 owner = nil
             }
+            let recorded: AccountContacts? = try await contacts(of: owner?.value)
             let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: block))
             let text: String = "deleted \(block ? "and blocked " : "")\(described(owner?.value))"
-            Terminal.output(cluster.json ? try (owner?.json ?? done.json).line : text)
+            try say(text, owner?.json ?? done.json, losses: recorded?.losses(isDone: true))
+        }
+
+        private func say(_ text: String, _ json: JSONValue, losses: [String]?) throws {
+            Terminal.output(cluster.json ? try json.line : text)
+            for loss in losses ?? [] { Terminal.printError("dmcheck: \(loss)") }
+        }
+
+        private func contacts(of owner: NameOwner?) async throws -> AccountContacts? {
+            guard let id = owner?.accountID else { return nil }
+            do { return try await cluster.answer(to: .contacts(of: id)).value } catch let error as ClientError
+                where error.kind == .notFound || error.kind == .conflict
+            {
+                // A cluster with nodes of an earlier release has no marks.
+                return nil
+            }
         }
 
         private func described(_ owner: NameOwner?) -> String {

@@ -15,7 +15,8 @@ struct WorkCommand: AsyncParsableCommand {
             dmcheck work LINK --checker 'exec:python3 check.py'
 
             Without a link or an address it works for the node on this machine (--data, DMCHECK_DATA, ./dmcheck-data).
-            With an operator's access to the node, the volunteer is vouched for, unless its checker is the demo.
+            With an operator's access to the node, the volunteer needs no invite and is vouched for, unless its \
+            checker is the demo.
 
             The profile is the volunteer's identity. It is created if the file does not exist. On SIGTERM or SIGINT, \
             or when its terminal closes, the volunteer reports its results and gives the rest back. After a crash it \
@@ -175,8 +176,14 @@ struct WorkCommand: AsyncParsableCommand {
         configuration.requestsPerSecond = try platform.map {
             try PlatformAddresses().pace(of: $0.platform)
         }
+        let own: OwnCluster? = choice == .demo ? nil : ownCluster
+        var invite: String? = access.invite
+        if invite == nil {
+            // If this fails, the registration says what is wrong.
+            invite = try? await own?.invite(for: access.profile.id, at: access.nodes)
+        }
         var run = VolunteerRun(
-            client: client, profile: access.profile, invite: access.invite, displayName: displayName, checker: checker,
+            client: client, profile: access.profile, invite: invite, displayName: displayName, checker: checker,
             configuration: configuration,
             save: { saved?.save($0) ?? true }, tell: journal.note)
         // Requests for ties and groups are not counted, so a volunteer with a limit makes none.
@@ -185,7 +192,7 @@ struct WorkCommand: AsyncParsableCommand {
                 Terminal.printError("dmcheck: warning: \($0)")
             }
         }
-        if choice != .demo, let own = ownCluster {
+        if let own {
             run.afterRegistering = { [id = access.profile.id] in
                 do {
                     try await own.vouch(for: id)

@@ -31,18 +31,38 @@ package struct OwnCluster: Hashable, Sendable {
 
     /// Vouches for the client. Nothing happens if it works for another cluster.
     func vouch(for id: String) async throws {
-        guard let token = FileManager.default.contents(atPath: tokenFile) else {
-            throw CommandFailure("cannot read the operator's token from \(tokenFile)")
-        }
-        let client: ClusterClient = try ClusterClient(
-            nodes: NodeAddress.given(urls), credential: Credential(token: String(decoding: token, as: UTF8.self)),
-            trust: authority.map { .authority(file: $0) } ?? .system, patienceSeconds: 3,
-            proxies: ProxySettings(environment: ProcessInfo.processInfo.environment, exceptLoopback: true))
         do {
-            _ = try await ClusterClient.with(client) { try await $0.send(.vouch(id)) }
+            _ = try await ClusterClient.with(operatorsClient()) { try await $0.send(.vouch(id)) }
         } catch {
             // An older node does not know the call.
             guard case ClientError.refused(let problem) = error, problem.status == 404 else { throw error }
         }
+    }
+
+    /// The invite that a client needs to register at these nodes. It is `nil` if they may be another cluster's, which must
+    /// not learn it.
+    func invite(for id: String, at nodes: [NodeAddress]) async throws -> String? {
+        guard try NodeAddress.given(urls) == nodes else { return nil }
+        return try await ClusterClient.with(operatorsClient()) { try await $0.inviteIfNeeded(for: id) }
+    }
+
+    private func operatorsClient() throws -> ClusterClient {
+        guard let token = FileManager.default.contents(atPath: tokenFile) else {
+            throw CommandFailure("cannot read the operator's token from \(tokenFile)")
+        }
+        return try ClusterClient(
+            nodes: NodeAddress.given(urls), credential: Credential(token: String(decoding: token, as: UTF8.self)),
+            trust: authority.map { .authority(file: $0) } ?? .system, patienceSeconds: 3,
+            proxies: ProxySettings(environment: ProcessInfo.processInfo.environment, exceptLoopback: true))
+    }
+}
+
+extension ClusterClient {
+    /// As an operator: makes an invite for the first registration of one's own volunteer, if the cluster asks for one.
+    func inviteIfNeeded(for id: String) async throws -> String? {
+        let state: String? = try? await send(.client(id)).state
+        guard state ?? "unregistered" == "unregistered", try await send(.settings).enrollment as String? == "invite"
+        else { return nil }
+        return try await send(.createInvite(uses: 1, expiresInSeconds: 600)).invite
     }
 }

@@ -15,6 +15,12 @@ extension Dataset {
         ]
         if let from { facts.append(("senders", from.joined(separator: ", "))) }
         if let source { facts.append(("source", source + (sourceReadAt.map { ", read \(Wording.time($0))" } ?? ""))) }
+        if let members, let since = members.since {
+            facts.append(("  members", "\(members.new) new, \(members.left) left since \(Wording.time(since))"))
+        }
+        if let optedOut = members?.optedOut, optedOut > 0 {
+            facts.append(("  opted out", "\(Wording.count(optedOut, "member")), left out"))
+        }
         facts += reading?.sourceFacts ?? []
         facts += [("added", Wording.time(createdAt)), ("rows", "\(rows)"), ("  invalid", "\(invalid)")]
         facts += reading?.invalidFacts ?? []
@@ -24,6 +30,7 @@ extension Dataset {
         ]
         if let timeLeftSeconds { facts.append(("time left", "about \(Wording.duration(seconds: timeLeftSeconds))")) }
         if !byVerdict.isEmpty { facts.append(("verdicts", Wording.tally(byVerdict))) }
+        if let contacted, contacted > 0 { facts.append(("contacted", "\(contacted)")) }
         facts += questionLines.map { ($0.question, $0.text) } + termFacts
         var advice: [String] = waitingFor + [skippedListsAdvice].compactMap(\.self)
         if failed > 0 {

@@ -54,7 +54,7 @@ struct OwnVolunteer: Sendable {
         configuration.requestsPerSecond = pace
         let outcome: VolunteerOutcome = try await ClusterClient.with(node.operatorsClient()) {
             [configuration] owner in
-            let invite: String? = try await invite(for: profile, from: owner)
+            let invite: String? = try await owner.inviteIfNeeded(for: profile.id)
             let client: ClusterClient = try node.client(profile.credential, patienceSeconds: 0)
             return try await ClusterClient.with(client) { client in
                 let checker: any Checker = try CheckerChoice.platform(Self.platform).checker(
@@ -81,16 +81,5 @@ struct OwnVolunteer: Sendable {
             }
         }
         if case .failed(let reason) = outcome { throw CommandFailure(reason) }
-    }
-
-    /// An invite for its first registration, if the cluster asks for one.
-    private func invite(for profile: Profile, from owner: ClusterClient) async throws -> String? {
-        let state: String? = try? await owner.send(.client(profile.id)).state
-        guard state ?? "unregistered" == "unregistered",
-            try await owner.send(.settings).enrollment as String? == "invite"
-        else {
-            return nil
-        }
-        return try await owner.send(.createInvite(uses: 1, expiresInSeconds: 600)).invite
     }
 }

@@ -1,0 +1,111 @@
+import Foundation
+import ShardMessages
+import Tables
+
+/// Where a file has ticks, notes and marks, and what its cells say.
+package struct ContactColumns: Sendable {
+    /// What a cell says about whether its account was contacted.
+    enum Tick: Hashable {
+        case notContacted
+        case contacted(at: Timestamp?)
+        /// The cell has more than a tick, but is no certain date.
+        case unclear
+
+        private static let noWords: Set<String> = ["", "no", "false", "0", "-"]
+        private static let yesWords: Set<String> = ["yes", "true", "1", "x", "✓", "✔"]
+
+        init(_ cell: String) {
+            let text: String = cell.trimmingCharacters(in: .whitespacesAndNewlines)
+            if Self.noWords.contains(text.lowercased()) {
+                self = .notContacted
+            } else if Self.yesWords.contains(text.lowercased()) {
+                self = .contacted(at: nil)
+            } else if let time = CellDate(text).time, time > .never {
+                self = .contacted(at: time)
+            } else {
+                self = .unclear
+            }
+        }
+
+        /// - Parameter now: the time of a tick without a date.
+        func time(now: Timestamp) -> Timestamp? {
+            switch self {
+            case .notContacted: nil
+            case .contacted(let time): time ?? now
+            case .unclear: now
+            }
+        }
+    }
+
+    /// Words that make a heading look like a record of who was contacted.
+    private static let tickWords: Set<String> = [
+        "contacted", "contactedat", "messaged", "pitched", "sent", "written", "dmed", "dmsent", "reached",
+    ]
+    private static let negations: Set<String> = ["not", "never", "don", "dont", "no", "be"]
+
+    /// The columns `contactedAt` and `note` of an answer table.
+    let pair: (time: Int, note: Int)?
+    /// The column of the owner's that has ticks.
+    let ticks: Int?
+
+    /// - Parameter contactedColumn: the heading of ``ticks``.
+    package init(of layout: TableLayout, contactedColumn: String? = nil) throws(TableError) {
+        let own: [Int] = layout.headings.indices.filter { $0 != layout.accountColumn }
+        /// The heading with the most prefixes is dmcheck's, because it has made way for the others.
+        func added(_ name: String) -> Int? {
+            own.filter { Self.withoutPrefixes(layout.headings[$0]) == name }
+                .max { (layout.headings[$0].utf8.count, $0) < (layout.headings[$1].utf8.count, $1) }
+        }
+        let found: [Int] = layout.shape.answerColumns.isEmpty ? [] : AnswerTable.noteColumns.compactMap(added)
+        pair = found.count == 2 ? (found[0], found[1]) : nil
+        guard let wanted = contactedColumn else {
+            ticks = nil
+            return
+        }
+        func folded(_ text: String) -> String { text.trimmingCharacters(in: .whitespaces).lowercased() }
+        ticks =
+            own.first { layout.headings[$0] == wanted } ?? own.first { folded(layout.headings[$0]) == folded(wanted) }
+        guard ticks == nil else { return }
+        let others: String = own.prefix(20).map { TableError.quoted(layout.headings[$0]) }.joined(separator: ", ")
+        throw TableError(
+            "it has no column \(TableError.quoted(wanted)) beside the accounts; "
+                + (own.isEmpty ? "leave --contacted-column out" : "give --contacted-column one of \(others)"),
+            field: "contactedColumn")
+    }
+
+    private static func withoutPrefixes(_ heading: String) -> Substring {
+        var rest: Substring = heading[...]
+        while rest.hasPrefix(AnswerColumn.prefix) { rest = rest.dropFirst(AnswerColumn.prefix.count) }
+        return rest
+    }
+
+    /// A heading that seems to say who was contacted, to offer as `contactedColumn`.
+    package func suggestion(in layout: TableLayout) -> String? {
+        layout.headings.enumerated().first { column, heading in
+            let words = Set(heading.lowercased().split { !$0.isLetter }.map(String.init))
+            return column != layout.accountColumn && column != pair?.time && !words.isDisjoint(with: Self.tickWords)
+                && words.isDisjoint(with: Self.negations)
+        }?.element
+    }
+
+    /// What a preview says about the pair.
+    package func hint(about layout: TableLayout) -> String? {
+        pair.map {
+            "the columns \(TableError.quoted(layout.headings[$0.time])) and "
+                + "\(TableError.quoted(layout.headings[$0.note])) become the dataset's ticks and notes"
+        }
+    }
+
+    /// The text that a row shows in a column, which may come from a merged cell above.
+    static func text(of row: TableRow, in column: Int?) -> String {
+        guard let column else { return "" }
+        let own: Cell? = row.cells.dropFirst(column).first
+        return (row.mergedValues.first { $0.column == column }?.cell ?? own)?.text ?? ""
+    }
+
+    /// Whether the row's cell `flags` has the mark.
+    static func isMarked(_ row: TableRow) -> Bool {
+        let words: [Substring] = row.earlier?.flags.split { $0.isWhitespace || $0 == "," } ?? []
+        return words.contains { $0.lowercased() == AnswerFlag.doNotContact.rawValue.lowercased() }
+    }
+}

@@ -1,0 +1,151 @@
+import Coding
+import ShardMessages
+import ShardStore
+import Tables
+
+/// Takes the ticks, notes and marks out of the rows of an upload.
+///
+/// The columns `contactedAt` and `note` of an answer table become the dataset's own, unless that would lose something.
+/// Only the last row shows that, so the rows of such a table wait in a temporary database.
+final class ContactImport {
+    /// How much is released at a time: about as much as a file's reader gives.
+    private static let batch: (rows: Int, bytes: Int) = (2000, 1 << 20)
+
+    private let access: DatasetAccess
+    private let columns: ContactColumns
+    private let headings: [String]
+    /// The dataset that is replaced, to whose notes the file's are added.
+    private let replaced: DatasetRecord?
+    private let now: Timestamp
+    private let takesPair: Bool
+    private let waiting: StatementCache?
+    private var lastReleased: Int = 0
+    /// The first line whose note is too long, and the first whose `contactedAt` is no certain date.
+    private var longNote: Int?, unclearTime: Int?
+    private var tally = DatasetTally()
+    private var marks: Int = 0
+
+    /// - Parameter version: the state version in force. Before contacts came, the pair stays the owner's.
+    init(
+        of layout: TableLayout, contactedColumn: String?, replacing replaced: DatasetRecord?, version: UInt32,
+        with access: DatasetAccess
+    ) throws {
+        self.access = access
+        self.replaced = replaced
+        columns = try ContactColumns(of: layout, contactedColumn: contactedColumn)
+        headings = layout.headings
+        now = access.environment.now()
+        takesPair = columns.pair != nil && version >= StateVersion.contacts
+        let tables: String = """
+            CREATE TABLE rows(number INTEGER PRIMARY KEY, row BLOB);
+            CREATE TABLE texts(account TEXT PRIMARY KEY, text TEXT) WITHOUT ROWID;
+            """
+        waiting = takesPair ? try .scratch(in: access.environment.scratchFolder, tables: tables) : nil
+    }
+
+    /// Returns the rows that can be stored at once.
+    func add(_ rows: [TableRow]) async throws -> [UploadRow] {
+        let read: [UploadRow] = rows.map { UploadRow($0, contact: contact(in: $0)) }
+        guard let waiting else { return counted(read) }
+        if longNote == nil { try await findLongNote(in: read, lines: rows.map(\.line), waiting) }
+        for row in read { try waiting.run("INSERT INTO rows VALUES(NULL, ?)", row.encoded()) }
+        return []
+    }
+
+    /// After the last ``add(_:)``: the next of the rows that have waited; `nil` at their end.
+    func release() throws -> [UploadRow]? {
+        var rows: [UploadRow] = []
+        var bytes: Int = 0
+        let _: Bool? = try waiting?.scan("SELECT row FROM rows WHERE number > ? ORDER BY number", lastReleased) {
+            let encoded: [UInt8] = try $0[0]
+            rows.append(try UploadRow(encoded: encoded))
+            bytes += encoded.count
+            return rows.count < Self.batch.rows && bytes < Self.batch.bytes ? nil : true
+        }
+        lastReleased += rows.count
+        for index in rows.indices {
+            for column in takenColumns { rows[index].cells.remove(column) }
+            if longNote != nil { rows[index].contact.note.text = "" }
+        }
+        return rows.isEmpty ? nil : counted(rows)
+    }
+
+    /// Takes the columns out of the file's layout, and says what was done.
+    func finish(_ layout: inout TableLayout) {
+        for column in takenColumns {
+            layout.headings.remove(at: column)
+            if column < layout.accountColumn { layout.accountColumn -= 1 }
+        }
+        layout.notes.hints += hints
+    }
+
+    /// The columns that are no longer the owner's, the last one first.
+    private var takenColumns: [Int] {
+        guard takesPair, let pair = columns.pair else { return [] }
+        return ((unclearTime == nil ? [pair.time] : []) + (longNote == nil ? [pair.note] : [])).sorted(by: >)
+    }
+
+    private func contact(in row: TableRow) -> FiledContact {
+        let pair: (time: Int, note: Int)? = takesPair ? columns.pair : nil
+        let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time))
+        if tick == .unclear { unclearTime = unclearTime ?? row.line }
+        let own = ContactColumns.Tick(ContactColumns.text(of: row, in: columns.ticks))
+        var note = RowNote(contactedAt: tick.time(now: now) ?? own.time(now: now))
+        note.merge(text: ContactColumns.text(of: row, in: pair?.note))
+        return FiledContact(note: note, isMarked: ContactColumns.isMarked(row), author: access.author)
+    }
+
+    /// Works out each account's note as the catalog will, from its stored text and its rows so far.
+    private func findLongNote(in rows: [UploadRow], lines: [Int], _ sql: StatementCache) async throws {
+        let noted: [(row: UploadRow, line: Int)] = zip(rows, lines).filter { !$0.0.contact.note.text.isEmpty }
+        var stored: [AccountID: String] = [:]
+        if let replaced, replaced.showsNotes {
+            let ids: [AccountID] = noted.compactMap(\.row.user?.accountID)
+            for (id, contact) in try await zip(ids, access.contacts(of: ids, in: replaced, withHistory: false)) {
+                stored[id] = contact.note.text
+            }
+        }
+        for (row, line) in noted {
+            let id: AccountID? = row.user?.accountID
+            let key: String = (id.map { ScreenName(id: $0) } ?? row.user?.screenName)?.folded ?? "line \(line)"
+            let earlier: String? = try sql.value("SELECT text FROM texts WHERE account = ?", key)
+            var note = RowNote(text: earlier ?? id.flatMap { stored[$0] } ?? "")
+            note.merge(text: row.contact.note.text)
+            guard note.text.unicodeScalars.count <= CommonLimits.rowNoteLength else { return longNote = line }
+            try sql.run("REPLACE INTO texts VALUES(?, ?)", key, note.text)
+        }
+    }
+
+    private func counted(_ rows: [UploadRow]) -> [UploadRow] {
+        for row in rows { tally.count(row.contact.note) }
+        marks += rows.count(where: \.contact.isMarked)
+        return rows
+    }
+
+    private var hints: [String] {
+        let counts: [(count: Int, noun: String, rest: String)] = [
+            (tally.ticks, "tick", ""), (tally.texts, "note", ""), (marks, "mark", " \"do not contact\""),
+        ]
+        let taken: [String] = counts.filter { $0.count > 0 }.map { "\($0) \($1)\($0 == 1 ? "" : "s")\($2)" }
+        var hints: [String] = taken.isEmpty ? [] : ["taken from the file: \(taken.joined(separator: ", "))"]
+        if let ticks = columns.ticks, tally.ticks == 0 {
+            hints.append("the column \(TableError.quoted(headings[ticks])) says of nobody that they were contacted")
+        }
+        guard let pair = columns.pair else { return hints }
+        let (time, note) = (TableError.quoted(headings[pair.time]), TableError.quoted(headings[pair.note]))
+        if !takesPair {
+            hints.append("\(time) and \(note) stay your own columns, because the cluster has nodes of an earlier release")
+        }
+        if let longNote {
+            hints.append(
+                "\(note) stays your own column, because the note in row \(longNote) would be too long: the limit is "
+                    + "\(CommonLimits.rowNoteLength) characters, with what the account has already")
+        }
+        if let unclearTime {
+            hints.append(
+                "\(time) stays your own column too, because row \(unclearTime) has no certain date there; a new tick "
+                    + "without one gets the time of this upload")
+        }
+        return hints
+    }
+}

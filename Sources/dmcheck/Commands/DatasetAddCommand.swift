@@ -1,0 +1,166 @@
+import ArgumentParser
+import CheckClient
+import CommandIO
+import Foundation
+import LocalCheck
+import Node
+import Tables
+import Values
+
+import struct ShardMessages.DatasetName
+
+extension DatasetCommand {
+    struct Add: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Add a file, a group or some names, and mark the accounts that have no fresh answer.",
+            discussion: "This command reads a group itself. --checker-token-file and --limit are for a group on X.")
+
+        @OptionGroup var source: DatasetSource
+
+        @Option(help: "1 to 32 of a-z 0-9 -, a letter first (made from the file's name).")
+        var name: String?
+
+        @Option(help: "The title that is shown to people (default: the dataset's name).")
+        var title: String?
+
+        @Option(help: "A description for people.")
+        var about: String?
+
+        @Flag(help: "Check its accounts before others.")
+        var urgent: Bool = false
+
+        @Flag(help: "Replace the dataset of this name, if there is one.")
+        var replace: Bool = false
+
+        @Flag(help: "With --replace and a corrected file: keep the dataset's group, and who is new or has left.")
+        var keepSource: Bool = false
+
+        @Option(
+            help: ArgumentHelp(
+                "A column that says who was contacted: a date, or anything but empty, no, false, 0 and -.",
+                valueName: "heading"))
+        var contactedColumn: String?
+
+        @OptionGroup var terms: TermOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        private func chosenName() throws -> DatasetName? {
+            if let name { return DatasetName(name) }
+            return switch try source.rows {
+            case .file(let path): DatasetName(ofFile: path)
+            case .names(let names): DatasetName(words: names.joined(separator: " "))
+            case .group(let group): DatasetName(words: group.label)
+            }
+        }
+
+        func validate() throws {
+            try source.requireFileForChoices()
+            try DatasetSource.requireSenders(in: source.from, isForDataset: true)
+            guard try source.rows.isFile || contactedColumn == nil && !keepSource else {
+                throw ValidationError("--contacted-column and --keep-source are for files.")
+            }
+            guard replace || !keepSource else { throw ValidationError("--keep-source needs --replace.") }
+            if source.limit != nil || source.checkerTokenFile != nil {
+                guard case .group = try source.rows else {
+                    throw ValidationError(
+                        "--limit and --checker-token-file are for reading a group; a volunteer gives its own to dmcheck work."
+                    )
+                }
+            }
+            guard try chosenName() == nil else { return }
+            let rule: String = "1 to 32 of a-z 0-9 -, a letter first"
+            throw ValidationError(name == nil ? "Give the dataset a name with --name: \(rule)." : "--name is \(rule).")
+        }
+
+        func run() async throws {
+            let name: String = try chosenName()?.text ?? ""
+            // Reading a group can take long and cost money, so first check that the dataset can be added.
+            let isGroup: Bool = if case .group = try source.rows { true } else { false }
+            let old: Dataset? = isGroup || replace ? try await requireRoom(for: name) : nil
+            let file = try await SourceFile(source.options(), for: .dataset, isQuiet: cluster.json)
+            var isAdded: Bool = false
+            defer { file.close(isUsed: isAdded) }
+            if let group = file.group, let fault = group.fault, let oldRows = old?.rows, group.members < oldRows {
+                file.close(isUsed: true)
+                throw CommandFailure("the dataset has \(oldRows) rows and stays as it is, because \(fault)")
+            }
+            var upload = AddDataset(name: name)
+            (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.choices.column, source.sheet)
+            (upload.idColumn, upload.encoding, upload.details) = (file.source.choices.idColumn, source.encoding, source.details)
+            (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
+            upload.headerRow = file.source.choices.headerRow
+            upload.priority = urgent ? .urgent : nil
+            (upload.maxConnections, upload.maxAgeSeconds) = (terms.maxConnections, terms.maxAge?.seconds)
+            upload.everySeconds = terms.every?.seconds
+            upload.from = source.from
+            upload.keepSource = keepSource
+            upload.contactedColumn = contactedColumn
+            if let group = file.group { try await describe(group, in: &upload) }
+            let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
+                try await $0.addDataset(upload, file: file.source.file)
+            }
+            isAdded = true
+            var dataset: Dataset = answer.value
+            if file.group != nil { dataset.reading = nil }
+            if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
+            Terminal.output(cluster.json ? try answer.json.line : dataset.text)
+            if let link = old?.source, dataset.source == nil {
+                Terminal.printError(
+                    "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "
+                        + "it); to name it again: \(cluster.advice("dataset set \(name) --source \(link.shellWord)"))")
+            }
+            if let fault = file.group?.fault {
+                throw CommandFailure("the dataset is added, but \(fault); add --replace when you repeat it")
+            }
+        }
+
+        /// Makes the group the dataset's source. Warns if the cluster cannot store one, because it has nodes of an earlier
+        /// release.
+        private func describe(_ group: GroupReport, in upload: inout AddDataset) async throws {
+            guard let address = group.address else { return }
+            let version: Int = try await cluster.connected { try await $0.send(.cluster()).stateVersion }
+            guard version >= StateVersion.reach else {
+                return Terminal.printError(
+                    "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
+                        + "after the upgrade, run \"dmcheck dataset set NAME --source LINK\"")
+            }
+            upload.source = address
+            if version >= StateVersion.contacts { upload.optedOut = group.hidden }
+        }
+
+        /// Refuses a name that is taken, unless `--replace` is given. Returns the existing dataset.
+        private func requireRoom(for name: String) async throws -> Dataset? {
+            let old: Dataset?
+            do { old = try await cluster.answer(to: .dataset(name)).value } catch let error as ClientError
+                where error.kind == .notFound
+            {
+                return nil
+            }
+            guard replace else {
+                throw CommandFailure("there is a dataset \(name) already; give --replace, or another --name")
+            }
+            return old
+        }
+    }
+}
+
+extension DatasetName {
+    /// `members-2026` for `lists/Members 2026.csv.gz`; `nil` if nothing is left of the name.
+    package init?(ofFile path: String) {
+        var base: String = URL(filePath: path).lastPathComponent.lowercased()
+        if base.hasSuffix(".gz") { base.removeLast(3) }
+        if let dot = base.lastIndex(of: "."), dot != base.startIndex { base = String(base[..<dot]) }
+        guard path != "-" else { return nil }
+        self.init(words: base)
+    }
+
+    /// The letters and digits of a text, as far as they fit.
+    fileprivate init?(words text: String) {
+        let words: [Substring] = text.lowercased().folding(options: .diacriticInsensitive, locale: nil)
+            .split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
+        guard let first = words.first?.first else { return nil }
+        var name: Substring = ((first.isLetter ? [] : ["list"]) + words).joined(separator: "-").prefix(32)
+        if name.hasSuffix("-") { name.removeLast() }
+        self.init(String(name))
+    }
+}
