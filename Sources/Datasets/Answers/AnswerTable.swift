@@ -29,6 +29,8 @@ package struct AnswerRow: Sendable {
     private(set) var contact = Contact()
     private var filed: FiledContact?
     private var events: [RowEvent] = []
+    /// See ``PrivateFacts/eventsOfTies``.
+    private(set) var eventsOfTies: [Timestamp] = []
 
     package init(
         ownCells: [Cell], answer: AccountAnswer?, earlier: EarlierAnswer? = nil, profile: AccountProfile? = nil
@@ -50,8 +52,11 @@ package struct AnswerRow: Sendable {
         look = stored.look?.limited(to: columns)
         mergedValues = stored.mergedValues?.filter { (0..<columns).contains($0.column) } ?? []
         events = row.facts.events
-        joinedAt = row.facts.joinedAt
-        leftAt = row.facts.leftAt
+        eventsOfTies = row.facts.eventsOfTies
+        // Before state version 10, a shard tells only when it has learnt of the change.
+        let moves: [RowEvent] = events.filter { $0.kind == .joined || $0.kind == .left }
+        joinedAt = row.facts.joinedAt ?? (moves.first?.kind == .joined ? moves.first?.at : nil)
+        leftAt = row.facts.leftAt ?? (flags.contains(.left) ? moves.last?.at : nil)
         filed = row.facts.filed
         guard let senders = dataset.terms?.senders, let answer else { return }
         hasSender = !senders.on(answer.user.screenName.platform).isEmpty

@@ -74,6 +74,11 @@ package struct DatasetChanges: Sendable {
         try add("name", history.nameChanges, within: times(for: record.questions))
         let start: Timestamp = startOfPrivateChanges(of: member.row, history, within: times(for: record.questions))
         for change in member.row.privateChanges where change.at >= start {
+            if change.change == AnswerColumn.canWrite.rawValue,
+                !isInPeriod(canWriteAt: change.at, of: member.row, history, within: times(for: [.dm]))
+            {
+                continue
+            }
             try changes.add(change.change, of: member.number, from: change.from, to: change.to, at: change.at)
         }
         for question in record.questions where question != .dm {
@@ -94,6 +99,19 @@ package struct DatasetChanges: Sendable {
         let first: Timestamp = max(times.lowerBound, Timestamp(milliseconds: (left?.milliseconds ?? 0) + 1))
         let firstCheck: Timestamp? = first < times.upperBound ? history.firstCheck(in: first..<times.upperBound) : nil
         return min(firstCheck ?? period.lastStart, period.lastStart)
+    }
+
+    /// Whether a change of `canWrite` belongs to this period and not to a neighbouring one, although another dataset has
+    /// had the account looked up in between.
+    private func isInPeriod(
+        canWriteAt time: Timestamp, of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>
+    ) -> Bool {
+        guard row.eventsOfTies.contains(time) else {
+            // What a look-up after the dataset's last one has found counts for the next period, as its verdict does.
+            return time < times.upperBound || history.firstCheck(in: time..<time.next) == nil
+        }
+        // Ties are read for the dataset's own check, however late, or because the account has returned.
+        return time >= period.lastStart || history.hasReturned(in: times.clamped(to: .never..<time.next))
     }
 
     /// Who has entered or left the member's list.

@@ -143,6 +143,7 @@ struct GroupMembers: ShardPart {
         let flag: AnswerFlag? = GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
             .flag(showsProfile: row.answer?.showsProfile == true)
         if let flag { row.answer?.flags.insert(flag) }
+        guard context.hasContacts else { return }
         row.facts.joinedAt = membership.joined
         row.facts.leftAt = flag == .left ? membership.seen : nil
     }

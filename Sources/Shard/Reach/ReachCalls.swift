@@ -1,9 +1,13 @@
 /// Carries out the commands and queries about senders, ties, groups and notes, and what deletions and reverts mean for them.
 struct ReachCalls: ShardPart {
+    /// How the commands and the console begin the title of somebody's followers or follows.
+    private static let titleStarts: [String] = ["followers of ", "follows of ", "Followers of ", "Followed by "]
+
     let stores: Stores
 
     private var leasing: PrivateLeasing { PrivateLeasing(stores: stores) }
     private var members: GroupMembers { GroupMembers(stores: stores) }
+    private var keeping: TieKeeping { TieKeeping(stores: stores) }
     private var contacts: ContactCalls { ContactCalls(stores: stores) }
     private var catalog: DatasetCatalog { datasets.catalog }
     private var isCatalog: Bool { context.hasReach && context.shard == DatasetID.catalog }
@@ -53,24 +57,49 @@ struct ReachCalls: ShardPart {
     /// Adds the dataset's ties, group flags and events to a row.
     func complete(_ row: inout AnsweredRow, of user: UserRow, in part: DatasetPart) throws {
         guard part.hasPrivateData, let answer = row.answer else { return }
-        let (ties, missing) = try TieKeeping(stores: stores).ties(of: user, with: answer, in: part)
+        let (ties, missing) = try keeping.ties(of: user, with: answer, in: part)
         if let missing { row.answer?.flags.insert(missing) }
         try members.complete(&row, of: user.uid, in: part)
         row.facts.ties = ties
         row.facts.fingerprint = part.terms?.senders?.fingerprint
-        row.facts.events = try datasets.reach.events(of: user.uid, in: part.id, fingerprint: row.facts.fingerprint)
+        let senders: Int64? = keeping.fingerprintOfChanges(in: part)
+        row.facts.events = try datasets.reach.events(of: user.uid, in: part.id, fingerprint: senders)
+        if context.hasContacts, row.facts.events.count > 1 {
+            row.facts.eventsOfTies = try datasets.reach.eventsOfTies(of: user.uid, in: part.id)
+        }
     }
 
     // MARK: Deletions and reverts
 
     /// Erases a deleted account as a sender and as the owner of a group, and its notes and mark. The datasets whose sender
     /// it was then erase their ties.
-    func accountDeleted(_ key: NameKey) throws {
+    func accountDeleted(_ deletion: AccountDeletion) throws {
         guard isCatalog else { return }
+        let key: NameKey = deletion.account.key
+        if context.hasContacts { try eraseFromTitles(deletion) }
         for name in try catalog.contacts.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
         try reviseAllTerms { terms in
             terms.senders?.erase { graph.key($0) == key }
             if terms.group?.kind?.owner.flatMap({ AccountID($0) }).map(graph.key) == key { terms.group = nil }
+        }
+    }
+
+    /// Takes a deleted account out of the titles that dmcheck has made from its name. Other titles are the operator's.
+    private func eraseFromTitles(_ deletion: AccountDeletion) throws {
+        let keys: [NameKey] = ([deletion.account] + deletion.names).map(\.key)
+        func isDeleted(_ id: AccountID?) -> Bool { id.map(graph.key) == deletion.account.key }
+        for var record in try catalog.publishedRecords() {
+            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }),
+                case let rest = String(decoding: record.title.utf8.dropFirst(start.utf8.count), as: UTF8.self),
+                let name = AccountID(rest).map({ ScreenName(id: $0) }) ?? ScreenName(rest), name.platform == .bluesky
+            else { continue }
+            // The title has the name of the day on which the dataset was added.
+            let wasOwner: Bool = isDeleted(record.terms?.group?.kind?.ownerOfFollows.flatMap { AccountID($0) })
+            let wasSender: Bool =
+                record.terms?.senders?.all.contains { isDeleted($0.id) && [$0.written, $0.name].contains(name) } == true
+            guard wasOwner || wasSender || keys.contains(graph.key(name)) else { continue }
+            record.title = start + "a deleted account"
+            try catalog.save(record)
         }
     }
 

@@ -263,6 +263,14 @@ struct ReachTables {
         ) { try RowEvent(at: $0[0], kind: $0[1]) }
     }
 
+    /// The times of the answers `canWrite` that were recorded together with the ties on which they rest.
+    func eventsOfTies(of uid: Int64, in id: DatasetID) throws -> [Timestamp] {
+        try sql.all(
+            "SELECT at FROM row_events WHERE uid = ? AND dataset = ? AND senders NOT NULL AND at = reported ORDER BY number",
+            uid, id
+        ) { try $0[0] }
+    }
+
     /// - Parameter source: the report that the event is based on. Reverting that report erases the event.
     func add(_ event: RowEvent, of uid: Int64, in id: DatasetID, fingerprint: Int64? = nil, source: WorkSource? = nil)
         throws

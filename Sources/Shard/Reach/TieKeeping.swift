@@ -9,8 +9,9 @@ struct TieKeeping: ShardPart {
     func update(_ user: UserRow, in part: DatasetPart, standing: Standing) throws -> Standing {
         let senders: Senders? = standing.isOtherAccount ? nil : part.terms?.senders
         let answer: AccountAnswer? = try senders.flatMap { _ in try verdict(of: user) }
-        let fingerprint: Int64? = answer?.flags.contains(.optedOut) == true ? nil : senders?.fingerprint
-        try tables.eraseAnswers(of: user.uid, in: part.id, keeping: fingerprint)
+        let keepsChanges: Bool = senders != nil && answer?.flags.contains(.optedOut) != true
+        let fingerprint: Int64? = keepsChanges ? senders?.fingerprint : nil
+        try tables.eraseAnswers(of: user.uid, in: part.id, keeping: keepsChanges ? fingerprintOfChanges(in: part) : nil)
         let isAbsent: Bool = answer?.checkedAt != nil && answer?.showsProfile == false
         let stored: ReachTables.StoredTies? = isAbsent || senders == nil ? nil : try validTies(of: user, in: part)
         if stored == nil { try tables.eraseTies(of: user.uid, in: part.id) }
@@ -32,6 +33,12 @@ struct TieKeeping: ShardPart {
             try record(canWrite, of: user.uid, in: part.id, fingerprint: fingerprint, source: stored?.source)
         }
         return standing
+    }
+
+    /// The senders whose changes of `canWrite` the dataset keeps. From state version 10 on, one of them may be away.
+    func fingerprintOfChanges(in part: DatasetPart) -> Int64? {
+        let senders: Senders? = part.terms?.senders
+        return senders?.fingerprint ?? (context.hasContacts ? senders?.fingerprintOnReturn : nil)
     }
 
     /// The ties of a row's account, and the flag that says why they are missing.

@@ -122,7 +122,7 @@ struct Erasure: ShardPart {
             try graph.deleted.link(state.key, to: deletion.account.key, firstLaterUser: users.nextUID)
             try adopt([state])
             if deletion.isBlocked { try setBlocked(true, for: state.key) }
-            if state.key == deletion.account.key { try ReachCalls(stores: stores).accountDeleted(state.key) }
+            if state.key == deletion.account.key { try ReachCalls(stores: stores).accountDeleted(deletion) }
         }
     }
 

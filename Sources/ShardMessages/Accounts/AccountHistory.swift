@@ -166,6 +166,11 @@ package struct AccountHistory: Sendable {
         checks.map(\.check.at).first { times.contains($0) }
     }
 
+    /// Whether a check in this range has found the account again, after it was gone or had opted out.
+    package func hasReturned(in times: Range<Timestamp>) -> Bool {
+        zip(presence, presence.dropFirst()).contains { $0.isAbsent && !$1.isAbsent && times.contains($1.at) }
+    }
+
     package var verdictChanges: [Change] { Self.changes(in: verdicts.map { ($0.at, $0.verdict.name) }) }
 
     package var nameChanges: [Change] {
@@ -230,5 +235,6 @@ extension QuestionAnswer {
 }
 
 extension Timestamp {
-    fileprivate var next: Timestamp { Timestamp(milliseconds: milliseconds + 1) }
+    /// One millisecond later.
+    package var next: Timestamp { Timestamp(milliseconds: milliseconds + 1) }
 }

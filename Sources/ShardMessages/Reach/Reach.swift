@@ -43,6 +43,9 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var fingerprint: Int64?
     /// Oldest first.
     package var events: [RowEvent] = []
+    /// The times of the changes of `canWrite` that a report of ties has shown. This and the following properties are set
+    /// from state version 10 on.
+    package var eventsOfTies: [Timestamp] = []
     /// The readings of the group that have flagged the row `new` and `left`.
     package var joinedAt: Timestamp?, leftAt: Timestamp?
     /// What the row's file has said about it, until the catalog has that.
@@ -58,6 +61,7 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
         facts.joinedAt = try coder.field(4, \.joinedAt)
         facts.leftAt = try coder.field(5, \.leftAt)
         facts.filed = try coder.field(6, \.filed)
+        facts.eventsOfTies = try coder.rows(7, \.eventsOfTies)
         return facts
     }
 }

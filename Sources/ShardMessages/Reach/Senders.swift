@@ -123,10 +123,18 @@ package struct Senders: Hashable, Sendable, NumberedRecord {
         var seen: Set<String> = []
         all = senders.filter { $0.state == .deleted || seen.insert($0.actor).inserted }
         self.checkedAt = checkedAt
+        fingerprint = hash(ifAll: { $0.state == .active })
+    }
+
+    /// The fingerprint that they will have again when those that are deactivated or suspended have returned. It is `nil`
+    /// if one has no id, has opted out or was deleted.
+    package var fingerprintOnReturn: Int64? { hash(ifAll: { $0.id != nil && $0.state != .optedOut }) }
+
+    private func hash(ifAll isKnown: (Sender) -> Bool) -> Int64? {
         let own: [Sender] = on(.bluesky)
-        guard !own.isEmpty, own.allSatisfy({ $0.state == .active }) else { return }
+        guard !own.isEmpty, own.allSatisfy(isKnown) else { return nil }
         let hash: [UInt8] = SHA256.hash(Array(own.map(\.actor).joined(separator: " ").utf8))
-        fingerprint = hash.prefix(7).reduce(0) { $0 << 8 | Int64($1) }
+        return hash.prefix(7).reduce(0) { $0 << 8 | Int64($1) }
     }
 
     package func on(_ platform: Platform) -> [Sender] { all.filter { $0.platform == platform } }

@@ -155,7 +155,7 @@ extension DatasetName {
     }
 
     /// The letters and digits of a text, as far as they fit.
-    fileprivate init?(words text: String) {
+    init?(words text: String) {
         let words: [Substring] = text.lowercased().folding(options: .diacriticInsensitive, locale: nil)
             .split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
         guard let first = words.first?.first else { return nil }

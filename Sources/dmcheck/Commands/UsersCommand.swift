@@ -2,6 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 
+import struct ShardMessages.DatasetName
 import enum Values.Question
 
 struct UsersCommand: AsyncParsableCommand {
@@ -169,6 +170,23 @@ struct UsersCommand: AsyncParsableCommand {
             let done: Verbatim<Done> = try await cluster.answer(to: .deleteUser(name, block: block))
             let text: String = "deleted \(block ? "and blocked " : "")\(described(owner?.value))"
             try say(text, owner?.json ?? done.json, losses: recorded?.losses(isDone: true))
+            await reportDatasets(namedAfter: owner?.value.screenName ?? name)
+        }
+
+        /// A dataset's name is the operator's, so the cluster does not change it.
+        private func reportDatasets(namedAfter handle: String) async {
+            guard handle.contains("."), let words = DatasetName(words: handle)?.text else { return }
+            // The account is deleted, so a failure here is no error.
+            let names: [String]? = try? await cluster.connected { client in
+                var names: [String] = []
+                for try await dataset in client.items(of: .datasets) { names.append(dataset.name) }
+                return names
+            }
+            for name in names ?? [] where "-\(name)-".contains("-\(words)-") {
+                Terminal.printError(
+                    "dmcheck: the name of the dataset \(name) still holds the handle; to be rid of it, export the dataset, "
+                        + "add it under another name, and delete this one")
+            }
         }
 
         private func say(_ text: String, _ json: JSONValue, losses: [String]?) throws {

@@ -158,6 +158,7 @@ final class UpgradeTests {
         }
         try await node.call(.POST, "/v1/datasets/mixed/rechecks", [:])
         for path in ["", "/export", "/graph"] { try await node.call(.GET, "/v1/datasets/mixed\(path)") }
+        if oldStateVersion >= StateVersion.reach { return try await checkOldNotes(at: node) }
         guard node.version == .new else { return }
         for change in [["from": "me.example"], ["source": "https://bsky.app/profile/me.example/followers"]] as [JSON] {
             try await node.call(.PATCH, "/v1/datasets/mixed", change, status: [409])
@@ -168,6 +169,37 @@ final class UpgradeTests {
         guard oldStateVersion < StateVersion.jobs else { return }
         try await node.call(.PATCH, "/v1/datasets/mixed", ["everySeconds": 60], status: [409])
         try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])
+    }
+
+    /// Nodes of both versions change notes alike. Marks, and what needs the ticks of other datasets, must wait.
+    private func checkOldNotes(at node: Member) async throws {
+        let file = "handle,did,sent\nnoted.example,did:plc:noted,yes\n"
+        let note = "/v1/datasets/noted/notes/did:plc:noted"
+        try await node.call(.PUT, "/v1/datasets/noted?replace=true", csv: file, status: [200, 201])
+        try await node.call(.PUT, note, ["contacted": true, "note": "kept"]) { $0["note"] == "kept" }
+        try await node.call(.GET, "/v1/datasets/noted/view") { $0["rows"][0]["cells"].array.last == "kept" }
+        guard node.version == .new, oldStateVersion < StateVersion.contacts else { return }
+        let calls: [(HTTPMethod, String, JSON?)] = [
+            (.PUT, note, ["doNotContact": true]), (.PUT, note, ["note": "other", "revision": 1]), (.GET, note, nil),
+            (.GET, "/v1/datasets/noted/export?notContacted=true", nil), (.GET, "/v1/datasets/noted/view?rows=0", nil),
+            (.GET, "/v1/export?what=do-not-contact", nil), (.DELETE, "/v1/do-not-contact/did:plc:noted", nil),
+        ]
+        for (method, path, body) in calls { try await node.call(method, path, body, status: [409]) }
+        try await node.call(.PUT, "/v1/datasets/other?contactedColumn=sent", csv: file, status: [409])
+        let marked = "handle,accountID,currentName,verdict,checkedAt,flags\nnoted.example,did:plc:noted,,,,doNotContact\n"
+        try await node.call(.PUT, "/v1/datasets/other", csv: marked, status: [409])
+    }
+
+    /// A note of the old nodes has its revision, is counted, and shows in a later dataset.
+    private func checkContacts(at node: Member) async throws {
+        try await node.call(.GET, "/v1/datasets/noted") { $0["contacted"] == 1 }
+        try await node.call(.PUT, "/v1/datasets/noted/notes/did:plc:noted", ["doNotContact": true]) {
+            $0["revision"] == 1 && $0["note"] == "kept"
+        }
+        try await node.call(.PUT, "/v1/datasets/later", csv: "handle,did\nnoted.example,did:plc:noted\n", status: [201])
+        try await node.call(.GET, "/v1/datasets/later/rows") {
+            $0["items"][0]["flags"] == "notChecked contactedElsewhere doNotContact"
+        }
     }
 
     /// A dataset shows what the old nodes have stored, and has nothing checked again.
@@ -182,6 +214,7 @@ final class UpgradeTests {
                 $0["from"] == ["me.example"]
             }
         }
+        if oldStateVersion >= StateVersion.reach { try await checkContacts(at: cluster.node(5)) }
         try await cluster.replace(2, with: .new)
         func answers(_ rows: [JSON]) -> [[JSON]] { rows.map { [$0["screenName"], $0["verdict"]] } }
         for node in cluster.nodes {

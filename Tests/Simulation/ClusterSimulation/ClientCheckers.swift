@@ -145,7 +145,7 @@ struct SlotChecker {
             slots[place]?.isCounted = true
         case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .datasetChanged,
             .account, .measured,
-            .rootChanged, .review:
+            .rootChanged, .review, .contactsFiled:
             break
         }
     }

@@ -152,7 +152,7 @@ enum CommandCase: CallCase {
 
 enum EventCase: CallCase {
     case compared, trustChanged, measured, rootChanged
-    case graph, datasetDropped, datasetChanged, account
+    case graph, datasetDropped, datasetChanged, contactsFiled, account
     case revert, review
     case leaseDead, leaseEnded, resultsAccepted, faults
 
@@ -163,6 +163,7 @@ enum EventCase: CallCase {
         case .graph: self = .graph
         case .datasetDropped: self = .datasetDropped
         case .datasetChanged: self = .datasetChanged
+        case .contactsFiled: self = .contactsFiled
         case .account: self = .account
         case .leaseDead: self = .leaseDead
         case .leaseEnded: self = .leaseEnded
@@ -187,6 +188,7 @@ enum EventCase: CallCase {
         case .account: [.account(.deleted(AccountSample.deletion, users: [1])), .account(.aliasStates([]))]
         case .datasetDropped: [.datasetDropped(DatasetSample.id)]
         case .datasetChanged: [.datasetChanged(DatasetSample.id, DatasetSample.terms)]
+        case .contactsFiled: [.contactsFiled(DatasetSample.id, ContactSample.filed)]
         case .leaseDead: [.leaseDead(client: client, slot: slot, lease: lease, at: moment)]
         case .leaseEnded:
             [OutboxEvent.Ending.done, .released].map {

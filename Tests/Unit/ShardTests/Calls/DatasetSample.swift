@@ -48,7 +48,7 @@ enum DatasetSample {
             + records.map { .change($0.name, change) }
             + [.storeKnown(id, rows, uids: [3, 4]), .adoptUnder(terms, id, .normal), .pass(id, terms)]
             + [.storeAliases(id, rows, writtenNames: rows.compactMap { $0.user?.screenName })]
-            + reachCommands(with: rows)
+            + reachCommands(with: rows) + ContactSample.commands
     }
 
     private static func reachCommands(with rows: [DatasetRow]) -> [DatasetCommand] {
@@ -77,7 +77,7 @@ enum DatasetSample {
     }
 
     static var queries: [DatasetQuery] {
-        records.map { .named($0.name) } + [
+        ContactSample.queries + records.map { .named($0.name) } + [
             .all(after: "", limit: 3), .progress([id, id]), .rows(id, from: 4, count: 100, asOf: Sample.moment),
             .follows(FollowFilter(dataset: id, service: .followers), Sample.pages[1]),
             .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]), .reach(.activity([id])),
@@ -95,7 +95,7 @@ enum DatasetSample {
         var piece = FollowPiece(owner: AccountSample.mention, direction: .followers, at: Sample.moment, isByID: true)
         (piece.entries, piece.carried) = ([Mention(name: name("a"), account: nil)], [AccountSample.mention])
         answer.currentName = name("a")
-        return [
+        return ContactSample.results + [
             .records(records, hasMore: true), .progress([nil, progress]),
             .figures([DatasetFigures(scheduledAt: Sample.moment)]),
             .rows(AnsweredPage(rows: [AnsweredRow(number: 1, cells: [1], answer: answer)], next: 7)),

@@ -5,7 +5,7 @@ enum RefusalCase: CallCase {
     case unknownRevert, notConfigured
     case serviceNotInCapability, unknownService, revokedService, unknownUser, unknownClient, renewalTooEarly
     case possiblyListed, wrongSchema
-    case unknownDataset, datasetExists, tooManyDatasets
+    case unknownDataset, datasetExists, tooManyDatasets, noteChanged
     case idempotencyMismatch, confirmSlots, notFinished, registeredAgain, givenBack
 
     init(_ value: CheckRefusal) {
@@ -28,6 +28,7 @@ enum RefusalCase: CallCase {
         case .unknownDataset: self = .unknownDataset
         case .datasetExists: self = .datasetExists
         case .tooManyDatasets: self = .tooManyDatasets
+        case .noteChanged: self = .noteChanged
         case .notConfigured: self = .notConfigured
         case .renewalTooEarly: self = .renewalTooEarly
         case .idempotencyMismatch: self = .idempotencyMismatch
@@ -58,6 +59,7 @@ enum RefusalCase: CallCase {
         case .unknownDataset: [.unknownDataset]
         case .datasetExists: [.datasetExists]
         case .tooManyDatasets: [.tooManyDatasets]
+        case .noteChanged: [.noteChanged]
         case .notConfigured: [.notConfigured]
         case .renewalTooEarly: [.renewalTooEarly]
         case .idempotencyMismatch: [.idempotencyMismatch]

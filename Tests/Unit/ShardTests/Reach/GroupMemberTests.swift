@@ -29,6 +29,53 @@ struct GroupMemberTests {
         #expect(try world.events() == [[], [.left, .joined], [.left], [.joined]])
     }
 
+    @Test("joinedAt and leftAt are the times of the readings, and only the last reading's are counted")
+    func times() throws {
+        let world = try world()
+        func times() throws -> [[Timestamp?]] {
+            try world.shards.table(world.id).map { [$0.facts.joinedAt, $0.facts.leftAt] }
+        }
+        _ = try month(world, ["dan", "amy", "cleo"])
+        let first = try world.record.terms?.group?.reading
+        #expect(try times() == [[nil, nil], [nil, first], [nil, nil], [first, nil]])
+        #expect(try [world.tally().joined, world.tally().left] == [1, 1])
+        _ = try month(world, ["dan", "amy"])
+        let second = try world.record.terms?.group?.reading
+        #expect(try times() == [[nil, nil], [nil, first], [nil, second], [first, nil]])
+        #expect(try [world.tally().joined, world.tally().left] == [0, 1])
+        _ = try month(world, ["dan", "amy", "ben"])
+        #expect(try times() == [[nil, nil], [nil, nil], [nil, second], [first, nil]])
+        #expect(try world.tally() == DatasetTally())
+    }
+
+    @Test("a corrected file keeps the group, and who is new or has left")
+    func correctedFile() throws {
+        let world = try world()
+        let table = try month(world, ["dan", "amy", "cleo"])
+        let group = try world.record.terms?.group
+        world.accounts["eve"] = .init()
+        try world.add(from: nil, typed: ["eve"], keepingGroup: true)
+        try world.checkVerdicts()
+        #expect(try world.record.terms?.group == group)
+        #expect(try world.table() == table + ["eve added"])
+        #expect(try world.events() == [[], [.left], [], [.joined], []])
+    }
+
+    @Test(
+        "deleting a group's owner takes it out of a generated title",
+        arguments: [
+            ("followers of me.example", "followers of a deleted account"),
+            ("Followers of earlier.example", "Followers of a deleted account"), ("followers of mine", "followers of mine"),
+        ])
+    func title(before: String, after: String) throws {
+        let world = try ReachWorld(["amy": .init()])
+        try world.add(group: .followers(of: "did:plc:me"), title: before)
+        try world.delete("amy")
+        #expect(try world.record.title == before)
+        try world.delete("me")
+        #expect(try world.record.title == after)
+    }
+
     @Test("the rows of an earlier time lack a member that joined later, also after the dataset is replaced")
     func earlierRows() throws {
         let world = try world()

@@ -20,13 +20,17 @@ final class ReachWorld {
     let trusted = Volunteer(2)
     let colleague = Volunteer(3)
     var accounts: [String: Account]
+    /// Whether a check of a name without an id reports the id.
+    var findsIDs = false
+    /// The senders that are deactivated.
+    var missingSenders: Set = ["nobody"]
     private(set) var id = DatasetID(rawValue: 0)
 
     private let service = Question.dm.service(on: .bluesky)
 
-    init(_ accounts: [String: Account], shards count: Int = 2) throws {
+    init(_ accounts: [String: Account], shards count: Int = 2, stateVersion: UInt32 = StateVersion.newest) throws {
         self.accounts = accounts
-        shards = try Shards(count)
+        shards = try Shards(count, stateVersion: stateVersion)
         try shards.configure(service) {
             $0 = Service(name: $0.name, schema: .verdict, platform: .bluesky, state: .active, settings: .init())
         }
@@ -66,16 +70,21 @@ final class ReachWorld {
     /// Adds all accounts as the dataset, or replaces it.
     func add(
         from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil, typed: Set<String> = [],
-        cells: [String]? = nil
+        cells: [String]? = nil, keepingGroup: Bool = false, title: String = "", filed: [Int: FiledContact] = [:]
     ) throws {
         var change = DatasetChange(questions: [.dm], senders: senders.map(Self.senders))
         change.group = group.map(DatasetGroup.init)
         let old = try? record
         let terms =
-            old?.terms?.replaced(by: change, of: old?.id, at: shards.now) ?? DatasetTerms(change, at: shards.now)
+            old?.terms?.replaced(by: change, of: old?.id, keepingGroup: keepingGroup, at: shards.now) ?? DatasetTerms(change, at: shards.now)
         let cells =
             cells ?? accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
         var record = try shards.store(cells, replacing: true)
+        for (number, contact) in filed.sorted(by: { $0.key < $1.key }) {
+            let handle = name(String(cells[number].prefix { $0 != "=" }))
+            try perform(.file(record.id, [Filed(contact, for: number)]), at: shards.shard(of: handle))
+        }
+        record.title = title
         record.terms = terms
         record.questions = [.dm]
         for shard in shards.ids {
@@ -157,7 +166,8 @@ final class ReachWorld {
             return ReportedResult(screenName: user.screenName, verdict: .nonexistent)
         }
         let verdict: Verdict = account.isOptedOut ? .protected : account.setting == "all" ? .dm : .nonDM
-        var row = ReportedResult(screenName: user.screenName, accountID: user.accountID, verdict: verdict)
+        let id = user.accountID ?? (findsIDs ? try? Self.id(Self.account(of: user.screenName.folded)) : nil)
+        var row = ReportedResult(screenName: user.screenName, accountID: id, verdict: verdict)
         guard !isOld else { return row }
         row.foundName = .own
         row.details.flags = account.isOptedOut ? ["optedOut"] : account.setting == "following" ? ["followingOnly"] : []
@@ -183,7 +193,7 @@ final class ReachWorld {
     func findings(for lease: PrivateLeaseRecord, failing: String? = nil) throws -> PrivateReport {
         var report = PrivateReport()
         for sender in lease.kind == .senders ? lease.senders.map(Self.account) : [] {
-            let isMissing = sender == "nobody"
+            let isMissing = missingSenders.contains(sender)
             report.senders.append(
                 try isMissing
                     ? FoundSender(state: .missing)

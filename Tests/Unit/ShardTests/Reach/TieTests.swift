@@ -134,6 +134,21 @@ struct TieTests {
         #expect(try world.events() == [[.cannotWrite], [.canWrite]])
     }
 
+    @Test("a sender that is deactivated for one recheck erases no change")
+    func senderAway() throws {
+        let world = try ReachWorld(["amy": .init()])
+        try world.add()
+        try world.work()
+        world.accounts["amy"]?.followsSender = false
+        for missing in [[], ["me"], []] as [Set<String>] {
+            world.missingSenders = missing
+            try world.recheck()
+            try world.work()
+            #expect(try world.table() == [missing.isEmpty ? "amy no notFollowing" : "amy notChecked"])
+            #expect(try world.events() == [[.canWrite, .cannotWrite]])
+        }
+    }
+
     @Test("a revert takes back a liar's ties with the changes that they made")
     func revertTies() throws {
         let world = try finishedWorld()

@@ -45,6 +45,7 @@ struct CommandLines {
             dataset recheck users-\(mark)
             dataset recheck users-\(mark) --older-than 30d
             dataset delete users-\(mark)
+            users may-contact did:plc:nobody
             users delete three_\(mark)
             client list
             client show \(client)
@@ -100,6 +101,7 @@ struct CommandLines {
             users add \(scratch)/missing.csv
             dataset add \(scratch)/missing.csv
             dataset add \(users) --column nothing
+            dataset add \(users) --contacted-column nothing
             dataset show nothing
             dataset export nothing
             dataset graph nothing

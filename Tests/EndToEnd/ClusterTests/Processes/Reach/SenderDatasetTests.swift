@@ -100,6 +100,22 @@ extension RealNodes {
                 #expect(try await desk.changes("canWrite").count == flips)
                 let graph = try await desk.cluster.api("n3").operate(.GET, "/v1/datasets/people/graph").text
                 #expect(RandomWorld.columns.allSatisfy { graph.contains("attr.name=\"\($0)\"") })
+                let viaFriend = rows.count { $0["via"].string?.contains("friend.example") == true }
+                let view = try await desk.cluster.api("n3").operate(.GET, "/v1/datasets/people/view?via=friend.example")
+                #expect(view.json["matching"].int == viaFriend)
+
+                // A mark changes the table and the counts alike, whatever the answer was.
+                for answer in ["yes", "no", ""] as [JSON] {
+                    let id = try #require(rows.first { $0["canWrite"] == answer }?["accountID"].string)
+                    try await world.run("dataset note people \(id) --do-not-contact")
+                }
+                let marked = try await desk.finishedTable()
+                #expect(marked.count { $0["why"] == "doNotContact" } == 3)
+                #expect(try await desk.dataset()["byCanWrite"]["yes"].int == open - 1)
+                #expect(try await desk.dataset()["byCanWrite"]["no"].int == marked.count { $0["canWrite"] == "no" })
+                #expect(try await desk.changes("canWrite").count == flips)
+                let export = try await world.run("dataset export people --only canWrite --json")
+                #expect(export.said.contains("1 row marked doNotContact"))
                 try await desk.cluster.checkReplicas()
 
                 try await world.run("users delete renamed.example")
@@ -125,6 +141,23 @@ extension RealNodes {
             }
         }
 
+        @Test("where invites are needed, the operator's own volunteer makes its own, and is vouched for")
+        func ownInvite() async throws {
+            try await RandomWorld.with(seed: 13, accounts: 20) { world in
+                let port = try Ports.freeBase(for: 1) + 10
+                let node = try world.start(
+                    "start --shards 1 --data ~/node --http 127.0.0.1:\(port) --peer 127.0.0.1:\(port + 1)")
+                defer { node.signal(SIGKILL) }
+                try await eventually(within: .seconds(60), "the node serves") {
+                    try await world.start("settings set enrollment=invite --data ~/node").ended().status == 0
+                }
+                try await world.run("dataset add @friend.example --data ~/node")
+                try await world.run("work --data ~/node --checker bluesky --limit 1 --profile ~/own.json")
+                let clients = try await world.start("client list --json --data ~/node").ended().output
+                #expect(try JSON(text: clients)["items"][0]["vouched"] == true)
+            }
+        }
+
         @Test("each recheck reads the group again, and notes stay with their accounts, also in a backup")
         func months() async throws {
             try await Desk.with(seed: 12) { desk in
@@ -137,7 +170,8 @@ extension RealNodes {
                 try await world.run("dataset note people friend.example --contacted --text =hello")
                 try await world.run("dataset note people did:plc:moderator --contacted", status: 1)
                 let deleted = try #require(rows.last?["accountID"].string)
-                try await world.run("users delete id:\(deleted)")
+                try await world.run("dataset note people \(deleted) --do-not-contact")
+                #expect(try await world.run("users delete id:\(deleted)").said.contains("offer the person again"))
                 rows.removeLast()
                 var left: Set<JSON> = []
                 for _ in 1...2 {
@@ -156,6 +190,10 @@ extension RealNodes {
                     #expect(rows.count == members.union(earlier).count)
                     #expect(flagged("new") == members.subtracting(earlier))
                     #expect(flagged("left") == left.filter { truth[$0]?["isShown"] == true })
+                    let counts = try await desk.dataset()["members"]
+                    #expect(counts["new"].int == flagged("new").count)
+                    #expect(counts["left"].int == left.subtracting(leftBefore).count)
+                    #expect(try await world.run("dataset export people --only new --json").rows.count == counts["new"].int)
                     #expect(try await desk.changes("left").count == left.subtracting(leftBefore).count)
                     #expect(
                         try await desk.changes("joined").count == flagged("new").count
@@ -168,6 +206,8 @@ extension RealNodes {
                     ])
                 try await desk.cluster.checkReplicas()
 
+                try await world.run("dataset note people friend.example --do-not-contact")
+                rows = try await desk.finishedTable()
                 try await world.run("backup --out ~/backup")
                 var restored = world
                 restored.cluster = [:]

@@ -1,0 +1,63 @@
+import NIOHTTP1
+import TestSupport
+import Testing
+
+@Suite("A change of canWrite is listed for one period only, also if datasets overlap")
+struct CanWriteChangeTests {
+    /// Answers the private leases: the sender exists, and nobody follows it.
+    ///
+    /// - Parameter isBlocked: whether the accounts have a block with it.
+    private func readTies(_ office: Office, isBlocked: Bool) async throws {
+        let api = office.node.api
+        let token = office.volunteer.token
+        while true {
+            office.pass(seconds: 1)
+            _ = try await office.node.running.rest()
+            let lease = try await api.call(.POST, "/v1/private-leases", token: token).json["lease"]
+            guard !lease.isNull else { return }
+            let ties: [JSON] = lease["accounts"].array.map {
+                ["accountID": $0, "follows": [], "followedBy": [], "blocked": isBlocked ? [0] : []]
+            }
+            let sender: JSON = ["state": "active", "accountID": "did:plc:me", "currentName": "me.example"]
+            let results: JSON = lease["kind"] == "ties" ? ["ties": .array(ties)] : ["senders": [sender]]
+            let answer = try await api.call(.POST, "/v1/private-leases/\(lease.id)/results", token: token, body: results)
+            try #require(answer.status == 204, "\(answer.text)")
+        }
+    }
+
+    @Test("whether the other dataset's look-up comes before the ties, or finds the change itself")
+    func overlapping() async throws {
+        try await TestNode.run(shards: 1) { node in
+            var sky = Sky(count: 1)
+            let office = try await Office(node)
+            func recheck(_ name: String) async throws {
+                office.pass(seconds: 5)
+                try await office.call(.POST, "datasets/\(name)/rechecks", [:])
+                try await office.work(in: &sky)
+            }
+            func changes() async throws -> [JSON] {
+                try await office.lines("datasets/press/changes?format=ndjson")
+                    .filter { $0["change"] == "canWrite" }.map { $0["to"] }
+            }
+            try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
+            try await office.add("press?from=me.example", ["h1.example"])
+            try await office.add("other", ["h1.example"])
+            try await office.work(in: &sky)
+            try await readTies(office, isBlocked: false)
+
+            for name in ["press", "other"] { try await recheck(name) }
+            try await readTies(office, isBlocked: true)
+            #expect(try await changes() == ["no"])
+            try await recheck("press")
+            try await readTies(office, isBlocked: false)
+            #expect(try await changes() == ["yes"])
+
+            sky.people[0].isOpen = false
+            try await recheck("other")
+            #expect(try await changes() == ["yes"])
+            try await recheck("press")
+            try await readTies(office, isBlocked: false)
+            #expect(try await changes() == ["no"])
+        }
+    }
+}
