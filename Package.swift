@@ -139,10 +139,10 @@ let package = Package(
             resources: [
                 "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js",
                 "client.js", "common.js", "console.css", "console.js", "curve.js", "dataset.css", "duties.js",
-                "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js", "notes.js",
-                "picture.css", "picture.js", "private.js", "progress.js", "rows.js", "senders.js", "style.css",
-                "thanks.html", "thanks.js", "ties.js", "timer.js", "upload.js", "volunteer.html", "volunteer.js",
-                "words.js",
+                "followers.js", "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js",
+                "notes.js", "picture.css", "picture.js", "private.js", "progress.js", "rows.js", "senders.js",
+                "style.css", "table.js", "thanks.html", "thanks.js", "ties.js", "timer.js", "upload.js",
+                "volunteer.html", "volunteer.js", "words.js",
             ].map { Resource.embedInCode("Assets/\($0)") },
             swiftSettings: strict
         ),
@@ -193,7 +193,8 @@ let package = Package(
             name: "CommandIO",
             dependencies: ["CheckClient", "Files", "Tables", .product(name: "Logging", package: "swift-log")],
             swiftSettings: strict),
-        .target(name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
+        .target(
+            name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
         .executableTarget(
             name: "dmcheck",
             dependencies: [

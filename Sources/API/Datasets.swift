@@ -248,7 +248,9 @@ extension Call {
     package static func exportDataset(
         _ name: String, format: String, only: String?, changedSince: String?, notContacted: Bool = false
     ) -> Self where Answer == Done {
-        Self(ExportDataset(only: only, notContacted: notContacted)) { ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince) }
+        Self(ExportDataset(only: only, notContacted: notContacted)) {
+            ($0.$name, $0.$format, $0.$changedSince) = (name, format, changedSince)
+        }
     }
 
     /// Counts, as `matching`, the rows that an export leaves out only because they are doubtful.

@@ -3,7 +3,8 @@ import Values
 
 package struct Export: APIOperation {
     package static let endpoint = Endpoint<Done>(
-        Self(), .GET, "/v1/export", "Every user, who follows whom, every relation, or who is not to be contacted, streamed", access: .operator,
+        Self(), .GET, "/v1/export",
+        "Every user, who follows whom, every relation, or who is not to be contacted, streamed", access: .operator,
         answers: .text(
             "application/x-ndjson",
             "A line for each user, {source, target} for each follow, or {from, to, service, validFrom, validTo} for each "

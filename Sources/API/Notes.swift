@@ -20,7 +20,8 @@ package struct PutNote: APIOperation {
 
 package struct ShowNote: APIOperation {
     package static let endpoint: Endpoint<DatasetNote> = Endpoint(
-        Self(), .GET, "/v1/datasets/{name}/notes/{accountID}", "An account's tick and note, with those of other datasets",
+        Self(), .GET, "/v1/datasets/{name}/notes/{accountID}",
+        "An account's tick and note, with those of other datasets",
         access: .operator, answers: .json(200, "The account's note"), problems: [.notFound, .conflict])
     @Path package var name: DatasetName = .blank
     @Path package var accountID: String = ""

@@ -17,7 +17,8 @@ package struct Freshness: Hashable, Sendable {
 
     /// Whether an account that is missing from a group needs a new check, however young its last one is. Only a check
     /// after the reading tells an account that has left from one that has gone since.
-    package static func needsCheck(afterReadingAt readAt: Timestamp, checkedAt: Timestamp, showedProfile: Bool) -> Bool {
+    package static func needsCheck(afterReadingAt readAt: Timestamp, checkedAt: Timestamp, showedProfile: Bool) -> Bool
+    {
         checkedAt < readAt && showedProfile
     }
 }

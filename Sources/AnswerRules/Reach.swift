@@ -111,7 +111,8 @@ package struct Reach: Hashable, Sendable {
 
     /// Reads the cells of ``AnswerColumn/reach`` in an earlier answer table; `nil` if they hold no answer of the platform.
     package init?(cells: [String]) {
-        guard cells.count == AnswerColumn.reach.count, let reason = Reason(rawValue: cells[1]), reason != .doNotContact else { return nil }
+        guard cells.count == AnswerColumn.reach.count, let reason = Reason(rawValue: cells[1]), reason != .doNotContact
+        else { return nil }
         let answers: [String: Bool] = ["yes": true, "no": false]
         canWrite = answers[cells[0]]
         why = reason

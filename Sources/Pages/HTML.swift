@@ -54,22 +54,17 @@ struct HTML: ExpressibleByStringInterpolation, Sendable {
         return "<div class=\"wrap\">\(spans)</div>"
     }
 
+    /// An account's name, which breaks only after a dot. `words.js` does the same.
+    static func handle(_ name: String) -> HTML {
+        let parts: [HTML] = name.matches(of: /[^.]*\.|[^.]+/).map {
+            "\($0.range.lowerBound == name.startIndex ? "" : "<wbr>" as HTML)<span class=\"unbroken\">\(String($0.0))</span>"
+        }
+        return "\(parts)"
+    }
+
     /// A coloured status label.
     static func pill(_ text: String, _ colour: String) -> HTML {
         "<span class=\"pill \(colour)\">\(text)</span>"
-    }
-
-    /// A table of counts with a bar for each share. Zero counts are omitted.
-    static func shares(_ parts: [(name: String, count: Int, colour: String)], of total: Int) -> HTML {
-        guard total > 0 else { return note("none yet") }
-        let rows = parts.filter { $0.count > 0 }.map { part -> HTML in
-            """
-            <tr><td>\(part.name)</td><td class="number">\(part.count)</td>\
-            <td class="number">\(percent(part.count, of: total))</td>\
-            <td class="line">\(bar([(part.colour, part.count)], of: total))</td></tr>
-            """
-        }
-        return "<table><tbody>\(rows)</tbody></table>"
     }
 
     /// Parts of a whole, side by side. The numbers must stand beside it.

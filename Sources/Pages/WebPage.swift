@@ -41,6 +41,8 @@ package protocol PageSource: Sendable {
     var isOperator: Bool { get }
     /// Whether it has shown a token or a session. Loopback alone allows no change, and shows no dataset.
     var isSignedIn: Bool { get }
+    /// The cluster's nodes, as far as this one knows.
+    var nodeCount: Int { get }
 
     /// The body of the answer to a `GET` with this path and query.
     ///

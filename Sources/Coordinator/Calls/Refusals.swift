@@ -77,9 +77,11 @@ extension Refusal {
         case .datasetExists:
             self = .conflict("a dataset of that name exists; give --replace (replace=true), or another name")
         case .tooManyDatasets:
-            self = .conflict("there are already \(ShardMessages.Limits.datasets) datasets and uploads; delete one first")
+            self = .conflict(
+                "there are already \(ShardMessages.Limits.datasets) datasets and uploads; delete one first")
         case .noteChanged:
-            self = .conflict("the note has changed since that revision, so nothing was saved; read it, and send it again")
+            self = .conflict(
+                "the note has changed since that revision, so nothing was saved; read it, and send it again")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .registeredAgain, .notConfigured:

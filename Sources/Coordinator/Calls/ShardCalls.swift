@@ -327,7 +327,11 @@ extension QueryCall {
     package static func standings(of candidates: [ContactQuery.Candidate], in datasets: [DatasetID]) -> Self
     where Answer == [DatasetProgress] {
         Self(ofAll: .dataset(.contacts(.standings(of: candidates, in: datasets)))) {
-            if case .dataset(.contacts(.standings(let parts))) = $0, parts.count == datasets.count { parts } else { nil }
+            if case .dataset(.contacts(.standings(let parts))) = $0, parts.count == datasets.count {
+                parts
+            } else {
+                nil
+            }
         } sum: { (shards: [[DatasetProgress]], _) in
             shards.reduce(into: datasets.map { _ in DatasetProgress() }) { sums, parts in
                 for (index, part) in parts.enumerated() { sums[index].add(part) }

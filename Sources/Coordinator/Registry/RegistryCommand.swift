@@ -255,7 +255,8 @@ package enum RegistryRefusal: String, Error, Hashable, Sendable, CodedByProxy {
         case .revoked: .conflict("the service is revoked")
         case .tooManyServices:
             .conflict(
-                "there are already \(Limits.services) services, or \(ShardMessages.Limits.servicesEver) with the revoked ones")
+                "there are already \(Limits.services) services, or \(ShardMessages.Limits.servicesEver) with the revoked ones"
+            )
         case .tooManyInvites: .conflict("there are already \(Limits.invites) open invites")
         case .unknownInvite: .notFound("no such invite")
         case .spentTicket: .unauthenticated

@@ -14,7 +14,10 @@ package struct DatasetAccess: Sendable {
         package let scratchFolder: String
         package let hasOwnVolunteer: Bool
 
-        package init(performer: any CallPerforming, now: @escaping @Sendable () -> Timestamp, registry: @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool) {
+        package init(
+            performer: any CallPerforming, now: @escaping @Sendable () -> Timestamp,
+            registry: @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool
+        ) {
             self.performer = performer
             self.now = now
             self.registry = registry
@@ -61,7 +64,8 @@ package struct DatasetAccess: Sendable {
     }
 
     @discardableResult
-    package func step(_ command: DatasetCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true) async throws
+    package func step(_ command: DatasetCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true)
+        async throws
         -> DatasetStep
     {
         try await run(CommandCall.dataset(command, at: shard), patiently: patiently)

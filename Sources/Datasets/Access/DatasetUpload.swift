@@ -43,33 +43,41 @@ package struct DatasetUpload: Sendable {
     where Chunks.Element == [UInt8] {
         let options = ReadingOptions(
             purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
-        return try await store(with: access, from: { version, replaced, take in
-            var hasAccount: Bool = false
-            var contacts: ContactImport?
-            var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
-                hasAccount = hasAccount || rows.contains { $0.user != nil }
-                contacts =
-                    try contacts
-                    ?? ContactImport(
-                        of: layout, contactedColumn: contactedColumn, replacing: replaced, version: version, with: access)
-                try await take(contacts?.add(rows) ?? [])
-            }
-            guard hasAccount else { throw TableError.noAccount(in: layout) }
-            while let rows = try contacts?.release() { try await take(rows) }
-            contacts?.finish(&layout)
-            return layout
-        })
+        return try await store(
+            with: access,
+            from: { version, replaced, take in
+                var hasAccount: Bool = false
+                var contacts: ContactImport?
+                var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
+                    hasAccount = hasAccount || rows.contains { $0.user != nil }
+                    contacts =
+                        try contacts
+                        ?? ContactImport(
+                            of: layout, contactedColumn: contactedColumn, replacing: replaced, version: version,
+                            with: access)
+                    try await take(contacts?.add(rows) ?? [])
+                }
+                guard hasAccount else { throw TableError.noAccount(in: layout) }
+                while let rows = try contacts?.release() { try await take(rows) }
+                contacts?.finish(&layout)
+                return layout
+            })
     }
 
     /// The same for rows that are read already. All their cells stay the owner's.
     @discardableResult
-    package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
-        try await store(with: access, from: { _, _, take in
-            try await rows { batch in try await take(batch.map { row in row.map { UploadRow($0) } }) }
-        })
+    package func store(with access: DatasetAccess, rows: Rows) async throws -> (hasReplaced: Bool, notes: ReadingNotes)
+    {
+        try await store(
+            with: access,
+            from: { _, _, take in
+                try await rows { batch in try await take(batch.map { row in row.map { UploadRow($0) } }) }
+            })
     }
 
-    private func store(with access: DatasetAccess, from source: Source) async throws -> (hasReplaced: Bool, notes: ReadingNotes) {
+    private func store(with access: DatasetAccess, from source: Source) async throws -> (
+        hasReplaced: Bool, notes: ReadingNotes
+    ) {
         // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
         let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
@@ -82,7 +90,8 @@ package struct DatasetUpload: Sendable {
         let now: Timestamp = access.environment.now()
         let terms: DatasetTerms? =
             hasJobs || !isUsual
-            ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now) ?? DatasetTerms(settings, at: now) : nil
+            ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now)
+                ?? DatasetTerms(settings, at: now) : nil
         var owners: RowOwners?
         if let terms { owners = try await RowOwners(under: terms, replacing: old?.id, with: access) }
         guard let id = try await access.step(.begin(name, replacing: replaces), patiently: false).begun else {
@@ -102,7 +111,9 @@ package struct DatasetUpload: Sendable {
             var record = DatasetRecord(id: id, name: name)
             var count: Int = 0
             layout = try await source(stateVersion, old) { rows in
-                var numbered: [DatasetRow] = zip(count..., rows).compactMap { $1?.stored(as: $0, version: stateVersion) }
+                var numbered: [DatasetRow] = zip(count..., rows).compactMap {
+                    $1?.stored(as: $0, version: stateVersion)
+                }
                 count += rows.count
                 guard !numbered.isEmpty else { return }
                 for contact in numbered.compactMap(\.contact) {

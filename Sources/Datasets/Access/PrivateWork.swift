@@ -78,7 +78,8 @@ package struct PrivateWork: Sendable {
 
 extension DatasetAccess {
     @discardableResult
-    package func perform(_ command: ReachCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true) async throws
+    package func perform(_ command: ReachCommand, at shard: ShardID = DatasetID.catalog, patiently: Bool = true)
+        async throws
         -> ReachAnswer
     {
         guard let answer = try await step(.reach(command), at: shard, patiently: patiently).reach else {

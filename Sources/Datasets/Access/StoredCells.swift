@@ -55,7 +55,8 @@ struct UploadRow: PackedRecord {
     func stored(as number: Int, version: UInt32) -> DatasetRow {
         var known: StoredCells = cells
         if version < StateVersion.reach {
-            known = StoredCells(cells: cells.cells, earlier: cells.earlier, look: version >= StateVersion.jobs ? cells.look : nil)
+            known = StoredCells(
+                cells: cells.cells, earlier: cells.earlier, look: version >= StateVersion.jobs ? cells.look : nil)
         }
         // An older node would show a plain verdict, so during an upgrade a doubtful row is invalid.
         let keepsAccount: Bool = cells.isDoubtful != true || version >= StateVersion.reach
@@ -72,7 +73,8 @@ struct UploadRow: PackedRecord {
 extension UploadRow {
     init(_ row: TableRow, contact: FiledContact = FiledContact(note: RowNote(), isMarked: false, author: nil)) {
         self.init(
-            user: row.user, contact: contact, cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look))
+            user: row.user, contact: contact, cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look)
+        )
         if row.isDoubtful { cells.markDoubtful() }
         cells.keep(row.mergedValues)
     }

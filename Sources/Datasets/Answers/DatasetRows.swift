@@ -30,7 +30,10 @@ package struct DatasetRows: Sendable {
     /// repeatedly.
     private var width: Int = 256
 
-    package init(of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, contacts: Contacts = .included, with access: DatasetAccess) {
+    package init(
+        of record: DatasetRecord, from row: Int = 0, asOf: Timestamp? = nil, contacts: Contacts = .included,
+        with access: DatasetAccess
+    ) {
         self.access = access
         self.record = record
         self.asOf = asOf
@@ -53,7 +56,8 @@ package struct DatasetRows: Sendable {
         var found: [AnsweredRow] = []
         var rest: [Int] = Set(numbers).sorted()
         while !rest.isEmpty {
-            let page: AnsweredPage = try await access.run(QueryCall.rows(of: record.id, numbered: rest), patiently: false)
+            let page: AnsweredPage = try await access.run(
+                QueryCall.rows(of: record.id, numbered: rest), patiently: false)
             found += page.rows
             rest.removeAll { $0 < page.next ?? .max }
         }

@@ -17,7 +17,9 @@ extension AccountProfile {
     }
 
     /// The text that a shard keeps: the JSON of the model. That is a stored format.
-    package var stored: String? { bounded.flatMap { try? JSONCoding.encode($0) }.map { String(decoding: $0, as: UTF8.self) } }
+    package var stored: String? {
+        bounded.flatMap { try? JSONCoding.encode($0) }.map { String(decoding: $0, as: UTF8.self) }
+    }
 
     package init?(stored: String) {
         guard !stored.isEmpty, let profile = try? JSONCoding.decode(Self.self, from: stored.utf8) else { return nil }

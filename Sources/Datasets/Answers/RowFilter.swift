@@ -15,12 +15,15 @@ package struct RowFilter: Sendable {
 
         /// The words that it may have, for a message.
         package static let words: String =
-            (RowFilter.verdicts.map(\.name) + [AnswerColumn.canWrite.rawValue] + allFlags.map(\.rawValue)).joined(separator: ", ")
+            (RowFilter.verdicts.map(\.name) + [AnswerColumn.canWrite.rawValue] + allFlags.map(\.rawValue)).joined(
+                separator: ", ")
 
         /// Reads a text such as `dm,unknown`; `nil` if it has another word.
         package init?(_ text: String) {
             let words = Set(
-                text.split(separator: ",", omittingEmptySubsequences: false).map { $0.trimmingCharacters(in: .whitespaces) })
+                text.split(separator: ",", omittingEmptySubsequences: false).map {
+                    $0.trimmingCharacters(in: .whitespaces)
+                })
             verdicts = RowFilter.verdicts.filter { words.contains($0.name) }
             canWrite = words.contains(AnswerColumn.canWrite.rawValue)
             flags = Set(Self.allFlags.filter { words.contains($0.rawValue) })

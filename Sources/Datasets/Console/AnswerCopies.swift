@@ -42,7 +42,9 @@ package actor AnswerCopies {
     private var entries: [Entry] = []
 
     /// - Parameter mayBeBehind: `false` for a download.
-    package func copy(of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess)
+    package func copy(
+        of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess
+    )
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now
@@ -105,7 +107,9 @@ package actor AnswerCopies {
     ///
     /// - Parameter stale: the copy that is served until this one is made.
     @discardableResult
-    private func read(_ state: State, hasContacts: Bool, keeping stale: Entry? = nil, with access: DatasetAccess) -> Entry {
+    private func read(_ state: State, hasContacts: Bool, keeping stale: Entry? = nil, with access: DatasetAccess)
+        -> Entry
+    {
         let task = Task.detached {
             let version: Int = hasContacts ? try await access.run(QueryCall.contactChanges(after: .max)).version : 0
             let copy = try AnswerCopy(of: state.record, contactsVersion: version, in: access.environment.scratchFolder)
@@ -121,7 +125,8 @@ package actor AnswerCopies {
         let entry = Entry(state: state, readAt: access.environment.now(), copy: task)
         let others: [Entry] = entries.filter { $0.state.record.name != state.record.name }
         entries =
-            [entry] + [stale].compactMap(\.self) + (others.filter { $0.cost == nil } + others.filter { $0.cost != nil }).prefix(Self.capacity - 1)
+            [entry] + [stale].compactMap(\.self)
+            + (others.filter { $0.cost == nil } + others.filter { $0.cost != nil }).prefix(Self.capacity - 1)
         Task { [begun = entry.begun] in
             // Hold no reference to the copy while sleeping, so that a replaced copy is erased at once.
             if let cost = await noteEnd(ofReadingAt: begun) {

@@ -71,10 +71,14 @@ package struct AnswerView: Sendable {
     }
 
     /// Writes all matching rows as an answer table.
-    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void) async throws {
+    package func write(_ format: TableFormat, scratchFolder: String, to write: ([UInt8]) async throws -> Void)
+        async throws
+    {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         try await copy.scan(conditions) { rows in
-            for row in rows where matches(row) && omission(of: row) == nil { try order.add(key(of: row), number: row.number) }
+            for row in rows where matches(row) && omission(of: row) == nil {
+                try order.add(key(of: row), number: row.number)
+            }
         }
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
         while case let numbers = try order.next(500), !numbers.isEmpty {

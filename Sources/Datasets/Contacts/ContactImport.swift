@@ -134,7 +134,8 @@ final class ContactImport {
         guard let pair = columns.pair else { return hints }
         let (time, note) = (TableError.quoted(headings[pair.time]), TableError.quoted(headings[pair.note]))
         if !takesPair {
-            hints.append("\(time) and \(note) stay your own columns, because the cluster has nodes of an earlier release")
+            hints.append(
+                "\(time) and \(note) stay your own columns, because the cluster has nodes of an earlier release")
         }
         if let longNote {
             hints.append(

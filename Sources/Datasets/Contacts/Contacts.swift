@@ -140,7 +140,8 @@ extension DatasetAccess {
             let marks: [ContactMark] = try await run(QueryCall.marks(before: number, limit: CommonLimits.rowsPerEntry))
             guard !marks.isEmpty else { break }
             if isExact, number == .max { try await AccountFinder(access: self).catchUp() }
-            let named: [NamedUsers] = try await run(NamedUsersCall(marks.map { ScreenName(id: $0.account) }, keptIn: nil))
+            let named: [NamedUsers] = try await run(
+                NamedUsersCall(marks.map { ScreenName(id: $0.account) }, keptIn: nil))
             let candidates: [ContactQuery.Candidate] = zip(marks, named).flatMap { mark, users in
                 users.candidates.map { ContactQuery.Candidate(user: $0, account: mark.account) }
             }

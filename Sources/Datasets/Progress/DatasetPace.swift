@@ -52,7 +52,8 @@ package struct DatasetPace {
     private func accounts(sampling: Bool) async throws -> [[UserAddress]] {
         var found: Set<[UserAddress]> = []
         for stretch in 0..<(sampling ? Self.stretches : 1) {
-            var rows = DatasetRows(of: record, from: progress.rows * stretch / Self.stretches, contacts: .omitted, with: access)
+            var rows = DatasetRows(
+                of: record, from: progress.rows * stretch / Self.stretches, contacts: .omitted, with: access)
             while let page = try await rows.next() {
                 found.formUnion(page.map { $0.row.users.sorted() }.filter { !$0.isEmpty })
                 if sampling { break }

@@ -247,7 +247,9 @@ extension Dataset {
     }
 
     /// - Parameter marked: how the shards count the accounts that are marked `doNotContact`.
-    fileprivate mutating func describeContacts(of record: DatasetRecord, _ tally: DatasetTally, marked: DatasetProgress?) {
+    fileprivate mutating func describeContacts(
+        of record: DatasetRecord, _ tally: DatasetTally, marked: DatasetProgress?
+    ) {
         contacted = tally.ticks
         notes = tally.texts
         if let marked, var counts = byCanWrite {

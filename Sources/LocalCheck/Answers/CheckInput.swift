@@ -132,7 +132,8 @@ struct CheckInput: Sendable {
     /// Refuses an updated table whose next reading would find other accounts than were written.
     func requireSameReading(of updated: ScratchFile, name: String) async throws {
         var found: Int = 0
-        let read: TableLayout? = try? await TableReader.read(FileChunks(rewinding: updated.number), options) { _, rows in
+        let read: TableLayout? = try? await TableReader.read(FileChunks(rewinding: updated.number), options) {
+            _, rows in
             found += rows.count { $0.user != nil }
         }
         guard found != accounts + newLines.count || read?.accountColumn != layout.accountColumn else { return }

@@ -169,7 +169,9 @@ struct CheckOutput: Sendable {
                     continue
                 }
                 // A legacy code page cannot encode most letters of display names and bios.
-                let own: [Cell] = row.table.cells.map { copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("") }
+                let own: [Cell] = row.table.cells.map {
+                    copy.isUnicode || $0.text.allSatisfy(\.isASCII) ? $0 : Cell("")
+                }
                 try await copy.append(own, with: cells.map { $0 ?? Cell("") }, write)
             }
         }

@@ -103,7 +103,9 @@ struct KeptAnswers: Sendable {
 
     private func isYoung(_ answer: AccountAnswer, in row: InputRow) -> Bool {
         guard let checkedAt = answer.checkedAt, freshness?.accepts(checkedAt) == true else { return false }
-        guard let departures, departures.membership(of: row, presence: .notChecked, ties: nil) == nil else { return true }
+        guard let departures, departures.membership(of: row, presence: .notChecked, ties: nil) == nil else {
+            return true
+        }
         return !Freshness.needsCheck(
             afterReadingAt: departures.readAt, checkedAt: checkedAt, showedProfile: answer.showsProfile)
     }

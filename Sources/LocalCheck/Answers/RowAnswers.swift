@@ -63,7 +63,9 @@ struct RowAnswers {
     /// The row as the node has it. A row that keeps its earlier answer is not in the node, and has no answer here.
     private func checked(_ row: TableRow, as lookedUp: AnswerRow?) throws -> AnswerRow {
         let column: Int = input.layout.accountColumn
-        guard var answered = lookedUp ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
+        guard
+            var answered = lookedUp
+                ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
             answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
         else { throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again") }
         let name: String? = answered.answer?.user.screenName.withoutVariant.folded.lowercased()
@@ -81,7 +83,9 @@ struct RowAnswers {
             return AnswerRow(
                 ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
         }
-        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else { return row }
+        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else {
+            return row
+        }
         answer.verdict = member.answer.verdict
         answer.checkedAt = member.answer.checkedAt
         answer.flags.formUnion(member.answer.flags)

@@ -97,8 +97,12 @@ struct GroupDownload: Sendable {
         return try MemberTies(with: senders, from: bluesky, besidePages: path)
     }
 
-    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupReport {
-        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure as PlatformFailure {
+    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupReport
+    {
+        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure
+            as PlatformFailure
+        {
             // Answers that were paid for are written, also if the credit ends before the group does.
             guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
             else { throw failure }
@@ -106,7 +110,9 @@ struct GroupDownload: Sendable {
         }
     }
 
-    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?) async throws -> GroupProgress {
+    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
+        async throws -> GroupProgress
+    {
         // Look the group up even if pages are saved, since it may have been deleted or made private.
         let beginning: GroupProgress = try await reading.begin(group.kind)
         if pages.progress?.group.source != beginning.group.source { try pages.discard() }

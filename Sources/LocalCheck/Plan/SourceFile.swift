@@ -25,7 +25,9 @@ package struct SourceFile: Sendable {
     private var kept: KeptWork?
 
     /// - Parameter isFresh: forgets what earlier runs have read.
-    package init(_ source: SourceOptions, for purpose: Purpose, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool)
+    package init(
+        _ source: SourceOptions, for purpose: Purpose, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool
+    )
         async throws
     {
         self.source = source
@@ -56,7 +58,8 @@ package struct SourceFile: Sendable {
         case .group(let group):
             roster = purpose == .dataset ? nil : try GroupRoster(in: kept.path)
             let download = GroupDownload(
-                group: group, source: source, purpose: purpose, kept: kept, path: path, roster: roster, senders: senders,
+                group: group, source: source, purpose: purpose, kept: kept, path: path, roster: roster,
+                senders: senders,
                 isQuiet: isQuiet)
             let (report, limit): (GroupReport, Int?) = try await download.run()
             self.group = report

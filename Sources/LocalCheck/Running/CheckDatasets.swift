@@ -21,7 +21,9 @@ struct CheckDatasets: Sendable {
         in access: DatasetAccess
     ) async throws {
         let earlier: [DatasetRecord] = try await access.allRecords()
-        func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws -> DatasetRecord {
+        func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws
+            -> DatasetRecord
+        {
             var upload: DatasetUpload = upload
             upload.settings.senders = senders
             if !earlier.contains(where: { $0.name == upload.name }) {
@@ -48,7 +50,8 @@ struct CheckDatasets: Sendable {
             kept = nil
             return
         }
-        kept = try await dataset(DatasetUpload(name: name, questions: []), senders: senders, takes: answers.keepsAndNeedsTies)
+        kept = try await dataset(
+            DatasetUpload(name: name, questions: []), senders: senders, takes: answers.keepsAndNeedsTies)
     }
 
     /// Makes the next run read all ties again.

@@ -162,7 +162,8 @@ struct CheckRun: Sendable {
             }
             var upload = DatasetUpload(name: name, questions: source.questions)
             upload.title =
-                file.group?.title ?? (file.source.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
+                file.group?.title
+                ?? (file.source.origin.isFile ? URL(filePath: source.name).lastPathComponent : "Accounts")
             upload.settings.maxConnections = plan.maxConnections
             upload.settings.details = source.details ? true : nil
             datasets.append(

@@ -3,8 +3,9 @@
 import { ask, attempt, call, find, input, on, part, tell } from "./api.js";
 import { element, number } from "./common.js";
 import { refresh } from "./live.js";
+import { counted } from "./words.js";
 
-/** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string) => Promise<void>>} */
+/** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string, path: string) => Promise<void>>} */
 const actions = {
   async leave(send) {
     // The organiser's own volunteer ends first, while there is a session.
@@ -41,9 +42,14 @@ const actions = {
   async recheck(send) {
     tell(`${number((await send({})).requeued)} answers wait for a new check.`, "done");
   },
-  async delete(send, title) {
-    const question = `The rows and columns of “${title}” are erased for good, and its checking stops. What is known about the accounts stays.`;
-    if (!(await ask(question, "Delete"))) return;
+  async delete(send, title, path) {
+    const { contacted = 0, notes = 0 } = await call("GET", path);
+    const ticks =
+      `${counted(contacted, "tick")} and ${counted(notes, "note")} will be forgotten.` +
+      (contacted > 0 ? " Other work lists will then offer those people again, unless they are ticked elsewhere." : "");
+    const rows = `The rows and columns of “${title}” are erased for good, and its checking stops.`;
+    const stays = element("p", {}, `${rows} What is known about the accounts stays, and so does “do not contact”.`);
+    if (!(await (contacted + notes > 0 ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
     await send();
     location.assign("/");
   },
@@ -59,7 +65,7 @@ export function enableButtons() {
     const send = (/** @type {object | undefined} */ body = usual ? JSON.parse(usual) : undefined) => call(method, path, { body });
     attempt(async () => {
       if (question && !(await ask(question, button.textContent ?? ""))) return;
-      await (action ? actions[action](send, subject) : send());
+      await (action ? actions[action](send, subject, path) : send());
       if (action !== "leave" && action !== "delete") await refresh();
     });
   });

@@ -2,15 +2,15 @@
 
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
-import { Notes } from "./notes.js";
 import { follow } from "./progress.js";
-import { showRows, tableOf } from "./rows.js";
+import { senders } from "./rows.js";
+import { ShownRows } from "./table.js";
 import { canWriteWords, counted, flagWords, verdictWords, whyWords } from "./words.js";
 
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
  * @typedef {import("./rows.js").Table & { matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
- *   flags: Record<string, number>, outdatedSince?: string }} View
+ *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string }} View
  */
 
 const unsettledFlags = ["unconfirmed", "disputed", "conditional", "demo"];
@@ -18,7 +18,10 @@ const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
 const manyRows = 20_000;
-const filters = ["only", "flags", "changed", "q", "cells", "worklist"];
+const filters = ["only", "flags", "changed", "q", "cells", "worklist", "via", "leftSince"];
+// Between two counts for a colleague's ticks, the page rests so many times as long as the last one took.
+const restFactor = 10;
+const leftOutWords = { contacted: "contacted", contactedElsewhere: "contacted in other datasets", doNotContact: "with “do not contact”" };
 
 /** The added columns that a dataset with senders is filtered and counted by. Each has a field with its name as the id. */
 const senderColumns = { canWrite: { label: "Answer", words: canWriteWords }, why: { label: "Reason", words: whyWords } };
@@ -29,14 +32,14 @@ const select = id => find(id, HTMLSelectElement);
 /** @param {Map<string, string>} cells @returns {string} */
 const cellsText = cells => (cells.size > 0 ? JSON.stringify(Object.fromEntries(cells)) : "");
 
-/** @returns {boolean} */
-const isWritingNote = () => document.activeElement?.matches("#rows textarea") ?? false;
-
 class AnswerTable {
   #address = new URLSearchParams(location.search);
   #request = new AbortController();
   /** Readings that the reader waits for. An update must not push them aside. */
   #asked = 0;
+  /** All readings that are under way. */
+  #readings = 0;
+  #restsUntil = 0;
   /** Whether the node has answered with an earlier state. */
   isBehind = false;
   #matching = 0;
@@ -46,16 +49,25 @@ class AnswerTable {
   #shown = new Map();
   /** The headings of the added columns, by their plain names. @type {Record<string, string>} */
   #added = {};
-  /** Whether the worklist still shows rows that have been ticked since it was drawn. */
-  #showsTicked = false;
+  /** The time of the check from which the rows on the screen were chosen. @type {string | undefined} */
+  #checkOfRows;
   #path;
-  #notes;
+  #rows;
 
   /** @param {string} path */
   constructor(path) {
     this.#path = path;
-    this.#notes = new Notes(path, () => this.#recountWorklist());
+    this.#rows = new ShownRows(path, part("rows"), {
+      onSort: (sort, isDescending) => this.change({ sort, descending: isDescending ? "true" : "" }),
+      onSaved: () => this.#recount(),
+    });
     this.#fillForm();
+    if (["flags", "changed"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
+  }
+
+  /** A row stays on the work list's page after its tick, so that it can get a note, and the tick can be taken back. @returns {boolean} */
+  get #showsTicked() {
+    return this.#address.has("worklist") && this.#rows.hasDealtWith;
   }
 
   /** @returns {number} */
@@ -73,22 +85,12 @@ class AnswerTable {
     }
   }
 
-  /**
-   * What decides the rows and their order, for the page and for a download alike.
-   * @param {AbortSignal} signal
-   * @returns {Promise<URLSearchParams>}
-   */
-  async #query(signal) {
+  /** What decides the rows and their order, for the page and for a download alike. @returns {URLSearchParams} */
+  get #query() {
     const query = new URLSearchParams(this.#address);
     if (query.get("changed")) query.set("changedSince", part("state").dataset.checked ?? "");
-    if (query.has("worklist")) {
-      // The table has the column for the tick only while it has a note, and a colleague can make the first one.
-      const { added } = await call("GET", `${this.#path}/view?glimpse=true&limit=0`, { signal });
-      const cells = added.canWrite ? this.#cells.set(added.canWrite, "yes") : this.#cells.set(added.verdict ?? "verdict", "dm");
-      if (added.contactedAt) cells.set(added.contactedAt, "");
-      query.set("cells", cellsText(cells));
-    }
-    for (const name of ["changed", "page", "by", "worklist"]) query.delete(name);
+    if (query.has("q")) query.set("words", query.get("q") ?? "");
+    for (const name of ["changed", "page", "by", "q"]) query.delete(name);
     return query;
   }
 
@@ -98,7 +100,6 @@ class AnswerTable {
     select("only").value = this.#address.get("only") ?? "";
     input("changed").checked = this.#address.has("changed");
     input("worklist").checked = this.#address.has("worklist");
-    if (["flags", "changed"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
 
   /** @param {Record<string, string>} values An empty one is removed. @returns {Promise<void>} */
@@ -115,27 +116,24 @@ class AnswerTable {
     if (--this.#asked === 0) part("rows").ariaBusy = "false";
   }
 
-  /** @returns {void} */
-  clear() {
+  /** @param {Record<string, string>} [values] They take the place of all filters. @returns {Promise<void>} */
+  async showOnly(values = {}) {
     // A view that cannot be read may have a wrong column in any place.
-    const names = this.#shown.has("rows") ? filters : [...this.#address.keys()];
-    this.change(Object.fromEntries(names.map(name => [name, ""])));
+    const names = this.#rows.isDrawn ? filters : [...this.#address.keys()];
+    const changing = this.change({ ...Object.fromEntries(names.map(name => [name, ""])), ...values });
     this.#fillForm();
+    await changing;
   }
 
-  /** @param {1 | -1} step @returns {void} */
-  turn(step) {
+  /** @param {1 | -1} step @returns {Promise<void>} */
+  async turn(step) {
     // Later rows have moved up into the places of the ticked ones, and the next page would pass over them.
     const stays = step === 1 && this.#showsTicked;
     const page = this.#page + (stays ? 0 : step);
-    if (stays || (page >= 1 && (page - 1) * pageRows < this.#matching)) this.change({ page: page > 1 ? String(page) : "" });
-  }
-
-  /** @param {boolean} isOn @returns {void} */
-  setWorklist(isOn) {
-    const cells = this.#cells;
-    cells.delete(this.#added.canWrite);
-    this.change({ worklist: isOn ? "true" : "", cells: cellsText(cells) });
+    if (!stays && (page < 1 || (page - 1) * pageRows >= this.#matching)) return;
+    await this.change({ page: page > 1 ? String(page) : "" });
+    part("rows").focus({ preventScroll: true });
+    part("found").scrollIntoView();
   }
 
   /** @param {string} kind The plain name of an added column. @param {string} [value] @returns {void} */
@@ -143,26 +141,31 @@ class AnswerTable {
     this.#filterBy(this.#added[kind], value);
   }
 
-  /** A ticked row stays in its place, so that it can still get a note, and the tick can be taken back. @returns {void} */
-  #recountWorklist() {
-    if (!this.#address.has("worklist") || this.#asked > 0) return;
-    this.#read(true).catch(error => error.name === "AbortError" || this.say(error.message));
+  /** Counts again where ticks and marks decide which rows match. @returns {Promise<void>} */
+  async #recount() {
+    if (this.#asked > 0 || !["worklist", "only"].some(name => this.#address.has(name))) return;
+    const start = performance.now();
+    await this.#read(true).catch(error => error.name === "AbortError" || this.say(error.message));
+    this.#restsUntil = performance.now() + restFactor * (performance.now() - start);
   }
 
-  /** @returns {void} */
-  noteTick() {
-    this.#showsTicked = this.#address.has("worklist") && part("rows").querySelector(":checked") !== null;
+  /** Shows what colleagues and volunteers have changed in the rows on the screen. @returns {Promise<void>} */
+  async catchUp() {
+    await this.#rows.readAgain();
+    if (this.#readings === 0 && performance.now() >= this.#restsUntil) await this.#recount();
   }
 
   /** @returns {Promise<void>} */
   async update() {
     // The reading that is under way may have begun before the change, so this one is to be repeated.
     if (this.#asked > 0) throw new DOMException("", "AbortError");
-    if (!this.#shown.has("rows") && Number(part("state").dataset.rows) > manyRows) {
-      this.say(`Going through ${counted(Number(part("state").dataset.rows), "row")}…`);
-      if (this.#address.size === 0) this.#showRows(await call("GET", `${this.#path}/view?glimpse=true`, { signal: this.#request.signal }));
+    const { rows, checked } = part("state").dataset;
+    if (!this.#rows.isDrawn && Number(rows) > manyRows) {
+      this.say(`Going through ${counted(Number(rows), "row")}…`);
+      const { signal } = this.#request;
+      if (this.#address.size === 0) this.#showRows(await call("GET", `${this.#path}/view?glimpse=true`, { signal }), 0);
     }
-    await this.#read();
+    await this.#read(this.#showsTicked && this.#checkOfRows === checked);
   }
 
   /** @param {boolean} [keepsRows] Only the counts and the downloads are brought up to date. @returns {Promise<void>} */
@@ -170,10 +173,7 @@ class AnswerTable {
     this.#request.abort();
     this.#request = new AbortController();
     const { signal } = this.#request;
-    const changes = this.#notes.changes;
-    await this.#notes.saving;
-    const query = await this.#query(signal);
-    signal.throwIfAborted();
+    const query = this.#query;
     for (const link of part("answers").querySelectorAll("a[data-format]")) {
       link.setAttribute(
         "href",
@@ -181,44 +181,53 @@ class AnswerTable {
       );
     }
     const isFiltered = filters.some(name => this.#address.has(name));
-    part("clear").hidden = this.#shown.has("rows") ? !isFiltered : this.#address.size === 0;
+    part("clear").hidden = this.#rows.isDrawn ? !isFiltered : this.#address.size === 0;
     const by = this.#address.get("by") ?? this.#usualGroups;
     if (by) query.set("by", by);
     const first = (this.#page - 1) * pageRows;
     query.set("offset", String(first));
+    this.#readings++;
+    await this.#rows.saving;
+    const askedAt = performance.now();
     /** @type {View} */
-    const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal });
-    // Nobody has asked for new rows, so they wait until the note is written.
-    const isHeldBack = !keepsRows && this.#asked === 0 && isWritingNote();
-    // The view may be older than a tick.
-    if (!keepsRows && !isHeldBack && changes !== this.#notes.changes) return this.#read();
+    const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal }).finally(() => this.#readings--);
+    // Nobody has asked for other rows, so they wait until the note is written.
+    const isHeldBack = !keepsRows && this.#asked === 0 && this.#rows.isBeingWrittenIn;
     this.#matching = view.matching;
     this.#added = view.added;
-    this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
+    if (!keepsRows) this.isBehind = isHeldBack;
+    this.isBehind ||= Boolean(view.outdatedSince);
     if (!keepsRows && !isHeldBack) {
       if (first > 0 && first >= view.matching) return this.change({});
-      this.#showRows(view);
+      this.#showRows(view, askedAt);
     }
     this.#showChoices(view);
     this.#showGroups(view, by);
     part("clear").hidden = !isFiltered;
     part("earlier").ariaDisabled = String(first === 0);
     part("later").ariaDisabled = String(first + pageRows >= view.matching && !this.#showsTicked);
-    const all = counted(view.total, "row");
-    const sentences = [
-      isFiltered ? `${number(view.matching)} of ${all} ${view.matching === 1 ? "matches" : "match"}.` : `${all}.`,
-      view.matching > pageRows && !this.#showsTicked ? `These are ${number(first + 1)} to ${number(first + view.rows.length)}.` : "",
-      ...unsettledFlags.map(flag =>
-        view.flags[flag] ? `${counted(view.flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
-      ),
-      view.outdatedSince ? `As of ${new Date(view.outdatedSince).toLocaleTimeString()}.` : "",
-    ];
-    this.say(sentences.filter(Boolean).join(" "));
+    this.say(this.#summary(view, first, isFiltered));
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
     const usual = view.added.why ?? fewest;
     if (by || !usual || !view.added.verdict) return;
     this.#usualGroups = usual;
     await this.#read(keepsRows);
+  }
+
+  /** @param {View} view @param {number} first The position of its first row. @param {boolean} isFiltered @returns {string} */
+  #summary({ matching, total, rows, flags, leftOut = {}, outdatedSince }, first, isFiltered) {
+    const all = counted(total, "row");
+    const omitted = Object.entries(leftOutWords).flatMap(([kind, words]) => (leftOut[kind] ? `${number(leftOut[kind])} ${words}` : []));
+    const sentences = [
+      isFiltered ? `${number(matching)} of ${all} ${matching === 1 ? "matches" : "match"}.` : `${all}.`,
+      matching > pageRows && !this.#showsTicked ? `These are ${number(first + 1)} to ${number(first + rows.length)}.` : "",
+      omitted.length > 0 ? `Left out: ${omitted.join(", ")}.` : "",
+      ...unsettledFlags.map(flag =>
+        flags[flag] ? `${counted(flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
+      ),
+      outdatedSince ? `Counted and sorted at ${new Date(outdatedSince).toLocaleTimeString()}; each row shows its latest answer.` : "",
+    ];
+    return sentences.filter(Boolean).join(" ");
   }
 
   /** @param {string} name @param {unknown} contents @returns {boolean} */
@@ -227,16 +236,10 @@ class AnswerTable {
     return before !== this.#shown.set(name, JSON.stringify(contents)).get(name);
   }
 
-  /** @param {import("./rows.js").Table} table @returns {void} */
-  #showRows(table) {
-    const sort = this.#address.get("sort");
-    const isDescending = this.#address.has("descending");
-    const hasSeveralSenders = Number(part("state").dataset.senders) > 1;
-    if (!this.#isNew("rows", [table.headings, table.rows, sort, isDescending, hasSeveralSenders, this.#notes.changes])) return;
-    const onSort = (/** @type {string} */ heading) =>
-      this.change({ sort: heading, descending: heading === sort && !isDescending ? "true" : "" });
-    showRows(part("rows"), table, { sort, isDescending, onSort }, this.#notes, hasSeveralSenders);
-    this.#showsTicked = false;
+  /** @param {import("./rows.js").Table} table @param {number} askedAt @returns {void} */
+  #showRows(table, askedAt) {
+    this.#checkOfRows = part("state").dataset.checked;
+    this.#rows.show(table, askedAt, { sort: this.#address.get("sort"), isDescending: this.#address.has("descending") });
   }
 
   /** A filter for each own column with few values, and for each that the address names. @param {View} view @returns {void} */
@@ -247,10 +250,12 @@ class AnswerTable {
       select("flag").replaceChildren(new Option("Any", ""), ...present.map(name => new Option(flagWords[name] ?? name, name)));
     }
     select("flag").value = flag;
+    if (this.#isNew("senders", senders())) select("via").replaceChildren(new Option("Any", ""), ...senders().map(name => new Option(name)));
+    select("via").value = this.#address.get("via") ?? "";
 
     for (const kind of Object.keys(senderColumns)) {
       select(kind).value = cells.has(added[kind]) ? `=${cells.get(added[kind])}` : "";
-      cells.delete(added[kind]);
+      if (cells.delete(added[kind]) && this.#isNew(kind, select(kind).value)) select(kind).closest("details")?.setAttribute("open", "");
     }
     if (cells.size > 0 && this.#isNew("cells", [...cells])) part("more-filters").setAttribute("open", "");
 
@@ -283,9 +288,7 @@ class AnswerTable {
     const cells = this.#cells;
     if (value === undefined) cells.delete(heading);
     else cells.set(heading, value);
-    // The worklist is a filter by this column too.
-    this.change({ cells: cellsText(cells), ...(heading === this.#added.canWrite && { worklist: "" }) });
-    this.#fillForm();
+    this.change({ cells: cellsText(cells) });
   }
 
   /** @param {View} view @param {string} by @returns {void} */
@@ -315,9 +318,10 @@ class AnswerTable {
         const count = countOf(group, answer);
         return element("td", {}, number(count), element("small", {}, count > 0 ? ` (${Math.round((100 * count) / group.rows)}%)` : ""));
       });
-      return [element("th", { scope: "row" }, name), element("td", {}, number(group.rows)), ...cells];
+      return element("tr", {}, element("th", { scope: "row" }, name), element("td", {}, number(group.rows)), ...cells);
     });
-    part("groups").replaceChildren(...(body.length > 0 ? [tableOf(heads, body)] : []));
+    const table = element("table", {}, element("thead", {}, element("tr", {}, ...heads)), element("tbody", {}, ...body));
+    part("groups").replaceChildren(...(body.length > 0 ? [table] : []));
   }
 
   /** A screen reader announces every assignment. @param {string} text @returns {void} */
@@ -334,7 +338,7 @@ export function enableAnswers(section) {
     clearTimeout(timer);
     timer = setTimeout(() => table.change({ q: input("search").value.trim() }), typingSeconds * 1000);
   });
-  for (const [id, name] of Object.entries({ only: "only", flag: "flags", by: "by" })) {
+  for (const [id, name] of Object.entries({ only: "only", flag: "flags", via: "via", by: "by" })) {
     select(id).addEventListener("change", () => table.change({ [name]: select(id).value }));
   }
   for (const [kind, { words }] of Object.entries(senderColumns)) {
@@ -342,11 +346,17 @@ export function enableAnswers(section) {
     field.append(...Object.entries(words).map(([value, text]) => new Option(text, `=${value}`)));
     field.addEventListener("change", () => table.filterByAdded(kind, field.value ? field.value.slice(1) : undefined));
   }
-  input("worklist").addEventListener("change", () => table.setWorklist(input("worklist").checked));
-  part("rows").addEventListener("change", () => table.noteTick());
-  input("changed").addEventListener("change", () => table.change({ changed: input("changed").checked ? "true" : "" }));
+  for (const id of ["worklist", "changed"])
+    input(id).addEventListener("change", () => table.change({ [id]: input(id).checked ? "true" : "" }));
   part("filter").addEventListener("submit", event => event.preventDefault());
-  part("clear").addEventListener("click", () => table.clear());
+  part("clear").addEventListener("click", () => table.showOnly());
+  // Loading the page again would stop the checking in this tab.
+  part("last-check").addEventListener("click", event => {
+    if (!(event.target instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    table.showOnly(Object.fromEntries(new URL(event.target.href).searchParams));
+  });
+  document.addEventListener("refreshed", () => table.catchUp());
   part("earlier").addEventListener("click", () => table.turn(-1));
   part("later").addEventListener("click", () => table.turn(1));
   follow(

@@ -18,6 +18,9 @@ export class Problem extends Error {
 /** The node takes a plus sign for a blank only in some parameters. @param {URLSearchParams} query @returns {string} */
 export const queryText = query => String(query).replaceAll("+", "%20");
 
+/** @param {string} id An account's. @returns {string} */
+export const idInPath = id => encodeURIComponent(id).replaceAll("%3A", ":");
+
 /**
  * Returns the answer's JSON, or null if it has none.
  * @param {string} method

@@ -5,7 +5,8 @@ import { fetchJSON, number } from "./common.js";
 import { counted } from "./words.js";
 
 /**
- * @typedef {{ file: File, title: string, remarks: string[], group?: string }} Source `group` is an address with its owner's DID.
+ * @typedef {{ file: File, title: string, remarks: string[], group?: string, optedOut?: number, isCutShort?: boolean }} Source
+ * `group` is an address with its owner's DID. `optedOut` counts its members that the file lacks.
  * @typedef {{ method: string, query: Record<string, string>, members: (page: any) => any[] | undefined, title: string, size?: number,
  *   address: string }} Group
  * @typedef {{ accountID: string, currentName?: string }} Member
@@ -128,64 +129,76 @@ export class GroupReader {
    * Passes on the members of each page: each of them once, and none that has opted out.
    * @param {Group} group
    * @param {(members: Member[], seen: number) => unknown} take The next page waits for it.
-   * @returns {Promise<{ seen: number, shortfall?: string }>} `shortfall` says why the group is cut short, if it is.
+   * @returns {Promise<{ seen: number, optedOut: number, shortfall?: string }>} `shortfall` says why the group is cut short, if it is.
    */
   async read({ method, query, members, size = 0 }, take) {
     const seen = new Set();
     let cursor = "";
     let fruitless = 0;
+    let optedOut = 0;
     do {
       const pageQuery = { ...query, limit: "100", ...(cursor && { cursor }) };
       const page = await this.#get(method, pageQuery, "all of this group", body => Array.isArray(members(body))).catch(error => {
         if (!(error instanceof GroupRefusal) || seen.size === 0) throw error;
       });
-      if (!page) return { seen: seen.size, shortfall: "Bluesky has refused a later page" };
+      if (!page) return { seen: seen.size, optedOut, shortfall: "Bluesky has refused a later page" };
       const fresh = (members(page) ?? []).filter(
         member => isDID(member?.did) && /^[\w.:%-]+$/.test(member.did) && seen.size < seen.add(member.did).size,
       );
       const shown = fresh.filter(member => !hasOptedOut(member)).map(member => ({ accountID: member.did, currentName: nameOf(member) }));
+      optedOut += fresh.length - shown.length;
       await take(shown, seen.size);
       fruitless = fresh.length > 0 ? 0 : fruitless + 1;
       const isCircle = page.cursor && (page.cursor === cursor || fruitless === fruitlessPages);
-      if (isCircle) return { seen: seen.size, shortfall: "Bluesky does not come to its end" };
+      if (isCircle) return { seen: seen.size, optedOut, shortfall: "Bluesky does not come to its end" };
       cursor = page.cursor;
     } while (cursor);
     // Counts include accounts that are gone, so a few are always missing.
     const isShort = 4 * seen.size < 3 * size && size - seen.size >= 10;
-    return { seen: seen.size, shortfall: isShort ? `Bluesky counts ${number(size)}, and has shown ${number(seen.size)}` : undefined };
+    return {
+      seen: seen.size,
+      optedOut,
+      shortfall: isShort ? `Bluesky counts ${number(size)}, and has shown ${number(seen.size)}` : undefined,
+    };
   }
 }
 
-/** @param {string} link @param {Setting} setting @returns {Promise<Source>} */
-async function readGroup(link, { bluesky, shortLinks, signal, say }) {
+/** @param {Setting} setting @returns {GroupReader} */
+export function groupReader({ bluesky, shortLinks, signal, say }) {
   const platform = new Bluesky(bluesky, signal, (/** @type {string} */ _, /** @type {string} */ text) => text && say(text));
-  const reader = new GroupReader(platform, shortLinks, signal);
+  return new GroupReader(platform, shortLinks, signal);
+}
+
+/** @param {string} link @param {Setting} setting @returns {Promise<Source>} */
+async function readGroup(link, setting) {
+  const reader = groupReader(setting);
   const group = await reader.find(link);
   const { title, size = 0, address } = group;
   /** @type {string[]} */
   const lines = [];
-  const { seen, shortfall } = await reader.read(group, (members, count) => {
+  const { seen, optedOut, shortfall } = await reader.read(group, (members, count) => {
     lines.push(...members.map(({ accountID, currentName }) => `${currentName ?? accountID},${accountID}\n`));
-    say(`Reading from Bluesky: ${number(count)}${size > count ? ` of about ${number(size)}` : ""}…`);
+    setting.say(`Reading from Bluesky: ${number(count)}${size > count ? ` of about ${number(size)}` : ""}…`);
   });
   if (seen === 0)
     throw new Error(size > 0 ? `Bluesky counts ${counted(size, "member")} in this group, but shows none.` : "This group is empty.");
   if (lines.length === 0) throw new Error("All members of this group ask not to be shown to logged-out visitors.");
   const remarks = [
     `${counted(lines.length, "member")} read from Bluesky.`,
-    seen > lines.length ? `${number(seen - lines.length)} more left out, because they ask not to be shown to logged-out visitors.` : "",
+    optedOut > 0 ? `${number(optedOut)} more left out, because they ask not to be shown to logged-out visitors.` : "",
     shortfall ? `The group seems cut short: ${shortfall}. Try again in a minute.` : "",
     !shortfall && size > seen ? `Bluesky counts ${number(size - seen)} more, which it does not show.` : "",
   ];
-  return { file: new File([`account,did\n${lines.join("")}`], "members.csv"), title, remarks: remarks.filter(Boolean), group: address };
+  const file = new File([`account,did\n${lines.join("")}`], "members.csv");
+  return { file, title, remarks: remarks.filter(Boolean), group: address, optedOut, isCutShort: Boolean(shortfall) };
 }
 
-/** The link to the followers of an account on Bluesky. @param {string} account A handle, a DID or a profile's link. @returns {string} */
-export function followersLink(account) {
+/** The handle or the DID in what was typed. @param {string} account A handle, a DID or a profile's link. @returns {string} */
+export function actorIn(account) {
   const { host, path = [] } = partsOf(account) ?? {};
   const actor = host === "bsky.app" && path[0] === "profile" ? path[1] : account.replace(/^(@|at:\/\/)/, "");
   if (!/^[\w%-]+[.:][\w.:%-]+$/.test(actor ?? "")) throw new Error(`“${account}” is no account on Bluesky, such as you.bsky.social.`);
-  return `https://bsky.app/profile/${actor}/followers`;
+  return actor.startsWith("did:") ? actor : actor.toLowerCase();
 }
 
 /** @param {string} text A link, names, or cells that were copied from a spreadsheet. @param {Setting} setting @returns {Promise<Source>} */

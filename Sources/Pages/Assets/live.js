@@ -11,8 +11,8 @@ let latestRequest = 0;
 const isSamePlace = (one, other) =>
   one.nodeName === other.nodeName && (!(one instanceof Element && other instanceof Element) || one.id === other.id);
 
-/** @param {Node} shown @param {Node} fresh @returns {void} */
-function update(shown, fresh) {
+/** Makes `shown` equal to `fresh`, and takes nodes from that. @param {Node} shown @param {Node} fresh @returns {void} */
+export function update(shown, fresh) {
   if (!(shown instanceof Element && fresh instanceof Element)) {
     if (shown.nodeValue !== fresh.nodeValue) shown.nodeValue = fresh.nodeValue;
     return;

@@ -111,8 +111,8 @@ export class PrivateWorker {
     try {
       const group = await this.#groups.find(lease.source ?? "");
       if (lease.kind === "source") return { source: group.address };
-      const { shortfall } = await this.#groups.read(group, members => this.#report(lease, { members }));
-      return { source: group.address, ending: shortfall ? "cutShort" : "whole", fault: shortfall && shortened(shortfall) };
+      const { shortfall, optedOut } = await this.#groups.read(group, members => this.#report(lease, { members }));
+      return { source: group.address, ending: shortfall ? "cutShort" : "whole", optedOut, fault: shortfall && shortened(shortfall) };
     } catch (error) {
       if (!(error instanceof GroupRefusal)) throw error;
       // The node puts it into a sentence of its own.

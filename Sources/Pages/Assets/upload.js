@@ -3,7 +3,8 @@
 import { call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
 import { isAskedToCheck } from "./checking.js";
 import { element } from "./common.js";
-import { followersLink, readPasted } from "./group.js";
+import { allDatasets, checkFollowersAgain } from "./followers.js";
+import { actorIn, groupReader, readPasted } from "./group.js";
 import { rememberSenders, typedSenders } from "./senders.js";
 import { counted } from "./words.js";
 
@@ -11,7 +12,7 @@ import { counted } from "./words.js";
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
  *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[],
  *   doubtfulCells?: number, firstDoubtful?: { line: number, value: string }[], hints?: string[] }} Reading
- * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading,
+ * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading, contactedColumn?: string,
  *   rows: { cells: string[], account?: string, doubtful?: boolean }[] }} Preview
  */
 
@@ -37,8 +38,7 @@ async function freeName(title) {
       .join("-")
       .replace(/^[^a-z]+/, "")
       .slice(0, 27) || "dataset";
-  const { items } = await call("GET", "/v1/datasets?limit=1000");
-  const taken = new Set(items.map((/** @type {{ name: string }} */ dataset) => dataset.name));
+  const taken = new Set((await allDatasets()).map(dataset => dataset.name));
   let name = stem;
   for (let count = 2; taken.has(name); count++) name = `${stem}-${count}`;
   return name;
@@ -64,6 +64,7 @@ function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCe
 class UploadForm {
   #column = find("column", HTMLSelectElement);
   #ids = find("id-column", HTMLSelectElement);
+  #contacted = find("contacted-column", HTMLSelectElement);
   #sheet = find("sheet", HTMLSelectElement);
   #reading = new AbortController();
   /** @type {import("./group.js").Source | undefined} */
@@ -118,27 +119,44 @@ class UploadForm {
     input("file").value = "";
     if (!text.trim()) return this.#say("Please paste a link or some names first.", "waiting");
     this.#say("Reading…");
-    const { bluesky = "", shortLinks = "" } = this.#setting;
     try {
-      const source = await readPasted(text, { bluesky, shortLinks, signal, say: words => signal.aborted || this.#say(words) });
+      const source = await readPasted(text, this.#groupSetting(signal));
       if (!signal.aborted) await this.#take(source);
     } catch (error) {
       if (!signal.aborted && error instanceof Error) this.#say(error.message, "failed");
     }
   }
 
-  /** Takes those of the first sender. @returns {Promise<void>} */
+  /** @param {AbortSignal} signal @returns {import("./group.js").Setting} */
+  #groupSetting(signal) {
+    const { bluesky = "", shortLinks = "" } = this.#setting;
+    return { bluesky, shortLinks, signal, say: words => signal.aborted || this.#say(words) };
+  }
+
+  /** Checks those of the first sender, in the dataset that has them already or in a new one. @returns {Promise<void>} */
   async takeFollowers() {
-    const [sender] = typedSenders();
+    const signal = this.forget();
+    const { replaces } = this.#setting;
     try {
-      if (!sender) throw new Error("Please enter your account on Bluesky first.");
-      find("pasted", HTMLTextAreaElement).value = followersLink(sender);
+      const senders = typedSenders().map(actorIn);
+      if (senders.length === 0) throw new Error("Please enter your account on Bluesky first.");
+      const link = `https://bsky.app/profile/${senders[0]}/followers`;
+      this.#say("Reading…");
+      const { address } = await groupReader(this.#groupSetting(signal)).find(link);
+      const earlier = replaces ? undefined : await checkFollowersAgain(address, senders);
+      if (earlier) return this.#open(earlier, true);
+      signal.throwIfAborted();
+      find("pasted", HTMLTextAreaElement).value = link;
     } catch (error) {
+      if (signal.aborted || !(error instanceof Error)) return;
       input("senders").focus();
-      return this.#say(error instanceof Error ? error.message : "", "waiting");
+      return this.#say(error.message, "failed");
     }
     await this.takePasted();
-    if (!part("preview").hidden) part("start").focus();
+    if (part("preview").hidden) return;
+    // Nothing is left to choose, unless rows would be replaced or members are missing.
+    if (replaces || this.#source?.isCutShort) part("start").focus();
+    else await this.start();
   }
 
   /** @param {import("./group.js").Source} source @returns {Promise<void>} */
@@ -156,6 +174,7 @@ class UploadForm {
     // Start must not send one file with the column of another.
     if (!column) part("preview").hidden = true;
     if (!column) this.#ids.value = "";
+    if (!column) this.#contacted.replaceChildren();
     const file = this.#source?.file;
     if (!file) return;
     this.#say("Reading…");
@@ -178,7 +197,7 @@ class UploadForm {
   }
 
   /** @param {Preview} preview @param {boolean} isChosen @param {number} scale How many times larger the file is than its sample. @returns {void} */
-  #show({ columns, column, reading, rows, byPlatform = {} }, isChosen, scale) {
+  #show({ columns, column, reading, rows, contactedColumn, byPlatform = {} }, isChosen, scale) {
     if (reading?.sheet && reading.otherSheets.length > 0 && this.#sheet.length === 0) {
       this.#sheet.replaceChildren(...[reading.sheet, ...reading.otherSheets].map(name => new Option(name, name)));
       [part("sheets").hidden, part("sheet-names").hidden] = [false, true];
@@ -192,6 +211,15 @@ class UploadForm {
       this.#ids.replaceChildren(found, new Option("Go by the names", "none"), ...choices());
     }
     const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
+    if (this.#contacted.length === 0) {
+      const offered = columns.filter(Boolean).map(heading => new Option(heading, heading, false, heading === contactedColumn));
+      this.#contacted.replaceChildren(new Option("None", ""), ...offered);
+    }
+    if (this.#contacted.value) {
+      sentences.push(
+        `Rows get the tick “contacted” from the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
+      );
+    }
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
@@ -230,13 +258,19 @@ class UploadForm {
     part("reading").textContent = text;
   }
 
+  /** @param {string} name A dataset's. @param {boolean} hasBluesky @returns {void} */
+  #open(name, hasBluesky) {
+    isAskedToCheck.set(hasBluesky && this.#setting.nodeWorks !== "true");
+    location.assign(`/dashboard/datasets/${name}`);
+  }
+
   /** @returns {Promise<void>} */
   async start() {
     const questions = new FormData(find("upload-form", HTMLFormElement)).getAll("ask");
     const file = this.#source?.file;
     if (part("preview").hidden || !file) return;
     if (questions.length === 0) return this.#say("Please tick at least one question.", "failed");
-    const { replaces, nodeWorks } = this.#setting;
+    const { replaces } = this.#setting;
     const options = this.#options(this.#column.value);
     options.set("ask", questions.join(","));
     options.set("title", input("title").value);
@@ -245,12 +279,17 @@ class UploadForm {
     // A corrected file keeps the senders that it does not set, even if their names have passed to others since.
     const hasNewSenders = replaces ? input("senders").value !== input("senders").defaultValue : senders && this.#hasBluesky;
     if (hasNewSenders) options.set("from", senders || "none");
-    if (this.#source?.group) options.set("source", this.#source.group);
+    if (this.#contacted.value) options.set("contactedColumn", this.#contacted.value);
+    const { group, optedOut } = this.#source ?? {};
+    if (group) options.set("source", group);
+    if (group) options.set("optedOut", String(optedOut));
     this.#say("Adding the rows. Please keep this page open.", "waiting");
     try {
       if (replaces) {
         options.set("replace", "true");
-        options.set("about", (await call("GET", `/v1/datasets/${replaces}`)).about);
+        const { about, source } = await call("GET", `/v1/datasets/${replaces}`);
+        options.set("about", about);
+        if (source && !group) options.set("keepSource", "true");
       }
       const name = replaces || (await freeName(input("title").value));
       const send = () => call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
@@ -258,11 +297,10 @@ class UploadForm {
         // A cluster that still has nodes of an earlier release can take the members, but cannot keep the group.
         // Such a node itself answers 400, and a newer one 409.
         if (![400, 409].includes(error.status) || !options.has("source")) throw error;
-        options.delete("source");
+        for (const name of ["source", "optedOut"]) options.delete(name);
         return send();
       });
-      isAskedToCheck.set(this.#hasBluesky && nodeWorks !== "true");
-      location.assign(`/dashboard/datasets/${name}`);
+      this.#open(name, this.#hasBluesky);
     } catch (error) {
       this.#say(error instanceof Error ? error.message : "", "failed");
     }
@@ -274,12 +312,12 @@ export function enableUpload(section) {
   const form = new UploadForm(section.dataset);
   input("file").addEventListener("change", () => form.takeFile());
   if (!section.dataset.replaces) rememberSenders();
-  part("followers").addEventListener("click", () => form.takeFollowers());
+  on(part("followers"), "click", () => form.takeFollowers());
   input("senders").addEventListener("keydown", event => {
     if (event.key !== "Enter" || !part("preview").hidden) return;
     // The form would be sent, with nothing in it yet.
     event.preventDefault();
-    form.takeFollowers();
+    part("followers").click();
   });
   part("read").addEventListener("click", () => form.takePasted());
   part("pasted").addEventListener("input", event => {
@@ -287,7 +325,7 @@ export function enableUpload(section) {
     else form.forget();
   });
   for (const id of ["sheet", "sheet-name", "header-row", "encoding"]) part(id).addEventListener("change", () => form.preview(""));
-  for (const id of ["column", "id-column"]) {
+  for (const id of ["column", "id-column", "contacted-column"]) {
     part(id).addEventListener("change", () => form.preview(find("column", HTMLSelectElement).value));
   }
   // A browser keeps the chosen file when the page is reloaded.

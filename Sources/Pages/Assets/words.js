@@ -18,6 +18,7 @@ export const canWriteWords = { yes: "You can write", no: "You cannot write", "":
 export const whyWords = {
   open: "Open to anybody",
   followsYou: "Follows you",
+  doNotContact: "Do not contact",
   notFollowing: "Only if they follow you",
   closed: "Accepts no messages",
   blocked: "Blocked, by you or by them",
@@ -37,7 +38,7 @@ export const flagWords = {
   suspended: "suspended",
   nonexistent: "not found",
   followingOnly: "only from people they follow",
-  conditional: "depends on who asks",
+  conditional: "may accept only the account that checked",
   unconfirmed: "waits for a second volunteer",
   disputed: "volunteers disagree",
   optedOut: "hidden from logged-out visitors",
@@ -48,6 +49,8 @@ export const flagWords = {
   left: "has left the group",
   added: "added by hand",
   doubtful: "may not be meant as an account",
+  contactedElsewhere: "contacted in another dataset",
+  doNotContact: "do not contact",
 };
 
 /**
@@ -69,6 +72,16 @@ export const outsideLink = (textContent, href) =>
 
 /** @param {string} text @param {string} name @param {string} [id] @returns {HTMLAnchorElement} */
 export const profileLink = (text, name, id) => outsideLink(text, profileAddress(name, id));
+
+/** An account's name, which breaks only after a dot. `HTML.swift` does the same. @param {string} name @returns {HTMLElement[]} */
+export const handle = name =>
+  name
+    .split(/(?<=\.)/)
+    .flatMap(textContent => [
+      document.createElement("wbr"),
+      Object.assign(document.createElement("span"), { textContent, className: "unbroken" }),
+    ])
+    .slice(1);
 
 /** @param {number} count @param {string} one @param {string} [many] @returns {string} */
 export const counted = (count, one, many = `${one}s`) => `${count.toLocaleString("en")} ${count === 1 ? one : many}`;

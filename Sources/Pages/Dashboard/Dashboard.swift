@@ -9,11 +9,14 @@ package struct ConsoleSetup: Sendable {
     let shortLinks: WebAddress
     /// Whether the node checks Bluesky accounts by itself.
     let hasOwnVolunteer: Bool
+    /// The node's data folder, for the commands that the pages show.
+    let dataFolder: String?
 
-    package init(bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool) {
+    package init(bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool, dataFolder: String? = nil) {
         self.bluesky = bluesky
         self.shortLinks = shortLinks
         self.hasOwnVolunteer = hasOwnVolunteer
+        self.dataFolder = dataFolder
     }
 
     /// These settings as `data-` attributes, for the page's scripts.
@@ -46,6 +49,9 @@ package enum Dashboard {
                 asking: groupHosts
             ) {
                 try await DatasetPages(visit: $0, setup: setup).dataset($0.path())
+            },
+            page("/dashboard/do-not-contact", "The people who must never be written to", cursors: ["people"]) {
+                try await DutyPages(visit: $0).doNotContact()
             },
             page("/dashboard/duties", "Removing a person, backups and organisers") {
                 try await DutyPages(visit: $0).all()
@@ -95,7 +101,7 @@ package enum Dashboard {
                 status = 404
                 page.sections = [.note(problem.detail)]
             }
-            return page.answer(status, isSignedIn: visit.source.isSignedIn, asking: hosts)
+            return page.answer(status, menu: await Menu(for: visit), asking: hosts)
         }
     }
 
@@ -112,12 +118,8 @@ package enum Dashboard {
     }
 
     private static func overview(_ visit: Visit, _ setup: ConsoleSetup) async throws -> DashboardPage {
-        async let work = visit.ifAvailable {
-            async let counts = visit.ask(.counts())
-            return "\(try await WorkOverview(visit.source.totals(), ofDM: counts).summary)"
-        }
         async let datasets = DatasetPages(visit: visit, setup: setup).summary()
         let cluster: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
-        return try await DashboardPage(title: "Datasets", labels: cluster.troubles, sections: [datasets, work])
+        return try await DashboardPage(title: "Datasets", labels: cluster.troubles, sections: [datasets])
     }
 }

@@ -14,34 +14,20 @@ struct DashboardPage {
     var sections: [HTML]
     var isLive: Bool = true
 
-    private static let places: KeyValuePairs<String, String> = [
-        "/": "Datasets", "/dashboard/clients": "Volunteers", "/dashboard/users": "Accounts",
-        "/dashboard/duties": "Duties", "/dashboard/cluster": "Cluster",
-    ]
-
     /// - Parameters:
-    ///   - isSignedIn: `nil` for a page that does not know its visitor, and so has no menu.
+    ///   - menu: `nil` for a page that does not know its visitor.
     ///   - hosts: those that the page may call besides its node.
-    func answer(_ status: Int, isSignedIn: Bool? = nil, asking hosts: [WebAddress] = []) -> Answer {
+    func answer(_ status: Int, menu: Menu? = nil, asking hosts: [WebAddress] = []) -> Answer {
         let policy: String = """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
             connect-src 'self'\(Set(hosts.map { " \($0.origin)" }).sorted().joined()); base-uri 'none'; form-action 'self'; frame-ancestors 'none'
             """
         return Answer.text(
-            status, "text/html; charset=utf-8", Array(html(menu: isSignedIn.map(menu) ?? "").markup.utf8)
+            status, "text/html; charset=utf-8", Array(html(menu: menu?.html ?? "").markup.utf8)
         )
         .with("Content-Security-Policy", policy)
         .with("X-Content-Type-Options", "nosniff")
         .with("Referrer-Policy", "same-origin")
-    }
-
-    private func menu(isSignedIn: Bool) -> HTML {
-        let links: [HTML] = Self.places.map { "<a href=\"\($0)\">\($1)</a>" }
-        let door: HTML =
-            isSignedIn
-            ? #"<button type="button" class="quiet" data-call="DELETE /v1/sessions" data-action="leave">Sign out</button>"#
-            : #"<a href="/signin">Sign in</a>"#
-        return "<nav>\(links)\(door)</nav>"
     }
 
     private func html(menu: HTML) -> HTML {

@@ -7,7 +7,7 @@ import Values
 struct DatasetPages {
     /// The query parameters that hold a table's filters and sort order. Only `answers.js` reads them.
     static let viewParameters: [QueryParameter] = [
-        "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist",
+        "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist", "via", "leftSince",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
 
     let visit: Visit
@@ -19,7 +19,7 @@ struct DatasetPages {
             return .section("Datasets", #"<p><a href="/signin">Sign in</a> to see and add datasets.</p>"#)
         }
         let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: Self.table)
-        return "\(StartForm(setup: setup).html)\(list)"
+        return "\(list)\(StartForm(setup: setup).html)"
     }
 
     /// The form for a corrected file.
@@ -39,7 +39,8 @@ struct DatasetPages {
             title: dataset.title, labels: [Self.contents],
             sections: [
                 dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>", progress.sentence,
-                Self.senders(of: dataset), progress.bars, progress.advice, Self.answers(of: dataset),
+                lastCheck(progress), Self.senders(of: dataset), progress.bars, progress.advice,
+                Self.answers(of: dataset),
                 Self.counts(of: dataset), Self.network(progress),
                 Self.changes(progress), progress.history, checking,
                 try await InviteSections(visit: visit).form(), Self.duties(of: dataset),
@@ -52,23 +53,51 @@ struct DatasetPages {
         """
 
     private static func table(_ datasets: [Dataset]) -> HTML {
-        let heads: [String] = ["dataset", "accounts", "answered", "you can write to", "accept from anybody", "added"]
+        guard !datasets.isEmpty else { return #"<p id="no-datasets" class="none">none</p>"# }
+        let heads: [String] = ["dataset", "accounts", "fully answered", "you can write to", "contacted", "last check"]
         return .table(heads, datasets, id: { "dataset-\($0.name)" }) { dataset in
             [
                 "<a href=\"/dashboard/datasets/\(dataset.name)\">\(dataset.title.isEmpty ? dataset.name : dataset.title)</a>",
-                "\(dataset.accounts)", "\(dataset.shareAnswered)", dataset.byCanWrite.map { "\($0.yes)" } ?? "–",
-                dataset.questions.contains("dm") ? "\(dataset.byVerdict["dm"] ?? 0)" : "–", .time(dataset.createdAt),
+                "\(dataset.accounts)", "\(dataset.shareAnswered)", writable(dataset),
+                dataset.contacted.map { "\($0)" } ?? "–", .time(dataset.recheckedAt ?? dataset.createdAt),
             ]
         }
     }
 
+    private static func writable(_ dataset: Dataset) -> HTML {
+        if let counts = dataset.byCanWrite, counts.yes + counts.no > 0 { return "\(counts.yes)" }
+        return dataset.questions.contains("dm") ? "\(dataset.byVerdict["dm"] ?? 0) <small>as a stranger</small>" : "–"
+    }
+
     // MARK: One dataset
+
+    /// What the last check has found about the group, and the button for the next. `answers.js` follows the links.
+    private func lastCheck(_ progress: ProgressSections) -> HTML {
+        let dataset: Dataset = progress.dataset
+        var news: HTML = "Last check on \(day(dataset.recheckedAt ?? dataset.createdAt))."
+        if let members = dataset.members, let since = members.since {
+            news = """
+                <a href="?flags=new">\(members.new) new</a>, \
+                <a href="?leftSince=\(Timestamp(since).text)">\(members.left) left</a> since \(day(since)).
+                """
+        }
+        let optedOut: Int = dataset.members?.optedOut ?? 0
+        let leftOut: HTML =
+            optedOut == 0
+            ? ""
+            : """
+            <p id="opted-out" class="note">\(PlainWords.count(optedOut, "member is", "members are")) left out, because they \
+            have opted out of being shown to logged-out visitors.</p>
+            """
+        return "<div id=\"last-check\"><p id=\"news\">\(news)</p>\(progress.recheck)\(leftOut)</div>"
+    }
+
+    private func day(_ date: Date) -> String { PlainWords.day(Timestamp(date), seenAt: visit.now) }
 
     /// `senders.js` sends the form.
     private static func senders(of dataset: Dataset) -> HTML {
-        let summary: String =
-            dataset.from.map { "Writing as \($0.joined(separator: ", "))" }
-            ?? "Say who will write, to see whom you can write to"
+        let names: [HTML] = (dataset.from ?? []).enumerated().map { "\($0 == 0 ? "" : ", ")\(HTML.handle($1))" }
+        let summary: HTML = names.isEmpty ? "Say who will write, to see whom you can write to" : "Writing as \(names)"
         return """
             <details id="writer" data-own><summary>\(summary)</summary><form id="senders-form" data-path="/v1/datasets/\(dataset.name)">\
             \(StartForm.senders(dataset.from ?? [], "<button>Save</button>"))</form></details>
@@ -86,21 +115,28 @@ struct DatasetPages {
             <div\(asksDM ? "" : " hidden")><label for="only">\(hasSenders ? "Answer for a stranger" : "Answer")</label>\
             <select id="only"><option value="">Any</option>\(options)</select></div>
             """
-        let senderFilters: [HTML] = [("canWrite", "Answer"), ("why", "Reason")].map { id, label in
+        func menu(_ id: String, _ label: String, isShown: Bool) -> HTML {
             """
-            <div\(hasSenders ? "" : " hidden")><label for="\(id)">\(label)</label>\
+            <div\(isShown ? "" : " hidden")><label for="\(id)">\(label)</label>\
             <select id="\(id)"><option value="">Any</option></select></div>
             """
         }
+        // The first line has room for three fields on a phone.
+        let hasSeveralSenders: Bool = (dataset.from?.count ?? 0) > 1
+        let reason: HTML = menu("why", "Reason", isShown: hasSenders)
+        let senderFilters: [HTML] = [
+            menu("canWrite", "Answer", isShown: hasSenders), menu("via", "Sender", isShown: hasSeveralSenders),
+            hasSeveralSenders ? "" : reason,
+        ]
         return """
             <section id="answers" class="card" aria-label="Answers" data-own data-path="/v1/datasets/\(dataset.name)">
             <form id="filter" role="search"><div class="fields">
-            <div><label for="search">Search</label><input id="search" type="search" maxlength="200"></div>
+            <div><label for="search">Search</label><input id="search" type="search" maxlength="200" placeholder="words, or &quot;a phrase&quot;"></div>
             \(senderFilters)\(hasSenders ? "" : verdicts)</div>
             <label class="check"\(asksDM ? "" : " hidden")><input id="worklist" type="checkbox">\
             Only those I can write to and have not contacted</label>
             <details id="more-filters"><summary>More filters</summary><div class="fields">
-            <div><label for="flag">Remark</label><select id="flag"></select></div>\(hasSenders ? verdicts : "")<div id="choices"></div></div>
+            \(hasSeveralSenders ? reason : "")<div><label for="flag">Remark</label><select id="flag"></select></div>\(hasSenders ? verdicts : "")<div id="choices"></div></div>
             <label class="check"\(asksDM ? "" : " hidden")><input id="changed" type="checkbox">\
             Only \(hasSenders ? "settings" : "answers") that changed at the last check</label>
             </details></form>
@@ -166,7 +202,7 @@ struct DatasetPages {
             <p class="note">\(progress.remarks)</p>\(group(of: dataset))
             <div id="changed-rows" data-own data-path="\(path)" data-name="\(dataset.name)"></div>
             <form id="schedule" class="fields" data-own data-path="\(path)"><div><label for="every">Check again by itself</label>\
-            <select id="every">\(options)</select></div><div class="buttons"><button class="quiet">Save</button>\(progress.recheck)</div></form>
+            <select id="every">\(options)</select></div><div class="buttons"><button class="quiet">Save</button></div></form>
             <p class="note">\(progress.costOfRecheck)</p></section>
             """
     }

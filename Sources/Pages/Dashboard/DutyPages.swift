@@ -28,6 +28,26 @@ struct DutyPages {
             ])
     }
 
+    func doNotContact() async throws -> DashboardPage {
+        guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
+        let about: HTML = """
+            <p class="lead">Nobody must write to these people. Every work list leaves them out, in later datasets too. \
+            To add somebody, tick “Do not contact” in their row of any dataset.</p>
+            """
+        let list: HTML = try await visit.paged("People", .doNotContact, cursor: "people") { people in
+            .table(["account", "since", "by", "actions"], people, id: { "person-\($0.accountID)" }) { person in
+                let allow: HTML = .button(
+                    "Allow contact", call: "DELETE /v1/do-not-contact/\(person.accountID.replacing("%", with: "%25"))",
+                    asking: "Work lists will offer \(person.account) again, in every dataset.", about: person.account)
+                return ["\(person.account)", .time(person.markedAt), "\(person.markedBy ?? "")", allow]
+            }
+        }
+        let download: HTML = """
+            <p class="links"><a href="/v1/export?what=do-not-contact&amp;format=csv" download="do-not-contact.csv">Download all (CSV)</a></p>
+            """
+        return DashboardPage(title: "Do not contact", sections: [about, list, download])
+    }
+
     private static func table(_ operators: [Operator]) -> HTML {
         .table(["organiser", "added", "last active", "actions"], operators, id: { "organiser-\($0.name)" }) {
             let remove: HTML = .button(

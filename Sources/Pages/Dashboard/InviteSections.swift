@@ -16,7 +16,7 @@ struct InviteSections {
             <input id="asker" type="text" maxlength="200" required value="\(settings?.publicTitle ?? "")"><div class="fields">
             <div><label for="uses">People</label><input id="uses" type="number" min="1" max="\(String(CommonLimits.usesPerInvite))" value="20" required></div>
             <div><label for="days">Days</label><input id="days" type="number" min="1" max="\(String(CommonLimits.tokenSeconds / 86_400))" value="7" required></div></div>
-            <label class="check"><input id="vouch" type="checkbox">I vouch for them: their answers count at once</label>
+            <label class="check"><input id="vouch" type="checkbox">I vouch for them: their answers count at once, and they may read who follows or blocks me</label>
             <div class="buttons"><button>Make a link</button></div>\(turnsOn)</form>
             <div id="invite" hidden><label for="link">The link to send</label><div class="controls">
             <input id="link" type="text" readonly><button id="copy" type="button" class="quiet">Copy</button></div>

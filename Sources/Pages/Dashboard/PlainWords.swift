@@ -59,6 +59,24 @@ enum PlainWords {
         "\(HTML.number(count)) \(count == 1 ? one : many)"
     }
 
+    /// A day in UTC, such as "29 November". It has its year unless that is the present one.
+    static func day(_ time: Timestamp, seenAt now: Timestamp) -> String {
+        let parts: [Int] = time.text.prefix(10).split(separator: "-").compactMap { Int($0) }
+        let year: String = time.text.prefix(4) == now.text.prefix(4) ? "" : " \(parts[0])"
+        return "\(parts[2]) \(months[parts[1] - 1])\(year)"
+    }
+
+    private static let months: [String] = [
+        "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
+        "December",
+    ]
+
+    /// The text as one word of a command in a shell.
+    static func shellWord(_ text: String) -> String {
+        let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
+        return isPlain ? text : "'\(text.replacing("'", with: #"'\''"#))'"
+    }
+
     /// What a platform charges for so many accounts.
     static func price(of accounts: Int, on platform: Platform) -> String {
         let cents: Int = accounts * platform.definition.terms.centsPerUser

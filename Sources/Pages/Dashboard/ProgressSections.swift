@@ -31,11 +31,15 @@ struct ProgressSections {
 
     private func sentence(for counts: Dataset.ByCanWrite) -> HTML {
         let known: Int = counts.yes + counts.no
+        let unknown: Int = dataset.accounts - accountsOnX - known
         let yet: String = dataset.waiting > 0 ? " yet" : ""
-        guard known > 0 else { return "<p id=\"sentence\">Whom you can write to is not known\(yet).</p>" }
-        let rest: HTML =
-            known < dataset.accounts ? " <span>For \(dataset.accounts - known) more it is not known\(yet).</span>" : ""
-        return "<p id=\"sentence\">You can write to <b>\(counts.yes) of \(known)</b>.\(rest)</p>"
+        let onX: HTML =
+            accountsOnX == 0
+            ? ""
+            : " <span>\(PlainWords.count(accountsOnX, "more is", "more are")) on X, with the answer for a stranger.</span>"
+        guard known > 0 else { return "<p id=\"sentence\">Whom you can write to is not known\(yet).\(onX)</p>" }
+        let rest: HTML = unknown > 0 ? " <span>For \(unknown) more it is not known\(yet).</span>" : ""
+        return "<p id=\"sentence\">You can write to <b>\(counts.yes) of \(known)</b>.\(rest)\(onX)</p>"
     }
 
     /// Whether the dataset is finished, and this node will do its later checks too.
@@ -44,19 +48,22 @@ struct ProgressSections {
             && !waits.waits.contains { $0.reason == DatasetWaits.Reason.noVouchedVolunteer.rawValue }
     }
 
-    /// One progress bar for each question. It shows the share of accounts with an answer, as the page for volunteers
-    /// does.
+    /// A progress bar for each question that still waits, and one for the ties with the senders.
     var bars: HTML {
-        let bars: [HTML] = dataset.parts.map { question, part in
-            let notes: [String?] = [
-                part.waiting > 0 ? "\(HTML.number(part.waiting)) waiting" : nil,
-                part.failed > 0 ? "\(HTML.number(part.failed)) failed" : nil, part.coverage.flatMap(Self.words),
-            ]
-            return """
-                <div><p>\(PlainWords.question(question)) <b>\(part.done) of \(dataset.accounts)</b></p>\
-                \(HTML.bar([("done", part.done), ("failed", part.failed)], of: dataset.accounts))\
-                <p class="note">\(notes.compactMap(\.self).joined(separator: ", "))</p></div>
-                """
+        let hasSenders: Bool = dataset.from != nil
+        var bars: [HTML] = dataset.parts.map { question, part in
+            let coverage: String? = part.coverage.flatMap(Self.words)
+            guard part.waiting > 0 else { return coverage.map { "<p class=\"none\">\($0)</p>" } ?? "" }
+            return bar(
+                PlainWords.question(question), part,
+                note: coverage ?? (hasSenders ? "any volunteer can look this up" : nil))
+        }
+        if hasSenders, dataset.waiting > 0, accountsOnX < dataset.accounts {
+            bars.append(
+                bar(
+                    "Fully answered, with the ties to you", dataset.whole,
+                    note: "only you and friends that you vouch for can read ties (who follows or blocks you), "
+                        + "and the volunteers' page does not count them"))
         }
         let left: String =
             dataset.waiting == 0
@@ -64,10 +71,21 @@ struct ProgressSections {
         return """
             <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
             data-follows="\(String(dataset.coverage?.read ?? 0))" \
-            data-senders="\(String(dataset.from?.count ?? 0))" data-needs-no-help="\(String(needsNoHelp))" \
+            data-senders="\(dataset.from?.joined(separator: " ") ?? "")" data-needs-no-help="\(String(needsNoHelp))" \
             data-group-read="\(dataset.sourceReadAt.map { Timestamp($0).text } ?? "")" \
             data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)">\
-            <div><p><b>\(dataset.shareAnswered)</b> answered</p><p id="time-left">\(left)</p></div>\(bars)</section>
+            <div><p><b>\(dataset.shareAnswered)</b> \(hasSenders ? "fully answered" : "answered")</p><p id="time-left">\(left)</p></div>\(bars)</section>
+            """
+    }
+
+    private func bar(_ label: String, _ part: Dataset.QuestionProgress, note: String?) -> HTML {
+        let notes: [String?] = [
+            "\(HTML.number(part.waiting)) waiting", part.failed > 0 ? "\(HTML.number(part.failed)) failed" : nil, note,
+        ]
+        return """
+            <div><p>\(label) <b>\(part.done) of \(dataset.accounts)</b></p>\
+            \(HTML.bar([("done", part.done), ("failed", part.failed)], of: dataset.accounts))\
+            <p class="note">\(notes.compactMap(\.self).joined(separator: ", "))</p></div>
             """
     }
 
@@ -149,13 +167,15 @@ struct ProgressSections {
                 id, "\(who). A volunteer is throttled, and gets no work until \(end). To end that now, reinstate it.",
                 .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
         case .noVolunteer where platform == .x:
+            let folder: String = setup.dataFolder.map { " --data \(PlainWords.shellWord($0))" } ?? ""
             // Reading lists costs more than looking up their owners, but `--limit` still bounds the total cost.
             return """
                 <div id="\(id)" class="advice"><p>\(who). X charges \(PlainWords.price(of: 1, on: .x)) for each account that is \
                 read, also in a list. These commands read at most \(wait.accounts), for at most \
-                \(PlainWords.price(of: wait.accounts, on: .x))\(dataset.questions == ["dm"] ? "" : "; lists need a higher limit"):</p>
+                \(PlainWords.price(of: wait.accounts, on: .x))\(dataset.questions == ["dm"] ? "" : "; lists need a higher limit"). \
+                Run them on the computer where dmcheck runs:</p>
                 <pre>dmcheck login x --client-id ID --checker-token-file x.token
-                dmcheck work --checker x --checker-token-file x.token --limit \(String(wait.accounts))</pre>\(StartForm.termsOfX)</div>
+                dmcheck work --checker x --checker-token-file x.token --limit \(String(wait.accounts))\(folder)</pre>\(StartForm.termsOfX)</div>
                 """
         case .noVolunteer where setup.hasOwnVolunteer:
             return Self.advice(id, "\(who) for this computer. If that lasts, it cannot reach Bluesky.")
@@ -253,13 +273,11 @@ extension Dataset {
     /// The progress of each question. During an upgrade the cluster has no counts by question, so the dataset's totals
     /// are used for each.
     fileprivate var parts: [(question: String, part: QuestionProgress)] {
-        questions.map { name in
-            let whole: QuestionProgress = .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) }
-            // With senders, an account is not done without its ties, which the counts by question leave out.
-            if from != nil, questions.count == 1 { return (name, whole) }
-            return (name, Question(rawValue: name).flatMap { byQuestion?[$0] } ?? whole)
-        }
+        questions.map { name in (name, Question(rawValue: name).flatMap { byQuestion?[$0] } ?? whole) }
     }
+
+    /// With senders, an account is not done without its ties, which the counts by question leave out.
+    fileprivate var whole: QuestionProgress { .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) } }
 
     var shareAnswered: String {
         guard from == nil else { return HTML.percent(done, of: accounts) }

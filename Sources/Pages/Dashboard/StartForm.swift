@@ -15,12 +15,13 @@ struct StartForm {
             \(PlainWords.question(name))</label>
             """
         }
+        let group: String = replaced?.source == nil ? "" : " Each check still reads the dataset's group."
         let heading: HTML =
             replaced == nil
             ? "<h2>Which accounts do you want to check?</h2>"
             : """
-            <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers and their \
-            history, and new ones are checked.</p>
+            <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers, their \
+            history, their ticks and their notes, and new ones are checked.\(group)</p>
             """
         let followers: HTML = #"<button id="followers" type="button">Check my followers</button>"#
         return """
@@ -39,6 +40,7 @@ struct StartForm {
             <div id="preview" hidden><div class="fields">
             <div><label for="column">Column of accounts</label><select id="column" required></select></div>
             <div><label for="id-column">Column of their ids</label><select id="id-column"></select></div>
+            <div><label for="contacted-column">Column of those already contacted</label><select id="contacted-column"></select></div>
             <div><label for="title">Title</label><input id="title" type="text" maxlength="200" required></div></div>
             <ul id="findings" class="note"></ul>
             <div id="first-rows" class="wide" tabindex="0"></div>

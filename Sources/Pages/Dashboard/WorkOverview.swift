@@ -2,7 +2,7 @@ import API
 import Foundation
 import Values
 
-/// The sections about progress: tasks, rates, verdicts, clients, services and discovery.
+/// The sections about progress: tasks, rates, services and discovery.
 struct WorkOverview {
     private let totals: WorkTotals
     /// Those of the question `dm` on all platforms. While it has no tasks, the tasks are those of the other services.
@@ -19,21 +19,9 @@ struct WorkOverview {
             for state in [\Counts.pending, \.bucketed, \.leased, \.done, \.failed] {
                 self.counts[keyPath: state] += part[keyPath: state]
             }
-            self.counts.byVerdict.merge(part.byVerdict, uniquingKeysWith: +)
         }
     }
 
-    /// For the first page.
-    var summary: [HTML] {
-        let checked: HTML =
-            marked == 0 ? "" : "<p class=\"none\">In all lists, \(counts.done) of \(marked) accounts are checked.</p>"
-        return [
-            "<section class=\"card half\"><h2>Verdicts</h2>\(checked)\(verdicts)</section>",
-            "<section class=\"card half\"><h2>Volunteers</h2>\(clients)</section>",
-        ]
-    }
-
-    /// For the page about the cluster.
     var details: [HTML] {
         [.section(heading, "\(progress)\(otherWork)\(figures)"), waiting, byService, discovery]
     }
@@ -127,19 +115,5 @@ struct WorkOverview {
             ("oldest waiting", waiting == 0 ? "none" : HTML.duration(waiting)),
             ("users", HTML.number(stats.users)), ("unmarked", HTML.number(counts.unmarked)),
         ])
-    }
-
-    private var verdicts: HTML {
-        .shares(
-            Values.Verdict.allCases.map { (PlainWords.verdict($0.name), counts.byVerdict[$0.name] ?? 0, "done") },
-            of: counts.byVerdict.values.reduce(0, +))
-    }
-
-    private var clients: HTML {
-        let colours: KeyValuePairs<String, String> = [
-            "active": "done", "unregistered": "pending", "throttled": "leased", "quarantined": "failed",
-        ]
-        return .shares(
-            colours.map { ($0, stats.clientsByState[$0] ?? 0, $1) }, of: stats.clientsByState.values.reduce(0, +))
     }
 }

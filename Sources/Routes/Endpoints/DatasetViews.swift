@@ -95,7 +95,9 @@ extension AnswerCopy.Conditions {
 }
 
 extension AnswerView {
-    fileprivate init(_ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy, in record: DatasetRecord) throws {
+    fileprivate init(
+        _ operation: ViewDataset, _ conditions: AnswerCopy.Conditions, of copy: AnswerCopy, in record: DatasetRecord
+    ) throws {
         func column(_ heading: String, in field: String) throws -> Int {
             guard let column = copy.keys.firstIndex(of: heading) else {
                 throw MalformedCall(.invalidRequest("\(field) names a column that the table lacks.", field: field))
@@ -127,7 +129,8 @@ extension ViewDataset {
         let numbers: [Int] = words.compactMap { UInt32($0).map(Int.init) }
         guard numbers.count == words.count, numbers.count <= Self.mostRows, format == nil else {
             throw MalformedCall(
-                .invalidRequest("rows takes up to \(Self.mostRows) numbers, with commas, and no format.", field: "rows"))
+                .invalidRequest("rows takes up to \(Self.mostRows) numbers, with commas, and no format.", field: "rows")
+            )
         }
         return numbers
     }

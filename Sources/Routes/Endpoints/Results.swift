@@ -228,7 +228,8 @@ private struct ListFields {
     private(set) var isComplete = true
 
     func part(on platform: Platform) -> ShardMessages.ListPart {
-        ShardMessages.ListPart(related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
+        ShardMessages.ListPart(
+            related: related.compactMap { Self.user($0, on: platform) }, number: number, isLast: isComplete)
     }
 
     /// The user for a list entry. An entry without a valid name is identified by its id; with neither, it is left out.

@@ -130,8 +130,9 @@ extension JSONStringRule {
             pattern: "^(\(formats.map(\.pattern).joined(separator: "|")))$", accepts: accepts)
     }
 
-    package static let operatorName = JSONStringRule("1 to 32 of a-z 0-9 -, not - first", pattern: "^[a-z0-9][a-z0-9-]{0,31}$")
-    { Registry.Operator.isName($0) }
+    package static let operatorName = JSONStringRule(
+        "1 to 32 of a-z 0-9 -, not - first", pattern: "^[a-z0-9][a-z0-9-]{0,31}$"
+    ) { Registry.Operator.isName($0) }
     fileprivate static let secret = JSONStringRule(
         "\(CommonLimits.secretLengths.lowerBound) to \(CommonLimits.secretLengths.upperBound) of A-Z a-z 0-9 - _",
         pattern: "^[A-Za-z0-9_-]{\(CommonLimits.secretLengths.lowerBound),\(CommonLimits.secretLengths.upperBound)}$"

@@ -119,7 +119,8 @@ struct ContactBook {
         if contact.note == RowNote() {
             try sql.run("DELETE FROM dataset_notes WHERE name = ? AND account = ?", name, account.text)
         } else {
-            try sql.run("REPLACE INTO dataset_notes VALUES(?, ?, ?, ?)", name, account.text, key, contact.note.encoded())
+            try sql.run(
+                "REPLACE INTO dataset_notes VALUES(?, ?, ?, ?)", name, account.text, key, contact.note.encoded())
         }
         guard context.hasContacts else { return }
         try sql.run(

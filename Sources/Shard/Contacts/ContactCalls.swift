@@ -97,7 +97,8 @@ struct ContactCalls: ShardPart {
         var contacts: [Contact] = []
         var bytes: Int = 0
         for account in accounts where bytes < Limits.datasetBytesPerStep {
-            let found: Contact = try book.contact(of: account, key: graph.key(account), in: name, withHistory: withHistory)
+            let found: Contact = try book.contact(
+                of: account, key: graph.key(account), in: name, withHistory: withHistory)
             contacts.append(found)
             bytes += found.elsewhere.reduce(found.note.text.utf8.count) { $0 + $1.note.text.utf8.count + 64 }
         }

@@ -92,7 +92,9 @@ struct DatasetCalls: ShardPart {
         return figures
     }
 
-    private func answer(to rows: [DatasetRow], of part: DatasetPart, next: Int?, asOf: Timestamp?) throws -> AnsweredPage {
+    private func answer(to rows: [DatasetRow], of part: DatasetPart, next: Int?, asOf: Timestamp?) throws
+        -> AnsweredPage
+    {
         var (page, addedBytes): (AnsweredPage, Int) = (AnsweredPage(rows: [], next: next), 0)
         for row in rows {
             if let asOf, let addedAt = row.addedAt, asOf < addedAt { continue }

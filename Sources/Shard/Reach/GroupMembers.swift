@@ -98,7 +98,9 @@ struct GroupMembers: ShardPart {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
         // The result is stored once for each reading, when the account's check has finished.
-        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else { return }
+        guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else {
+            return
+        }
         membership.seen = group.reading
         membership.hasLeft = decided.hasLeft
         try tables.save(membership, of: user.uid, in: part.id)
@@ -138,7 +140,9 @@ struct GroupMembers: ShardPart {
 
     /// Adds the flag `new`, `left` or `added` to a row, and the times of the readings that have decided them.
     func complete(_ row: inout AnsweredRow, of uid: Int64, in part: DatasetPart) throws {
-        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else { return }
+        guard let group = part.terms?.group, let membership = try tables.membership(of: uid, in: part.id) else {
+            return
+        }
         let isNew: Bool = membership.joined.map { $0 > group.previousReading } ?? false
         let flag: AnswerFlag? = GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
             .flag(showsProfile: row.answer?.showsProfile == true)
@@ -152,7 +156,8 @@ struct GroupMembers: ShardPart {
     func tally(of part: DatasetPart) throws -> DatasetTally {
         var tally = DatasetTally()
         guard let group = part.terms?.group else { return tally }
-        for move in try tables.moves(in: part.id, after: group.previousReading) where move.standing != .countedElsewhere {
+        for move in try tables.moves(in: part.id, after: group.previousReading) where move.standing != .countedElsewhere
+        {
             // On Bluesky, `protected` is the verdict of an account that has opted out.
             let isShown: Bool = ![.nonexistent, .suspended, .protected].contains(move.standing.verdict)
             if !move.hasLeft { tally.joined += move.accounts } else if isShown { tally.left += move.accounts }

@@ -226,7 +226,9 @@ struct ReachTables {
     }
 
     /// Counts the accounts that a later reading has added or has found to have left.
-    func moves(in id: DatasetID, after reading: Timestamp) throws -> [(hasLeft: Bool, standing: Standing, accounts: Int)] {
+    func moves(in id: DatasetID, after reading: Timestamp) throws -> [(
+        hasLeft: Bool, standing: Standing, accounts: Int
+    )] {
         try sql.all(
             """
             SELECT has_left, standing, count(*) FROM group_members CROSS JOIN dataset_accounts USING(uid, dataset)

@@ -15,7 +15,10 @@ package struct PastCheck: Hashable, Sendable, PackedRecord {
     /// the name.
     package var isAboutName: Bool = false
 
-    package init(at: Timestamp, question: Question, verdict: Verdict, name: ScreenName? = nil, isWholeList: Bool, isAbsent: Bool, isAboutName: Bool = false) {
+    package init(
+        at: Timestamp, question: Question, verdict: Verdict, name: ScreenName? = nil, isWholeList: Bool, isAbsent: Bool,
+        isAboutName: Bool = false
+    ) {
         self.at = at
         self.question = question
         self.verdict = verdict

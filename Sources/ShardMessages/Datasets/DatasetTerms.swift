@@ -16,7 +16,9 @@ package struct DatasetChange: Hashable, Sendable, NumberedRecord {
     package var senders: Senders?
     package var group: DatasetGroup?
 
-    package var stateVersion: UInt32 { group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach) }
+    package var stateVersion: UInt32 {
+        group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach)
+    }
 
     package init(questions: [Question] = [], senders: Senders? = nil) {
         self.questions = questions
@@ -72,7 +74,9 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
 
     package var questions: [Question] { settings.questions }
     package var hasDetails: Bool { settings.details == true }
-    package var stateVersion: UInt32 { group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach) }
+    package var stateVersion: UInt32 {
+        group?.stateVersion ?? (senders == nil ? StateVersion.jobs : StateVersion.reach)
+    }
 
     /// Applies `body`, and raises the version if anything has changed. Returns whether it has.
     package mutating func revise(_ body: (inout DatasetTerms) -> Void) -> Bool {
@@ -181,7 +185,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
     }
 
-    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness {
+    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness
+    {
         Freshness(maxAgeSeconds: maxAgeSeconds(on: platform), askedAt: asked(question), recheckedUpTo: recheckedUpTo)
     }
 

@@ -145,7 +145,9 @@ package struct FollowCursor: PackedRecord {
     package var at = Timestamp(milliseconds: 0)
     package var chunk: Int = 0
 
-    package init(owner: OwnerID = OwnerID(rawValue: 0), list: Int = 0, at: Timestamp = Timestamp(milliseconds: 0), chunk: Int = 0) {
+    package init(
+        owner: OwnerID = OwnerID(rawValue: 0), list: Int = 0, at: Timestamp = Timestamp(milliseconds: 0), chunk: Int = 0
+    ) {
         self.owner = owner
         self.list = list
         self.at = at
@@ -171,7 +173,10 @@ package struct RelationCursor: PackedRecord {
     package var segment: Int = 0
     package var pass: Int = 0
 
-    package init(owner: OwnerID = OwnerID(rawValue: 0), chunk: Int = 0, name: Int = 0, relation: Int = 0, segment: Int = 0, pass: Int = 0) {
+    package init(
+        owner: OwnerID = OwnerID(rawValue: 0), chunk: Int = 0, name: Int = 0, relation: Int = 0, segment: Int = 0,
+        pass: Int = 0
+    ) {
         self.owner = owner
         self.chunk = chunk
         self.name = name

@@ -54,7 +54,10 @@ package struct PrivateLeaseRecord: Hashable, Sendable, NumberedRecord {
     /// When the senders were last looked up. What a volunteer has learnt about block lists before then is outdated.
     package var freshSince: Timestamp?
 
-    package init(id: PrivateLeaseID, kind: Kind, deadline: Timestamp, senders: [String] = [], accounts: [AccountID] = [], unknownSettings: [AccountID] = [], group: AccountGroup.Kind? = nil, freshSince: Timestamp? = nil) {
+    package init(
+        id: PrivateLeaseID, kind: Kind, deadline: Timestamp, senders: [String] = [], accounts: [AccountID] = [],
+        unknownSettings: [AccountID] = [], group: AccountGroup.Kind? = nil, freshSince: Timestamp? = nil
+    ) {
         self.id = id
         self.kind = kind
         self.deadline = deadline
@@ -268,7 +271,11 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     /// The account after an `edit`.
     package var contact: Contact?
 
-    package init(offer: PrivateOffer = .notVouched, lease: PrivateLeaseRecord? = nil, reading: Timestamp = Timestamp(milliseconds: 0), firstRow: Int = 0, members: [Int64] = [], activities: [PrivateActivity] = [], notes: [RowNote] = []) {
+    package init(
+        offer: PrivateOffer = .notVouched, lease: PrivateLeaseRecord? = nil,
+        reading: Timestamp = Timestamp(milliseconds: 0), firstRow: Int = 0, members: [Int64] = [],
+        activities: [PrivateActivity] = [], notes: [RowNote] = []
+    ) {
         self.offer = offer
         self.lease = lease
         self.reading = reading

@@ -13,7 +13,9 @@ package struct ResultDetails: Hashable, Sendable {
     }
 
     /// What the event `reported` in a user's trace shows.
-    package var traced: [EventRecord.Detail] { (note.map { [.init(name: "note", value: .text($0))] } ?? []) + readableFields }
+    package var traced: [EventRecord.Detail] {
+        (note.map { [.init(name: "note", value: .text($0))] } ?? []) + readableFields
+    }
 
     // MARK: Flags
 

@@ -66,7 +66,10 @@ package struct QuestionAnswer: Hashable, Sendable, PackedRecord {
     package var length: Int?
     package var flags: Set<AnswerFlag> = []
 
-    package init(verdict: Verdict? = nil, checkedAt: Timestamp? = nil, since: Timestamp? = nil, previousVerdict: Verdict? = nil, previousAt: Timestamp? = nil, length: Int? = nil, flags: Set<AnswerFlag> = []) {
+    package init(
+        verdict: Verdict? = nil, checkedAt: Timestamp? = nil, since: Timestamp? = nil, previousVerdict: Verdict? = nil,
+        previousAt: Timestamp? = nil, length: Int? = nil, flags: Set<AnswerFlag> = []
+    ) {
         self.verdict = verdict
         self.checkedAt = checkedAt
         self.since = since

@@ -7,14 +7,18 @@ package enum CellDate: Hashable, Sendable {
     case ambiguous
     case unreadable
 
-    private static let months: [String] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
+    private static let months: [String] = [
+        "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
+    ]
     private static let longest: Int = 48
     /// The years 2000 to 2100, in days since 1899-12-30 as spreadsheets count, and in milliseconds as pandas writes JSON.
     private static let serialDays: Range<Double> = 36_526..<73_051, milliseconds: Range<Double> = 946e9..<4103e9
     private static let serialDayOf1970: Double = 25_569
 
     package init(_ cell: String) {
-        self = Timestamp(cell).map(Self.time) ?? (cell.utf8.count > Self.longest ? .unreadable : Self.read(cell.lowercased()))
+        self =
+            Timestamp(cell).map(Self.time)
+            ?? (cell.utf8.count > Self.longest ? .unreadable : Self.read(cell.lowercased()))
     }
 
     package var time: Timestamp? { if case .time(let time) = self { time } else { nil } }
@@ -25,7 +29,8 @@ package enum CellDate: Hashable, Sendable {
             let count: Double = serialDays.contains(number) ? (number - serialDayOf1970) * 86_400_000 : number
             return .time(Timestamp(milliseconds: Int64(count.rounded())))
         }
-        let clock = #/[t,\s]+(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*([ap]m)?\s*(?:z|utc|gmt|([-+])(\d\d):?(\d\d)?)?\s*$/#
+        let clock =
+            #/[t,\s]+(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*([ap]m)?\s*(?:z|utc|gmt|([-+])(\d\d):?(\d\d)?)?\s*$/#
         let match = text.firstMatch(of: clock.asciiOnlyDigits())
         let days: Set<Timestamp> = days(in: text[..<(match?.range.lowerBound ?? text.endIndex)])
         guard days.count == 1, let day = days.first else { return days.isEmpty ? .unreadable : .ambiguous }
@@ -48,7 +53,8 @@ package enum CellDate: Hashable, Sendable {
         // The places of the year, the month and the day.
         let orders: [(Int, Int, Int)] =
             words[0].count == 4 && named != 0
-            ? [(0, 1, 2)] : named == 0 ? [(2, 0, 1)] : named == 1 || text.contains(".") ? [(2, 1, 0)] : [(2, 0, 1), (2, 1, 0)]
+            ? [(0, 1, 2)]
+            : named == 0 ? [(2, 0, 1)] : named == 1 || text.contains(".") ? [(2, 1, 0)] : [(2, 0, 1), (2, 1, 0)]
         func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : "\(number)" }
         return Set(
             orders.compactMap { year, month, day in

@@ -86,7 +86,9 @@ extension DatasetCommand {
             }
             var upload = AddDataset(name: name)
             (upload.ask, upload.column, upload.sheet) = (source.ask, file.source.choices.column, source.sheet)
-            (upload.idColumn, upload.encoding, upload.details) = (file.source.choices.idColumn, source.encoding, source.details)
+            (upload.idColumn, upload.encoding, upload.details) = (
+                file.source.choices.idColumn, source.encoding, source.details
+            )
             (upload.title, upload.about, upload.replace) = (title ?? file.group?.title, about, replace)
             upload.headerRow = file.source.choices.headerRow
             upload.priority = urgent ? .urgent : nil

@@ -257,7 +257,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Erase a dataset's rows, ticks and notes, and withdraw its waiting tasks. Accounts and results stay.")
+            abstract:
+                "Erase a dataset's rows, ticks and notes, and withdraw its waiting tasks. Accounts and results stay.")
 
         @Argument(help: "The dataset.")
         var name: String

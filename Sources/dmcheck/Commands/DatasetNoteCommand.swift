@@ -92,7 +92,9 @@ private struct TypedAccount {
 
 extension DatasetNote {
     fileprivate var text: String {
-        var facts: [(name: String, value: String)] = [("contacted", Self.tick(contactedAt, by: contactedBy)), ("note", note)]
+        var facts: [(name: String, value: String)] = [
+            ("contacted", Self.tick(contactedAt, by: contactedBy)), ("note", note),
+        ]
         if doNotContact == true { facts.insert(("do not contact", "yes, in every dataset"), at: 0) }
         for other in elsewhere ?? [] {
             facts.append(("in \(other.dataset)", "contacted: \(Self.tick(other.contactedAt, by: other.contactedBy))"))
@@ -112,7 +114,8 @@ extension AccountContacts {
         let verb: String = isDone ? "is" : "would be"
         var lines: [String] = []
         if !datasets.isEmpty {
-            lines.append("what was ticked or noted in \(datasets.map(\.dataset).joined(separator: ", ")) \(verb) forgotten")
+            lines.append(
+                "what was ticked or noted in \(datasets.map(\.dataset).joined(separator: ", ")) \(verb) forgotten")
         }
         if doNotContact {
             lines.append(

@@ -85,7 +85,9 @@ struct StatsCommand: AsyncParsableCommand {
 
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write all users with their verdicts, who follows whom, all relations, or who is not to be contacted.",
+        commandName: "export",
+        abstract:
+            "Write all users with their verdicts, who follows whom, all relations, or who is not to be contacted.",
         discussion: """
             For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 

@@ -139,7 +139,8 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Delete: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete a user with its results, relations, ticks, notes and its mark \"do not contact\".")
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a user with its results, relations, ticks, notes and its mark \"do not contact\".")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String

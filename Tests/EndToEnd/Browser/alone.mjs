@@ -63,6 +63,7 @@ await tab.click("[value=followings]");
 await tab.click("#start");
 const among = people.reduce((sum, { follows }) => sum + follows.length - 1, 0);
 await tab.shows("#state", /100\.0%/);
+await tab.shows("#group", /Each check reads the group again/);
 
 step("the view is counted, is in the address, and is what a download has");
 const teal = open.filter(person => partyOf(person) === "Teal & Co").map(({ name }) => name);
@@ -112,7 +113,7 @@ step("a recheck shows what has changed, and can be scheduled");
 const [turned, leaver] = [open.at(-1), people[9]];
 turned.allowIncoming = "none";
 const left = leaver.follows.pop();
-await tab.click("#schedule [data-action=recheck]");
+await tab.click("[data-action=recheck]");
 await tab.click("dialog button");
 await tab.shows("#changed-rows", new RegExp(`^1 changed answer, 1 unfollow[\\s\\S]*${leaver.name}\\s+No longer follows ${left.name}`));
 leaver.follows.push(left);
@@ -132,6 +133,7 @@ await tab.click("dialog button");
 await tab.shows("#found", new RegExp(`^0 of ${people.length - 1} rows match`));
 
 step("a backup can be restored, and a second organiser signs in");
+await tab.click("#more summary");
 await tab.click("a[href$=duties]");
 await tab.shows("h1", /Duties/);
 await tab.click("#download-backup");

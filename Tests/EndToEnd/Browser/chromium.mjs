@@ -123,10 +123,18 @@ class Tab {
     await this.send("DOM.setFileInputFiles", { objectId: result.objectId, files: [file] });
   }
 
-  async reload() {
+  async #load(method, params) {
     await this.evaluate("window.isOld = true");
-    await this.send("Page.reload");
-    await until("the tab is reloaded", () => this.evaluate("!window.isOld && document.readyState === 'complete'"));
+    await this.send(method, params);
+    await until("the page is loaded", () => this.evaluate("!window.isOld && document.readyState === 'complete'"));
+  }
+
+  go(url) {
+    return this.#load("Page.navigate", { url });
+  }
+
+  reload() {
+    return this.#load("Page.reload");
   }
 
   close() {

@@ -202,7 +202,7 @@ await tab.click("#check");
 await tab.shows("#state", /100\.0%/);
 const changed = people.find(({ verdict }) => verdict === "dm");
 changed.allowIncoming = "none";
-await tab.click("#schedule [data-action=recheck]");
+await tab.click("[data-action=recheck]");
 await tab.click("dialog button");
 await tab.shows("#notice", /wait for a new check/);
 await tab.click("#more-filters summary");

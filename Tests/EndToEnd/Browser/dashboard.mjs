@@ -41,7 +41,7 @@ export async function checkDashboard(browser, base, call, checkLayout) {
   await prepare(call);
   const tab = await browser.open(base);
   const click = selector => tab.evaluate(`document.querySelector('${selector}').click()`);
-  await tab.shows("main", /Accepts messages\s+[1-9]/);
+  await tab.shows("main", /Sign in to see and add datasets/);
   await checkLayout(tab, "overview");
   await click('nav a[href$="/cluster"]');
   await tab.shows("main", /over dailyBudget.*\s+followings\s+[1-9]/);

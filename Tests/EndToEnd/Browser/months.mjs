@@ -32,15 +32,14 @@ step("the first month: the followers are checked, and the table has no column th
 await readTruth();
 await tab.fill("#senders", "me.example");
 await tab.click("#followers");
-await tab.click("#start");
 await tab.shows("#sentence", sentenceAbout(members));
 await tab.shows("#group", /Each check reads the group again/);
 assert.equal(JSON.parse(await call("GET", dataset)).source, "https://bsky.app/profile/did:plc:me/followers");
 await tab.click("#worklist");
 await showsWorklist();
 await tab.shows("#rows .account", /^friend\.example\s+FRIEND\s+The bio of friend$/);
-const headings = ["account", "Answer", "Contacted", "Note", "Follows you", "You follow", "Followers", "Follows", "Posts", "Checked (UTC)"];
-assert.deepEqual(await texts(tab, "#rows th"), headings);
+const headings = "account|Answer|Contacted|Note|Do not contact|Follows you|You follow|Followers|Follows|Posts|Checked (UTC)";
+assert.deepEqual(await texts(tab, "#rows th"), headings.split("|"));
 
 step("three people are ticked by keyboard, and one gets a note");
 await tab.send("Emulation.setFocusEmulationEnabled", { enabled: true });
@@ -50,6 +49,7 @@ for (const [place, { accountID }] of toWrite().slice(0, 3).entries()) {
   await press(" ", 32, " ");
   await press("Tab", 9);
   if (place === 1) await tab.send("Input.insertText", { text: note });
+  await press("Tab", 9);
   await press("Tab", 9);
   contacted.add(accountID);
 }
@@ -82,7 +82,7 @@ for (const month of ["second", "third"]) {
   await steer(`set?actor=${noted}&handle=${month}.example&status=active&is_hidden=false`);
   await readTruth();
   const { recheckedAt, sourceReadAt } = JSON.parse(await call("GET", dataset));
-  await tab.click("#schedule [data-action=recheck]");
+  await tab.click("[data-action=recheck]");
   await tab.click("dialog button");
   await until("the check has ended", async () => {
     const now = JSON.parse(await call("GET", dataset));

@@ -24,10 +24,10 @@ export async function startWorld(seed, people) {
   await signIn(tab, token);
   await tab.shows("nav", /Sign out/);
 
-  /** Calls the API as the operator, and returns the answer's text. A body that is a string is sent as a file. */
-  async function call(method, path, body) {
+  /** Calls the API as the operator or as a volunteer, and returns the answer's text. A body that is a string is sent as a file. */
+  async function call(method, path, body, caller = token) {
     const isFile = typeof body === "string";
-    const headers = { authorization: `Bearer ${token}`, "content-type": isFile ? "text/csv" : "application/json" };
+    const headers = { authorization: `Bearer ${caller}`, "content-type": isFile ? "text/csv" : "application/json" };
     const answer = await fetch(`${base}/v1/${path}`, { method, headers, body: isFile ? body : JSON.stringify(body) });
     const text = await answer.text();
     assert.ok(answer.ok, `${method} ${path} answers ${answer.status}: ${text}`);

@@ -186,7 +186,8 @@ final class UpgradeTests {
         ]
         for (method, path, body) in calls { try await node.call(method, path, body, status: [409]) }
         try await node.call(.PUT, "/v1/datasets/other?contactedColumn=sent", csv: file, status: [409])
-        let marked = "handle,accountID,currentName,verdict,checkedAt,flags\nnoted.example,did:plc:noted,,,,doNotContact\n"
+        let marked =
+            "handle,accountID,currentName,verdict,checkedAt,flags\nnoted.example,did:plc:noted,,,,doNotContact\n"
         try await node.call(.PUT, "/v1/datasets/other", csv: marked, status: [409])
     }
 

@@ -20,7 +20,8 @@ struct CanWriteChangeTests {
             }
             let sender: JSON = ["state": "active", "accountID": "did:plc:me", "currentName": "me.example"]
             let results: JSON = lease["kind"] == "ties" ? ["ties": .array(ties)] : ["senders": [sender]]
-            let answer = try await api.call(.POST, "/v1/private-leases/\(lease.id)/results", token: token, body: results)
+            let answer = try await api.call(
+                .POST, "/v1/private-leases/\(lease.id)/results", token: token, body: results)
             try #require(answer.status == 204, "\(answer.text)")
         }
     }

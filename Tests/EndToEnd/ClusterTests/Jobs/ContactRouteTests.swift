@@ -34,11 +34,15 @@ struct ContactRouteTests {
             sky.rename(0, to: "renamed.example")
             try await office.call(.POST, "datasets/spring/rechecks", [:])
             try await office.work(in: &sky)
-            #expect(try await office.column("flags", "spring") == ["renamed contactedElsewhere", "doNotContact", "", ""])
+            #expect(
+                try await office.column("flags", "spring") == ["renamed contactedElsewhere", "doNotContact", "", ""])
             let elsewhere = try await office.call(.GET, "datasets/spring/notes/did:plc:person0").json["elsewhere"]
             #expect(
                 elsewhere == [
-                    ["dataset": "winter", "contactedAt": note["contactedAt"], "contactedBy": "admin", "note": "pitched"]
+                    [
+                        "dataset": "winter", "contactedAt": note["contactedAt"], "contactedBy": "admin",
+                        "note": "pitched",
+                    ]
                 ])
             for query in ["export?format=ndjson&notContacted=true", "view?format=ndjson&worklist=true"] {
                 #expect(try await office.lines("datasets/spring/\(query)").map { $0["handle"] } == ["h4.example"])
@@ -74,7 +78,10 @@ struct ContactRouteTests {
             let file = try await office.call(.GET, "export?what=do-not-contact").text
             #expect(file.wholeMatch(of: /account,accountID,markedAt\r\nh3.example,did:plc:person2,\S+Z\r\n/) != nil)
             try await office.add("later", Self.people, header: "handle,did")
-            #expect(try await office.table("later").map { $0.flags.contains("doNotContact") } == [false, false, true, false])
+            #expect(
+                try await office.table("later").map { $0.flags.contains("doNotContact") } == [
+                    false, false, true, false,
+                ])
             for path in ["do-not-contact", "contacts/did:plc:person2", "datasets/later/notes/did:plc:person2"] {
                 let answer = try await office.node.api.raw(.GET, "/v1/\(path)", token: office.volunteer.token)
                 #expect(answer.status == 403, "\(path)")
@@ -172,7 +179,9 @@ struct ContactRouteTests {
                 "words=%E2%80%9Cthe%20climate%E2%80%9D%20for": 1, "words=%22": 4, "q=journalist%20climate": 0,
             ]
             for (query, count) in searches {
-                #expect(try await office.call(.GET, "datasets/press/view?\(query)").json["matching"].int == count, "\(query)")
+                #expect(
+                    try await office.call(.GET, "datasets/press/view?\(query)").json["matching"].int == count,
+                    "\(query)")
             }
             for query in ["via=nobody.example", "rows=x", "rows=1&format=csv"] {
                 #expect(try await office.node.api.operate(.GET, "/v1/datasets/press/view?\(query)").status == 400)

@@ -53,7 +53,7 @@ struct BothPlatformsTests {
             #expect([origin["service"], origin["verdict"]] == ["dmcheck-bluesky", "non_dm"])
             let page = try await node.api.operate(.GET, "/dashboard/users").text
             #expect(page.contains("sky1.example") && !page.contains(">unmarked<"))
-            #expect(try await node.api.operate(.GET, "/").text.contains("of 7 accounts are checked"))
+            #expect(try await node.api.operate(.GET, "/dashboard/cluster").text.contains("of 7 marked users checked"))
 
             let named: JSON = ["users": ["gone.example", "sky0.example", "ann", "gone"]]
             let again = try await node.api.operate(.POST, "/v1/rechecks", named).json

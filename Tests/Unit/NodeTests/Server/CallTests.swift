@@ -208,7 +208,7 @@ struct CallTests {
             let open = try #require(try await server.send("GET", "/"))
             #expect(open.status == 200)
             let page = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
-            #expect(page.text.contains("<h2>Verdicts</h2>"))
+            #expect(page.text.contains("<h2>Which accounts do you want to check?</h2>"))
             #expect(!page.text.contains("http://"))
         }
     }
@@ -223,7 +223,7 @@ struct CallTests {
             #expect(page.text.contains("<h2>Nodes</h2>") && page.text.contains("<h2>Shards</h2>"))
             #expect(page.text.contains("Not every shard has a leader"))
             let first = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
-            #expect(first.text.contains("Not every shard has a leader") && !first.text.contains("<h2>Verdicts</h2>"))
+            #expect(first.text.contains("Not every shard has a leader"))
         }
     }
 

@@ -40,7 +40,8 @@ enum ContactSample {
         let results: [ContactResult] = [
             .contacts([Contact(), full]), .tallies([DatasetTally(), tally]), .standings([DatasetProgress()]),
             .marks([ContactMark(number: 1, account: accounts[0], at: Sample.moment, author: nil)]),
-            .changes(ContactChanges(version: 2, accounts: accounts)), .changes(ContactChanges(version: 0, accounts: nil)),
+            .changes(ContactChanges(version: 2, accounts: accounts)),
+            .changes(ContactChanges(version: 0, accounts: nil)),
         ]
         return results.map { .contacts($0) } + [.rows(AnsweredPage(rows: [invalid], next: nil))]
     }

@@ -43,7 +43,9 @@ struct ContactTests {
         #expect(try !world.record.hasNotes)
     }
 
-    @Test("a note of the release before has revision 1 and is counted, and until the upgrade the new commands are refused")
+    @Test(
+        "a note of the release before has revision 1 and is counted, and until the upgrade the new commands are refused"
+    )
     func upgrade() throws {
         let world = try world(stateVersion: StateVersion.reach)
         try world.add(from: nil)

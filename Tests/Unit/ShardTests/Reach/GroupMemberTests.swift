@@ -65,7 +65,8 @@ struct GroupMemberTests {
         "deleting a group's owner takes it out of a generated title",
         arguments: [
             ("followers of me.example", "followers of a deleted account"),
-            ("Followers of earlier.example", "Followers of a deleted account"), ("followers of mine", "followers of mine"),
+            ("Followers of earlier.example", "Followers of a deleted account"),
+            ("followers of mine", "followers of mine"),
         ])
     func title(before: String, after: String) throws {
         let world = try ReachWorld(["amy": .init()])

@@ -76,7 +76,8 @@ final class ReachWorld {
         change.group = group.map(DatasetGroup.init)
         let old = try? record
         let terms =
-            old?.terms?.replaced(by: change, of: old?.id, keepingGroup: keepingGroup, at: shards.now) ?? DatasetTerms(change, at: shards.now)
+            old?.terms?.replaced(by: change, of: old?.id, keepingGroup: keepingGroup, at: shards.now)
+            ?? DatasetTerms(change, at: shards.now)
         let cells =
             cells ?? accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
         var record = try shards.store(cells, replacing: true)

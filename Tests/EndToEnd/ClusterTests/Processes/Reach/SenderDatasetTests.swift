@@ -193,7 +193,8 @@ extension RealNodes {
                     let counts = try await desk.dataset()["members"]
                     #expect(counts["new"].int == flagged("new").count)
                     #expect(counts["left"].int == left.subtracting(leftBefore).count)
-                    #expect(try await world.run("dataset export people --only new --json").rows.count == counts["new"].int)
+                    #expect(
+                        try await world.run("dataset export people --only new --json").rows.count == counts["new"].int)
                     #expect(try await desk.changes("left").count == left.subtracting(leftBefore).count)
                     #expect(
                         try await desk.changes("joined").count == flagged("new").count

@@ -1,0 +1,129 @@
+// The rows on the screen. They are read again every few seconds, and only what differs is changed.
+
+import { call } from "./api.js";
+import { element } from "./common.js";
+import { update } from "./live.js";
+import { Notes } from "./notes.js";
+import { columnsOf, longCell, rowsOf } from "./rows.js";
+
+/** @typedef {import("./rows.js").Table} Table */
+
+/** What tells a link, a button or a field of the table from the others. @param {Element} control @returns {string | null} */
+const keyOf = control => control.getAttribute("name") ?? control.getAttribute("href");
+
+export class ShownRows {
+  /** @type {Table | undefined} */
+  #table;
+  /** @type {{ sort: string | null, isDescending: boolean }} */
+  #order = { sort: null, isDescending: false };
+  #isReading = false;
+  #path;
+  #place;
+  #notes;
+
+  /**
+   * @param {string} path The dataset's. @param {HTMLElement} place
+   * @param {{ onSort: (heading: string, isDescending: boolean) => void, onSaved: () => void }} listener
+   */
+  constructor(path, place, { onSort, onSaved }) {
+    this.#path = path;
+    this.#place = place;
+    this.#notes = new Notes(path, place, () => this.#draw(), onSaved);
+    place.addEventListener("click", ({ target }) => {
+      const { heading, counts } = target instanceof HTMLElement ? target.dataset : {};
+      if (heading !== undefined) onSort(heading, heading === this.#order.sort ? !this.#order.isDescending : counts === "true");
+    });
+    // The table scrolls sideways in its own box, where `position: sticky` cannot follow the page.
+    addEventListener("scroll", () => this.#keepHeadingsInSight(), { passive: true });
+  }
+
+  /** @returns {boolean} */
+  get isDrawn() {
+    return this.#table !== undefined;
+  }
+
+  /** @returns {boolean} */
+  get isBeingWrittenIn() {
+    return this.#place.querySelector("textarea:focus, .two-texts button") !== null;
+  }
+
+  /** Whether a row is shown that a work list leaves out. @returns {boolean} */
+  get hasDealtWith() {
+    return this.#table !== undefined && rowsOf(this.#table).some(({ added }) => this.#notes.isDealtWith(added.accountID ?? ""));
+  }
+
+  /** Resolves when every tick and note so far has been saved, or has failed. @returns {Promise<void>} */
+  get saving() {
+    return this.#notes.saving;
+  }
+
+  /** @param {Table} table @param {number} askedAt When its reading began. @param {{ sort: string | null, isDescending: boolean }} [order] @returns {void} */
+  show(table, askedAt, order = this.#order) {
+    this.#table = table;
+    this.#order = order;
+    for (const { contact, added } of rowsOf(table)) {
+      const inCells = { contactedAt: added.contactedAt || null, note: added.note ?? "" };
+      if (added.accountID) this.#notes.learn(added.accountID, contact ?? inCells, askedAt);
+    }
+    this.#draw();
+  }
+
+  /** Reads the same rows again. That is quick, however large the dataset is. @returns {Promise<void>} */
+  async readAgain() {
+    const shown = this.#table;
+    if (this.#isReading || !shown?.rows.length) return;
+    this.#isReading = true;
+    const askedAt = performance.now();
+    const numbers = shown.rows.map(row => row.number);
+    // The page as a whole says when it cannot be updated.
+    /** @type {Table | undefined} */
+    const fresh = await call("GET", `${this.#path}/view?rows=${numbers}`, { signal: AbortSignal.timeout(30_000) }).catch(() => undefined);
+    this.#isReading = false;
+    if (!fresh || this.#table !== shown) return;
+    this.show({ ...fresh, rows: numbers.flatMap(number => fresh.rows.find(row => row.number === number) ?? []) }, askedAt);
+  }
+
+  /** @param {import("./rows.js").Column} column @returns {HTMLElement} */
+  #head({ key, label, heading, hasCounts = false }) {
+    const cell = element("th", { id: `head-${key}`, scope: "col" });
+    if (heading === undefined) return Object.assign(cell, { textContent: label });
+    if (heading === this.#order.sort) cell.ariaSort = this.#order.isDescending ? "descending" : "ascending";
+    const button = cell.appendChild(element("button", { type: "button", className: "plain", name: `sort ${heading}` }, label));
+    Object.assign(button.dataset, { heading, counts: hasCounts });
+    return cell;
+  }
+
+  /** The ids let a row and a cell keep their elements, and so the focus and what is being typed. @returns {void} */
+  #draw() {
+    if (!this.#table) return;
+    const rows = rowsOf(this.#table);
+    const columns = columnsOf(this.#table, rows, this.#notes);
+    const body = rows.map(row => {
+      const id = `row-${row.number}-${row.added.accountID ?? ""}`;
+      const cells = columns.map(({ key, label, className, content }) => {
+        const cell = element("td", { id: `${id}-${key}`, className }, ...content(row).filter(Boolean));
+        // A phone shows the label before the cell.
+        cell.dataset.label = label;
+        if (className === "other" && cell.textContent.length > longCell) cell.title = cell.textContent;
+        return cell;
+      });
+      return element("tr", { id }, ...cells);
+    });
+    const head = element("thead", {}, element("tr", {}, ...columns.map(column => this.#head(column))));
+    const table = element("table", {}, head, element("tbody", {}, ...body));
+    const focused = this.#place.contains(document.activeElement) ? document.activeElement : null;
+    if (rows.length > 0 && this.#place.firstChild) update(this.#place.firstChild, table);
+    else this.#place.replaceChildren(...(rows.length > 0 ? [table] : []));
+    this.#notes.fill(this.#place);
+    this.#keepHeadingsInSight();
+    if (!focused || focused.isConnected) return;
+    const same = [...this.#place.querySelectorAll("[name], a")].find(control => keyOf(control) === keyOf(focused));
+    (same instanceof HTMLElement ? same : this.#place).focus({ preventScroll: true });
+  }
+
+  /** @returns {void} */
+  #keepHeadingsInSight() {
+    const room = this.#place.querySelector("tbody")?.offsetHeight ?? 0;
+    this.#place.style.setProperty("--scrolled", `${Math.max(0, Math.min(-this.#place.getBoundingClientRect().top, room))}px`);
+  }
+}

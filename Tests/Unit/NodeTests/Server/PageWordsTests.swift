@@ -1,0 +1,31 @@
+import Testing
+import Values
+
+@testable import Pages
+
+@Suite("How the console writes days, commands and names")
+struct PageWordsTests {
+    @Test("a day has its year only if that is another one")
+    func days() {
+        let november = Timestamp(milliseconds: 1_701_302_399_000)
+        #expect(PlainWords.day(november, seenAt: november.adding(seconds: 30 * 86_400)) == "29 November")
+        #expect(PlainWords.day(november, seenAt: november.adding(seconds: 40 * 86_400)) == "29 November 2023")
+    }
+
+    @Test(
+        "a folder is one word of the command",
+        arguments: [
+            ("/srv/dmcheck-data", "/srv/dmcheck-data"), ("/home/a b/$x", "'/home/a b/$x'"),
+            ("/Ann's", #"'/Ann'\''s'"#),
+        ])
+    func folders(folder: String, word: String) {
+        #expect(PlainWords.shellWord(folder) == word)
+    }
+
+    @Test("a name can break only after its dots, and stays text")
+    func handles() {
+        #expect(
+            HTML.handle("a-b.<c>").markup
+                == #"<span class="unbroken">a-b.</span><wbr><span class="unbroken">&lt;c&gt;</span>"#)
+    }
+}
