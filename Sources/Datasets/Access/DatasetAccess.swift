@@ -16,7 +16,7 @@ package struct DatasetAccess: Sendable {
 
         package init(
             performer: any CallPerforming, now: @escaping @Sendable () -> Timestamp,
-            registry: @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool
+            registry: @escaping @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool
         ) {
             self.performer = performer
             self.now = now

@@ -42,6 +42,8 @@ package actor AnswerCopies {
     private var entries: [Entry] = []
 
     /// - Parameter mayBeBehind: `false` for a download.
+    package init() {}
+
     package func copy(
         of record: DatasetRecord, _ progress: DatasetProgress, mayBeBehind: Bool, with access: DatasetAccess
     )

@@ -63,7 +63,7 @@ package actor AnswerCopy {
 
     package let table: AnswerTable
     /// The headings, each made unique.
-    package let keys: [String]
+    package nonisolated let keys: [String]
     private let sql: StatementCache
     private let searchedColumns: [Int]
     package private(set) var count: Int = 0

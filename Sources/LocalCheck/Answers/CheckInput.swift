@@ -119,7 +119,9 @@ struct CheckInput: Sendable {
                 try await body(zip(rows, members).map { InputRow(table: $0, member: $1) })
             }
         }
-        try await roster?.forEachNewcomer { members in
+        var place: Int = 0
+        while let (members, end) = try await roster?.newcomers(after: place) {
+            place = end
             try await body(
                 members.map { member in
                     let cells: [Cell] = member.cells(under: layout.headings, accountColumn: layout.accountColumn)

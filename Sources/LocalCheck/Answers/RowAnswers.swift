@@ -102,7 +102,7 @@ struct RowAnswers {
             membership =
                 departures.membership(of: row, presence: isChecked ? presence : .notChecked, ties: ties)
                 ?? GroupMembership(hasLeft: membership.hasLeft)
-        } else if input.layout.isOfGroup, row.table.isTypedIn {
+        } else if !input.isOfPages, input.layout.isOfGroup, row.table.isTypedIn {
             // Once a typed row has its answer, a later update could not tell it from a member that has left.
             membership = GroupMembership(isAdded: true)
         }
@@ -118,7 +118,8 @@ struct RowAnswers {
         guard let answer = answered.answer else { return }
         let platform: Platform = answer.user.screenName.platform
         let isRenewed: Bool = stored?.answer?.verdict != nil
-        if platform == .x, !isRenewed, row.member?.ties == nil || answer.checkedAt != row.member?.answer.checkedAt {
+        let isFromPage: Bool = row.member?.ties != nil && answer.checkedAt == row.member?.answer.checkedAt
+        if platform == .x, !isRenewed, !isFromPage {
             // The row was not looked up, so it keeps the answer that was paid for earlier.
             if answer.verdict != nil { answered.reach = row.table.earlierReach ?? Reach() }
             return

@@ -1,6 +1,7 @@
 import API
 import Coding
 import Coordinator
+import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
@@ -233,7 +234,7 @@ private struct ListFields {
     }
 
     /// The user for a list entry. An entry without a valid name is identified by its id; with neither, it is left out.
-    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> Checks
+    private static func user(_ entry: (name: ScreenName?, account: AccountID?), on platform: Platform) -> ShardMessages
         .UserReference?
     {
         if let account = entry.account, account.platform != platform { return nil }

@@ -97,7 +97,7 @@ struct GroupMembers: ShardPart {
         if evidence.showsMember, let ties {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
-        // The result is stored once for each reading, when the account's check has finished.
+        // A departure is stored once and then kept, so only an account that had not left is judged, after its check.
         guard isMissing, evidence.presence != .notChecked, let decided = GroupMembership().after(evidence) else {
             return
         }

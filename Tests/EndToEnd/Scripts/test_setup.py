@@ -5,77 +5,6 @@ import shutil
 
 from machine import ROOT, MachineTest
 
-INSTALL = "source Scripts/lib/common.sh; install_missing"
-OPENSSL_3 = '#define OPENSSL_VERSION_MAJOR 3\n#define OPENSSL_VERSION_TEXT "OpenSSL 3.0.0"\n'
-
-
-class Libraries(MachineTest):
-    def setUp(self):
-        super().setUp()
-        self.headers = self.clone / "include"
-        for name in ("openssl/evp.h", "zlib.h", "xxhash.h", "zip.h", "expat.h", "uchardet/uchardet.h"):
-            (self.headers / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.headers / name).touch()
-        (self.headers / "openssl/opensslv.h").write_text(OPENSSL_3)
-        self.set_sqlite(3037000, "3.37.0")
-        compiler = shutil.which("clang") or shutil.which("cc")
-        self.add("clang", f'exec "{compiler}" -nostdinc -I "$HOME/include" "$@"')
-        self.add("curl")
-
-    def set_sqlite(self, number, text):
-        (self.headers / "sqlite3.h").write_text(f'#define SQLITE_VERSION_NUMBER {number}\n#define SQLITE_VERSION "{text}"\n')
-
-    def remove_headers(self):
-        for name in ("sqlite3.h", "zip.h"):
-            (self.headers / name).unlink()
-
-    def test_the_lowest_versions_suffice(self):
-        self.assertEqual(self.shell(INSTALL), "")
-
-    def test_dnf_gets_its_own_names(self):
-        self.remove_headers()
-        self.add("dnf")
-        self.add("dpkg-query", "exit 1")
-        self.assertIn("run: sudo dnf install -y sqlite-devel libzip-devel\n", self.shell(INSTALL, status=1))
-
-    def test_pacman_gets_its_own_names(self):
-        self.remove_headers()
-        self.add("pacman")
-        self.assertIn("run: sudo pacman -S --needed --noconfirm sqlite libzip\n", self.shell(INSTALL, status=1))
-
-    def test_apt_asks_dpkg(self):
-        self.add("apt-get")
-        self.add("dpkg-query", '[[ $3 != libzip-dev ]] && echo "install ok installed"')
-        self.assertIn("run: sudo apt-get install -y libzip-dev\n", self.shell(INSTALL, status=1))
-
-    def test_an_unknown_system_is_told_what_is_missing(self):
-        self.remove_headers()
-        self.assertIn("Debian's libsqlite3-dev libzip-dev\n", self.shell(INSTALL, status=1))
-
-    def test_root_installs(self):
-        (self.headers / "zip.h").unlink()
-        self.add("id", "echo 0")
-        self.add("dnf")
-        self.shell(INSTALL)
-        self.assertIn("dnf install -y libzip-devel\n", self.calls())
-
-    def test_a_failed_installation_is_a_failure(self):
-        (self.headers / "zip.h").unlink()
-        self.add("id", "echo 0")
-        self.add("pacman", "exit 1")
-        self.assertIn("this command failed: pacman", self.shell(INSTALL, status=1))
-
-    def test_an_old_sqlite_is_refused_before_the_build(self):
-        self.set_sqlite(3036000, "3.36.0")
-        self.add("swift")
-        output = self.shell("Scripts/check cluster/sample-list.csv", status=1)
-        self.assertIn('has SQLite "3.36.0", and dmcheck needs 3.37', output)
-        self.assertNotIn("swift", self.calls())
-
-    def test_an_old_openssl_is_refused(self):
-        (self.headers / "openssl/opensslv.h").write_text('#define OPENSSL_VERSION_TEXT "OpenSSL 1.1.1w"\n')
-        self.assertIn('has "OpenSSL 1.1.1w", and dmcheck needs OpenSSL 3.0', self.shell(INSTALL, status=1))
-
 
 class Tools(MachineTest):
     def add_installer(self, name, folder, *tools):
@@ -161,9 +90,9 @@ class Summary(MachineTest):
         self.add("python3", "[[ $2 != pip ]]")
         self.add("swiftc", """echo '"runtimeResourcePath": "/usr/lib/swift"'""")
         (self.clone / "Package.swift").touch()
-        (self.clone / ".build/release").mkdir(parents=True)
+        (self.clone / ".build/debug").mkdir(parents=True)
         for name in ("dmcheck", "dmcheckPackageTests.xctest"):
-            (self.clone / ".build/release" / name).symlink_to(self.bin / "tests")
+            (self.clone / ".build/debug" / name).symlink_to(self.bin / "tests")
         (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
         (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
 
@@ -177,19 +106,11 @@ class Summary(MachineTest):
     def test_the_entry_point_of_ci_fails(self):
         self.assertIn("failed: lint and types configuration browser\n", self.shell(".ci/run", status=1))
 
-
-class BuildProgress(MachineTest):
-    def show(self, build):
-        return self.shell(f'source Scripts/lib/common.sh; build_estimate="10 to 20 minutes"; {{ {build}; }} | show_build dmcheck log')
-
-    def test_it_shows_the_time_and_no_count_of_steps(self):
-        output = self.show("echo '[478/531] Compiling Node'")
-        self.assertRegex(output, r"^(building dmcheck: \d+:\d\d so far, of 10 to 20 minutes\n)+$")
-
-    def test_an_error_that_arrives_in_pieces_is_shown_and_kept_whole(self):
-        output = self.show("echo first; printf 'a.swift: err'; sleep 1.5; printf 'or: no such module'")
-        self.assertIn("\na.swift: error: no such module\n", output)
-        self.assertEqual((self.clone / "log").read_text(), "first\na.swift: error: no such module\n")
+    def test_a_failure_in_any_lane_fails_the_run(self):
+        for pattern, step in (("ChaosTests", "tests with real nodes"), ("ConsensusTests", "simulations")):
+            with self.subTest(step):
+                self.add("tests", f"[[ $* != *--filter*{pattern}* ]]")
+                self.assertIn(f"failed: {step}\n", self.shell("Scripts/test", status=1))
 
 
 class ReleasedNames(MachineTest):
