@@ -26,7 +26,8 @@ struct Menu {
             try await visit.ask(.settings).publicPage != true,
             try await visit.items(of: .invites).allSatisfy({ $0.uses == 1 && $0.state != "open" })
         else { return false }
-        return try await visit.ask(Call.clients.asking("limit", Visit.rows)).items.allSatisfy {
+        let clients: Call<Page<Client>> = .clients
+        return try await visit.ask(clients.asking("limit", Visit.rows)).items.allSatisfy {
             $0.vouched == true || $0.screenName == "organiser"
         }
     }
