@@ -69,10 +69,9 @@ package actor AnswerCopies {
                     read(state, hasContacts: hasContacts, keeping: stale, with: access)
                 }
                 let copy: AnswerCopy = try await stale.copy.value
+                let hasAllContacts: Bool = hasContacts ? try await copy.catchUp(with: record, access) : true
                 // Many contacts change at once while those of a file get their ids.
-                if try await !hasContacts || copy.catchUp(with: record, access) || state.isBeingChecked {
-                    return (copy, stale.readAt)
-                }
+                if hasAllContacts || state.isBeingChecked { return (copy, stale.readAt) }
                 mayBeBehind = false
             } else if let other = obstacle(toReading: state) {
                 await noteEnd(ofReadingAt: other.begun)

@@ -120,7 +120,8 @@ extension DatasetView {
         self.init(headingsOf: table)
         accountColumn = headings[record.accountColumn]
         let reader = DatasetRows(of: record, contacts: .withHistory, with: access)
-        let found: [Int: AnswerRow] = try await Dictionary(uniqueKeysWithValues: reader.rows(numbered: numbers))
+        let read: [DatasetRows.Row] = try await reader.rows(numbered: numbers)
+        let found = Dictionary(uniqueKeysWithValues: read.map { ($0.number, $0.row) })
         rows = numbers.compactMap { number in
             guard let row = found[number]?.withMergedValues else { return nil }
             var shown = Row()

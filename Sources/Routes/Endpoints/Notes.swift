@@ -1,6 +1,6 @@
 import API
 import Coding
-import Cryptography
+import Coordinator
 import Datasets
 import HTTPServer
 import ShardMessages

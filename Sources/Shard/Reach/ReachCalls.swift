@@ -89,9 +89,9 @@ struct ReachCalls: ShardPart {
         let keys: [NameKey] = ([deletion.account] + deletion.names).map(\.key)
         func isDeleted(_ id: AccountID?) -> Bool { id.map(graph.key) == deletion.account.key }
         for var record in try catalog.publishedRecords() {
-            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }),
-                case let rest = String(decoding: record.title.utf8.dropFirst(start.utf8.count), as: UTF8.self),
-                let name = AccountID(rest).map({ ScreenName(id: $0) }) ?? ScreenName(rest), name.platform == .bluesky
+            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }) else { continue }
+            let rest = String(decoding: record.title.utf8.dropFirst(start.utf8.count), as: UTF8.self)
+            guard let name = AccountID(rest).map({ ScreenName(id: $0) }) ?? ScreenName(rest), name.platform == .bluesky
             else { continue }
             // The title has the name of the day on which the dataset was added.
             let wasOwner: Bool = isDeleted(record.terms?.group?.kind?.ownerOfFollows.flatMap { AccountID($0) })

@@ -64,7 +64,9 @@ package struct Contact: Hashable, Sendable, NumberedRecord {
     package init(note: RowNote = RowNote()) { self.note = note }
 
     package var flags: Set<AnswerFlag> {
-        Set((isMarked ? [.doNotContact] : []) + (isContactedElsewhere ? [.contactedElsewhere] : []))
+        var flags: Set<AnswerFlag> = isMarked ? [.doNotContact] : []
+        if isContactedElsewhere { flags.insert(.contactedElsewhere) }
+        return flags
     }
 
     /// Whether the edit would replace a text that its author has not seen.
