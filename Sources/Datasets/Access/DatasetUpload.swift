@@ -10,7 +10,7 @@ package struct DatasetUpload: Sendable {
 
     /// The same for a source that needs to know the state version in force, and the dataset that is replaced.
     private typealias Source = (
-        _ version: UInt32, _ replaced: DatasetRecord?, _ take: ([UploadRow?]) async throws -> Void
+        _ version: UInt32, _ replaced: DatasetRecord?, _ take: @escaping ([UploadRow?]) async throws -> Void
     ) async throws -> TableLayout
 
     /// The interval of an upload's keep-alive. The catalog's timeout is far longer.

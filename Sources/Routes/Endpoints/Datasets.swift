@@ -193,7 +193,7 @@ extension Endpoints {
             throw Refusal.conflict("a sheet holds \(TableLimits.sheetRows) rows, and this table has more; choose csv")
         }
         let rows = DatasetRows(of: record, with: access(call))
-        return .stream(format.contentType) { try await rows.writeTable(format, keeping: filter, to: $0) }
+        return .stream(format.contentType) { [filter] in try await rows.writeTable(format, keeping: filter, to: $0) }
     }
 
     private func listRows(_ operation: ListDatasetRows, _ call: Call) async throws -> Answer {

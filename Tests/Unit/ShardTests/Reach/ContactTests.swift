@@ -1,5 +1,7 @@
+import HashRing
 import Shard
 import ShardMessages
+import ShardStore
 import Testing
 
 @Suite("The catalog keeps ticks, notes and marks")
