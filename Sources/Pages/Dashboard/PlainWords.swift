@@ -4,7 +4,7 @@ import Values
 /// The organiser's words for the cluster's terms. Only the page about the cluster uses the terms themselves.
 ///
 /// `words.js` has the same words for verdicts.
-enum PlainWords {
+package enum PlainWords {
     static func question(_ name: String) -> String {
         switch Question(rawValue: name) {
         case .dm: "Accepts messages?"
@@ -60,7 +60,7 @@ enum PlainWords {
     }
 
     /// A day in UTC, such as "29 November". It has its year unless that is the present one.
-    static func day(_ time: Timestamp, seenAt now: Timestamp) -> String {
+    package static func day(_ time: Timestamp, seenAt now: Timestamp) -> String {
         let parts: [Int] = time.text.prefix(10).split(separator: "-").compactMap { Int($0) }
         let year: String = time.text.prefix(4) == now.text.prefix(4) ? "" : " \(parts[0])"
         return "\(parts[2]) \(months[parts[1] - 1])\(year)"
@@ -72,7 +72,7 @@ enum PlainWords {
     ]
 
     /// The text as one word of a command in a shell.
-    static func shellWord(_ text: String) -> String {
+    package static func shellWord(_ text: String) -> String {
         let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
         return isPlain ? text : "'\(text.replacing("'", with: #"'\''"#))'"
     }

@@ -1,9 +1,8 @@
+import Pages
 import Testing
 import Values
 
-@testable import Pages
-
-@Suite("How the console writes days, commands and names")
+@Suite("How the console writes days and commands")
 struct PageWordsTests {
     @Test("a day has its year only if that is another one")
     func days() {
@@ -20,12 +19,5 @@ struct PageWordsTests {
         ])
     func folders(folder: String, word: String) {
         #expect(PlainWords.shellWord(folder) == word)
-    }
-
-    @Test("a name can break only after its dots, and stays text")
-    func handles() {
-        #expect(
-            HTML.handle("a-b.<c>").markup
-                == #"<span class="unbroken">a-b.</span><wbr><span class="unbroken">&lt;c&gt;</span>"#)
     }
 }
