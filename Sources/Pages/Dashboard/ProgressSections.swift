@@ -185,10 +185,15 @@ struct ProgressSections {
                 "Resume", call: "POST /v1/services/\(wait.service ?? "")/resume", about: question)
             return Self.advice(id, "\(who), because “\(question)” is paused.", resume)
         case .noService: return Self.advice(id, "\(who), but “\(question)” has been turned off permanently.")
+        case .unconfirmed where platform == .x:
+            return Self.advice(
+                id,
+                "\(who) for another volunteer to confirm an answer. The table shows it meanwhile. X answers only for the "
+                    + "account that checks: if people follow that account, or it is verified, others may still be refused."
+            )
         case .unconfirmed:
             return Self.advice(
-                id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.",
-                platform == .bluesky ? inThisTab : "")
+                id, "\(who) for a second volunteer, or for one that you vouch for, to confirm an answer.", inThisTab)
         case .behind: return Self.advice(id, "\(who), while other lists are being checked too.")
         case .noVouchedVolunteer where setup.hasOwnVolunteer:
             return Self.advice(

@@ -65,7 +65,8 @@ await ben.click(control("doNotContact", refusing));
 await ann.shows(`${row(written)} .contacted`, /^\s*\d{4}-\d\d-\d\d by ben/);
 await ann.shows(`${row(refusing)} .answer`, /^Do not contact/);
 await ann.shows("#found", /Left out: 1 contacted, 1 with “do not contact”\.$/);
-assert.equal(await ann.evaluate(`document.querySelector('${control("note", written)}').value`), "Sent the <b>release</b>");
+const hisNote = `document.querySelector('${control("note", written)}').value`;
+await until("Ben's note appears", async () => (await ann.evaluate(hisNote)) === "Sent the <b>release</b>");
 
 step("two notes at once are both shown, and both kept");
 await ben.send("Network.enable");
@@ -101,7 +102,7 @@ await call("PUT", "clients/7", { screenName: "organiser", secret });
 const take = async () => JSON.parse(await call("POST", "leases", { service: "dmcheck" }, `7.${secret}`)).leases[0];
 const results = [{ screenName: "on_x", accountID: "12", verdict: "dm", followsChecker: true }];
 await call("POST", `leases/${(await until("there is a lease", take)).id}/results`, { results }, `7.${secret}`);
-await ben.shows("#time-left", /Done/);
+await ben.shows("#sentence", /^You can write to 4 of 5\. 1 more is on X/);
 await ben.shows(row(written), /Contacted in followers-of-me-example, \S+ by ben[\s\S]*Sent the <b>release<\/b>/);
 await ben.shows(row(onlyFriend), /You can write\s+As friend\.example/);
 await ben.shows(row({ accountID: "-12" }), /Accepts messages\s+From the account that checked/);
