@@ -79,6 +79,9 @@ extension Refusal {
         case .tooManyDatasets:
             self = .conflict(
                 "there are already \(ShardMessages.Limits.datasets) datasets and uploads; delete one first")
+        case .noteChanged:
+            self = .conflict(
+                "the note has changed since that revision, so nothing was saved; read it, and send it again")
         case .renewalTooEarly: self = .conflict("a renewal would not move the deadline")
         case .idempotencyMismatch: self = .idempotencyMismatch
         case .registeredAgain, .notConfigured:
