@@ -26,7 +26,7 @@ package struct ShowPublicProgress: APIOperation {
 
 package struct ShowProgress: APIOperation {
     package static let endpoint: Endpoint<PublicProgress> = Endpoint(
-        Self(), .GET, "/v1/progress", "How far all work is; rounded and late for a client while sampling is on",
+        Self(), .GET, "/v1/progress", "Overall progress. With spot checks, volunteers get rounded, delayed figures",
         access: .clientOrOperator, answers: .json(200, "The figures, without the volunteers"))
     @QueryItem(note: "for an operator: when the curve begins") package var since: Timestamp? = nil
 }
@@ -123,6 +123,6 @@ package struct PublicProgress: Model {
 
     package static let schemaName = "PublicFigures"
     package static let schemaNote =
-        "finished, remaining: tasks of all services; accounts: that they are about; volunteers: the first 100"
+        "finished, remaining: tasks of all services; accounts: the distinct accounts of those tasks; volunteers: the first 100"
     package init() {}
 }

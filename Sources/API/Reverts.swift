@@ -105,7 +105,7 @@ extension Call {
 public struct WorkCounts: Model {
     /// The client's observations.
     public var observations = 0
-    /// The users that they are about.
+    /// The distinct users of those observations.
     public var users = 0
     /// Current verdicts that rest on them.
     public var verdicts = 0
@@ -139,7 +139,7 @@ public struct Revert: Model {
     public var shardsDone = 0
     /// Observations reverted so far.
     public var observations = 0
-    /// The users that they are about.
+    /// The distinct users of those observations.
     public var users = 0
     /// Verdicts that rested on them.
     public var verdicts = 0

@@ -22,6 +22,6 @@ package struct Crowd: RegimeRules, Sendable {
         return min(TrustLimits.accusers, needed)
     }
 
-    /// Nobody can show a majority of a crowd.
+    /// A large crew is not counted, so no camp is ever the majority.
     package func camp(of rivalry: Rivalry) -> Camp { rivalry.opponents > max(rivalry.allies, 2) ? .contested : .none }
 }

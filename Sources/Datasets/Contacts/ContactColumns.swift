@@ -102,10 +102,4 @@ package struct ContactColumns: Sendable {
         let own: Cell? = row.cells.dropFirst(column).first
         return (row.mergedValues.first { $0.column == column }?.cell ?? own)?.text ?? ""
     }
-
-    /// Whether the row's cell `flags` has the mark.
-    static func isMarked(_ row: TableRow) -> Bool {
-        let words: [Substring] = row.earlier?.flags.split { $0.isWhitespace || $0 == "," } ?? []
-        return words.contains { $0.lowercased() == AnswerFlag.doNotContact.rawValue.lowercased() }
-    }
 }

@@ -92,7 +92,7 @@ final class ContactImport {
         let own = ContactColumns.Tick(ContactColumns.text(of: row, in: columns.ticks))
         var note = RowNote(contactedAt: tick.time(now: now) ?? own.time(now: now))
         note.merge(text: ContactColumns.text(of: row, in: pair?.note))
-        return FiledContact(note: note, isMarked: ContactColumns.isMarked(row), author: access.author)
+        return FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)
     }
 
     /// Works out each account's note as the catalog will, from its stored text and its rows so far.

@@ -29,7 +29,8 @@ struct NamedRelations {
 
     /// The owner's first chunk in the range, or its last.
     ///
-    /// - Parameter lastList: the number of the owner's last list, if it is known. A name that came with it is in no other.
+    /// - Parameter lastList: the number of the owner's last list, if it is known. Names first stored with that
+    ///   list need no look-up.
     func chunk(of owner: OwnerID, in numbers: ClosedRange<Int>, isLast: Bool, lastList: Int?) throws -> EntryChunk? {
         func read(_ row: StoredRow) throws -> (EntryChunk, [ScreenName?]) {
             try (EntryChunk(owner: row[0], number: row.count(1), list: row.count(2)), NameText.names(packed: row[3]))

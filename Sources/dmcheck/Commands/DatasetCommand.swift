@@ -335,7 +335,7 @@ extension ClusterOptions {
 extension ClusterClient {
     /// Uploads a file and shows the progress.
     func addDataset(_ upload: AddDataset, file: String) async throws -> Verbatim<Dataset> {
-        let pieces = try FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
+        let pieces = try await FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
         defer { Terminal.endProgress() }
         do {
             return try await self.upload(pieces, to: .addDataset(upload))

@@ -136,7 +136,7 @@ struct UserFile: Sendable {
             purpose: .users, choices: choices, scratchFolder: FileManager.default.temporaryDirectory.path)
         options.isNDJSON = isNDJSON
         do {
-            return try await TableReader.read(try FilePieces(path: path, progress: { _ in }), options, each: each)
+            return try await TableReader.read(try await FilePieces(path: path, progress: { _ in }), options, each: each)
         } catch let error as TableError {
             throw CommandFailure("cannot read \(name): \(error)")
         }

@@ -1,6 +1,8 @@
 import CheckClient
 import CommandIO
+import Files
 import Foundation
+import Tables
 
 /// A file, or standard input, piece by piece.
 struct FilePieces: AsyncSequence, Sendable {
@@ -11,11 +13,20 @@ struct FilePieces: AsyncSequence, Sendable {
     private let handle: FileHandle
     private let progress: @Sendable (Int) -> Void
 
-    /// Opens the file and reads its first piece; `-` is standard input.
-    init(path: String, progress: @escaping @Sendable (Int) -> Void) throws {
-        guard let handle = path == "-" ? .standardInput : FileHandle(forReadingAtPath: path),
-            let piece = try? handle.read(upToCount: Limits.pieceBytes) ?? Data()
-        else { throw CommandFailure("cannot read \(path); check its name and permissions") }
+    /// Opens the file and reads its first piece; `-` is standard input. Of X's archive, only the lists are read.
+    init(path: String, progress: @escaping @Sendable (Int) -> Void) async throws {
+        var opened: FileHandle? = path == "-" ? .standardInput : FileHandle(forReadingAtPath: path)
+        do {
+            if let lists = try await XArchive.lists(at: path, scratchFolder: NSTemporaryDirectory()) {
+                opened = withExtendedLifetime(lists) { FileHandle(fileDescriptor: dup(lists.number), closeOnDealloc: true) }
+                try opened?.seek(toOffset: 0)
+            }
+        } catch let error as TableError {
+            throw CommandFailure("cannot read \(path): \(error)")
+        }
+        guard let handle = opened, let piece = try? handle.read(upToCount: Limits.pieceBytes) ?? Data() else {
+            throw CommandFailure("cannot read \(path); check its name and permissions")
+        }
         beginning = Array(piece)
         self.handle = handle
         self.progress = progress

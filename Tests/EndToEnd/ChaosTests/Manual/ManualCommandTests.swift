@@ -49,6 +49,9 @@ struct ManualCommandTests {
             try reader.expect(
                 "open.csv",
                 has: [["account": "ann.example", "note": "asked about May"], ["account": "bo.example", "note": ""]])
+            try await reader.next("--do-not-contact")
+            try reader.expect("next.csv", has: [["account": "bo.example"]])
+            try reader.expect("marked.csv", has: [["account": "cy.example"]])
         }
     }
 
