@@ -1,7 +1,8 @@
 """The random world of world.py on X: python3 world_x.py PORT SEED COUNT
 
-The token belongs to "me", and the others are "friend" and p1 to pCOUNT. Ids have 19 digits, and no floating-point number
-holds one. Nobody blocks or opts out. Tests steer it like world.py, and can name an account by "did:plc:" and its first name.
+The token belongs to "me", and the others are "friend" and p1 to pCOUNT. Ids have 19 digits, and no floating-point
+number holds one. Nobody blocks or opts out. Tests steer it like world.py. They can also name an account by "did:plc:"
+and the name that it had at first.
 """
 
 import sys
