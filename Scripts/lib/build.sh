@@ -33,8 +33,11 @@ build() {
 # shellcheck disable=SC2120  # most scripts need the program alone
 build_optimised() { DMCHECK_OPTIMISED=yes build "$@"; }
 
-# Prints the programs that are built, the newest first.
-built_programs() { ls -t "$root"/.build/{release,debug}/dmcheck 2>/dev/null || true; }
+# Prints the programs that are built: a current optimised one, and then the newest.
+built_programs() {
+    ! is_current release dmcheck || echo "$root/.build/release/dmcheck"
+    ls -t "$root"/.build/{release,debug}/dmcheck 2>/dev/null || true
+}
 
 require_swift() {
     command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
@@ -59,7 +62,7 @@ swift_build() {
         [[ -e $folder/$module.build/optimised || $configuration == release ]] || rm -f "$folder/Modules/$module.swiftmodule"
     done
     # SwiftPM compiles the manifests of all dependencies again whenever any variable differs, which takes a minute.
-    for name in "${!DMCHECK_@}" CI no_proxy OLDPWD PWD SHLVL _; do unset+=(-u "$name"); done
+    for name in "${!DMCHECK_@}" CI OLDPWD PWD SHLVL _; do unset+=(-u "$name"); done
     # A plan that is kept from a build with `--product` would build every product of every dependency.
     timeout --foreground "${build_limit:-0}" env "${unset[@]}" ${part:+"DMCHECK_PART=$part"} \
         CC="$toolchain/bin/clang" SWIFT_EXEC="$toolchain/bin/swiftc" SWIFT_EXEC_MANIFEST="$(command -v swiftc)" \
@@ -72,8 +75,8 @@ is_current() {
     # Package.resolved is not a source: the first build writes it.
     local stamp=$root/.build/$1/built-$2 sources=("$root/Package.swift" "$root/Sources")
     [[ $2 == dmcheck ]] || sources+=("$root/Tests")
-    # A build without the scripts leaves no stamp.
-    [[ -f $stamp ]] || stamp=$root/.build/$1/$2
+    # Scripts/test and a build by hand leave no stamp. What is shipped or measured must have one.
+    [[ -f $stamp || -n ${DMCHECK_OPTIMISED:-} ]] || stamp=$root/.build/$1/$2
     [[ -f $root/.build/$1/$2 || -f $root/.build/$1/$2.xctest ]] \
         && [[ -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]
 }
@@ -84,7 +87,7 @@ build_product() {
     require_swift
     install_missing
     mkdir -p "$root/.build"
-    touch "$root/.build/begun"
+    touch "$root/.build/begun-$1-$2"
     local first=''
     if [[ ! -e $root/.build/$1/dmcheck ]]; then
         first=$1
@@ -92,7 +95,7 @@ build_product() {
     fi
     swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$root/.build/$2.log" "$first" \
         || fail "the build failed; its output is in $root/.build/$2.log"
-    mv "$root/.build/begun" "$root/.build/$1/built-$2"
+    mv "$root/.build/begun-$1-$2" "$root/.build/$1/built-$2"
 }
 
 # build_percent debug|release: how much of a first build is done. SwiftPM's count of steps is no measure of that: the last

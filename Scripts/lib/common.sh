@@ -11,7 +11,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/packages.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/build.sh"
 
 # The nodes of the scripts are on this machine, which no proxy reaches.
-export no_proxy="127.0.0.1,localhost,${no_proxy:-${NO_PROXY:-}}"
+[[ ${no_proxy:-} == 127.0.0.1,localhost,* ]] || export no_proxy="127.0.0.1,localhost,${no_proxy:-${NO_PROXY:-}}"
 
 fail() {
     printf '%s: %s\n' "$(basename "$0")" "$*" >&2

@@ -15,7 +15,7 @@ class Container:
     """A container's command line in a host's namespace, with folders in place of its mounts."""
 
     def __init__(self, host, arguments, environment, mounts):
-        image = re.search(r"^ENV (.*)", (ROOT / "cluster/package/Containerfile").read_text(), re.MULTILINE)[1]
+        image = re.search(r"^ENV (.*)", (ROOT / "cluster/Containerfile").read_text(), re.MULTILINE)[1]
         environment = {**dict(pair.split("=") for pair in image.split() if pair.startswith("DMCHECK")), **environment}
 
         def place(text):
