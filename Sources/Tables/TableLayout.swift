@@ -40,6 +40,8 @@ package struct ReadingNotes: Sendable {
     package private(set) var firstDoubtful: [(line: Int, value: String)] = []
     /// Other messages for the user about how the file was read.
     package var hints: [String] = []
+    /// Whether a formula has no saved value, so that its cell has its text.
+    package internal(set) var hasUncomputedFormulas: Bool = false
     /// What to tell the user if no row has an account.
     var remedy: Remedy?
 

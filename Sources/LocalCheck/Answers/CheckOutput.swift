@@ -66,15 +66,18 @@ struct CheckOutput: Sendable {
     /// Tells the owner which columns of the earlier answers were missing.
     var repairs: [String] {
         let restored: [(column: AnswerColumn, heading: String)] = sets.flatMap(\.restored)
-        guard !restored.isEmpty else { return [] }
         let own: [String] = keptColumns.map { input.layout.headings[$0] }
         let doubted: [String] = zip(inputs, sets).flatMap { input, set in
             let prefix: String = input.layout.shape.answerPrefix.isRequired ? input.layout.shape.answerPrefix.text : ""
             return own.filter { heading in
-                set.restored.contains { (prefix + $0.column.rawValue).foldedHeading == heading.foldedHeading }
+                // An old `canWrite` beside the new one would be taken for today's answer.
+                let columns: [AnswerColumn] =
+                    set.restored.map(\.column) + input.layout.shape.answerColumns.intersection([.canWrite])
+                return columns.contains { (prefix + $0.rawValue).foldedHeading == heading.foldedHeading }
             }
         }
-        return ["these columns were missing, and are added again: \(restored.map(\.heading).joined(separator: ", "))"]
+        let missing: String = restored.map(\.heading).joined(separator: ", ")
+        return (restored.isEmpty ? [] : ["these columns were missing, and are added again: \(missing)"])
             + doubted.map {
                 "the column \(TableError.quoted($0)) seems to be yours, so it is kept as it is, and not renewed"
             }

@@ -21,6 +21,8 @@ struct KeptAnswers: Sendable {
     private(set) var lookUpsNeedTies: Bool = false
     /// `nil` if every earlier answer is renewed.
     private let freshness: Freshness?
+    /// A later date in the file was misread or mistyped, whatever its time zone is.
+    private let tomorrow: Timestamp
     /// The rows' part of `--limit`; `nil` with `--graph`, because the earlier table has no lists that could be kept.
     private let limit: Int?
     private var rows: Int = 0
@@ -47,6 +49,7 @@ struct KeptAnswers: Sendable {
         questions = plan.source.questions
         needsDetails = plan.source.details
         self.departures = departures
+        tomorrow = now.adding(seconds: 86_400)
         senderPlatforms = Set(plan.source.senders?.all.map(\.platform) ?? [])
         freshness = plan.maxAgeSeconds.map { Freshness(maxAgeSeconds: $0, askedAt: now) }
         limit = plan.graph == nil ? plan.source.limitForRows : nil
@@ -103,7 +106,9 @@ struct KeptAnswers: Sendable {
     }
 
     private func isYoung(_ answer: AccountAnswer, in row: InputRow) -> Bool {
-        guard let checkedAt = answer.checkedAt, checkedAt != .asWritten, freshness?.accepts(checkedAt) == true else {
+        guard let checkedAt = answer.checkedAt, checkedAt != .asWritten, checkedAt < tomorrow,
+            freshness?.accepts(checkedAt) == true
+        else {
             return false
         }
         guard let departures, departures.mayHaveLeft(row) else { return true }

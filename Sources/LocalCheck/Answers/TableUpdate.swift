@@ -147,6 +147,7 @@ struct TableUpdate {
         }
         let departures = try await Departures(
             from: report.address.flatMap(AccountGroup.init(address:)) ?? group, isWhole: report.fault == nil,
+            isGroupTable: input.layout.isOfGroup || !input.layout.idNotations.isEmpty,
             readAt: Timestamp(Date()), missing: missing, senders: senders,
             asking: CheckSenders(of: plan.source, isQuiet: plan.json))
         let reading: [UInt8] = report.members == 0 ? [] : try await CheckInput.digest(ofFile: file.source.file)

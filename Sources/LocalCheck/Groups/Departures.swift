@@ -7,6 +7,8 @@ import struct Values.AccountGroup
 struct Departures: Sendable {
     private let group: AccountGroup
     private let isWhole: Bool
+    /// Whether the table was made from a group, and not from a list that may always have had others.
+    private let isGroupTable: Bool
     /// The owner's position among the senders. The check then reads these ties anyway.
     private let sender: Int?
     /// For another owner: the missing accounts that are members by their ties, or whose ties could not be read.
@@ -16,11 +18,13 @@ struct Departures: Sendable {
 
     /// - Parameter missing: the accounts on Bluesky that the reading lacks.
     init(
-        from group: AccountGroup, isWhole: Bool, readAt: Timestamp, missing: [AccountID], senders: Senders?,
+        from group: AccountGroup, isWhole: Bool, isGroupTable: Bool, readAt: Timestamp, missing: [AccountID],
+        senders: Senders?,
         asking platform: CheckSenders
     ) async throws {
         self.group = group
         self.isWhole = isWhole
+        self.isGroupTable = isGroupTable
         self.readAt = readAt
         sender = senders?.position(ofOwnerOf: group.kind, on: group.platform)
         guard isWhole, sender == nil, group.platform == .bluesky, let owner = group.kind.ownerOfFollows,
@@ -64,6 +68,7 @@ struct Departures: Sendable {
             listing: row.member != nil ? .listed : isWhole ? .missing : .notReached, presence: presence,
             ownerTies: isOnPlatform ? ownerTies : .unavailable,
             isTypedIn: row.table.isTypedIn || !row.table.wasFound || !isOnPlatform,
-            wasStranger: sender != nil && row.table.earlierCell(tie) == Reach.word(for: false))
+            wasStranger: sender != nil
+                && row.table.earlierCell(tie).map { $0 == Reach.word(for: false) } ?? !isGroupTable)
     }
 }

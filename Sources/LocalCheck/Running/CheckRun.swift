@@ -262,6 +262,10 @@ struct CheckRun: Sendable {
                     + "\(Wording.count(omissions.texts, "new row")), so those cells are empty; save it as UTF-8 or .xlsx"
             )
         }
+        if !plan.isLikeInput, columns[0].input.layout.notes.hasUncomputedFormulas {
+            notes.append(
+                "some formulas have no saved value, so the table has their text; open and save the workbook first")
+        }
         if let lock = place.spreadsheetLock, let path = place.path {
             notes.append(
                 "the lock file \(lock) shows that a spreadsheet program has \(path) open; close it there without "

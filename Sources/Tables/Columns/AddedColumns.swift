@@ -66,10 +66,10 @@ struct AddedColumns {
         return [.verdict, .canWrite].contains { $0.word(like: text($0, record)) != nil }
     }
 
-    /// Whether the flags that a check wrote may be gone: the column is deleted, or the owner has typed over the cell.
+    /// Whether the flags that a check wrote may be gone: the column is deleted, or the owner has typed a mark over them.
     func mayLackFlags(in record: Record) -> Bool {
-        let text: String = text(.flags, record)
-        return positions[.flags] == nil || !text.isEmpty && FlagCell(text).known.isSubset(of: FlagCell.marks)
+        let known: Set<AnswerFlag> = FlagCell(text(.flags, record)).known
+        return positions[.flags] == nil || !known.isEmpty && known.isSubset(of: FlagCell.marks)
     }
 
     func answer(in record: Record) -> EarlierAnswer {
@@ -99,8 +99,13 @@ struct AddedColumns {
 
     func lastingCells(in record: Record) -> LastingCells {
         let flags = FlagCell(text(.flags, record))
+        var marks: Set<AnswerFlag> = flags.known.intersection(FlagCell.marks)
+        // Without the flags, only the reason still tells of the mark.
+        if positions[.flags] == nil, word(.why, record) == AnswerFlag.doNotContact.rawValue {
+            marks.insert(.doNotContact)
+        }
         return LastingCells(
-            marks: flags.known.intersection(FlagCell.marks), words: flags.otherWords, joinedAt: text(.joinedAt, record),
+            marks: marks, words: flags.otherWords, joinedAt: text(.joinedAt, record),
             leftAt: text(.leftAt, record))
     }
 

@@ -57,7 +57,9 @@ struct AnswerSearch {
             case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: return hasDetails
             case .joinedAt, .leftAt:
                 // A list of members may have had such a column before its first check, but hardly with milliseconds.
-                return isPrefixed || followsOwnColumns(column) || found[.joinedAt] != nil && found[.leftAt] != nil
+                let isSpeltLikeOthers: Bool =
+                    isExact(column) || ![.accountID, .checkedAt, .flags].contains(where: isExact)
+                return isPrefixed || followsOwnColumns(column) && isSpeltLikeOthers
                     || rows.map { text(column, $0) }.allSatisfy { $0.isEmpty || $0.drop { $0 != ":" }.contains(".") }
             }
         }

@@ -10,7 +10,8 @@ struct FlagCell {
     private(set) var otherWords: [String] = []
 
     init(_ text: String) {
-        guard !text.isEmpty else { return }
+        // A formula without a saved value is read as its text.
+        guard !text.isEmpty, !text.hasPrefix("=") else { return }
         var spelt: [String] = []
         for word in text.split(whereSeparator: { $0.isWhitespace || $0 == "," || $0 == ";" }).map(String.init) {
             if let flag = AnswerFlag(rawValue: word) {

@@ -14,6 +14,7 @@ struct ListEnd: Sendable {
     /// The first line below all that the owner has written.
     private var free: Int = 1
     private var firstTotalsBelow: Int?
+    private var belowAccounts: Int = 1
 
     var lastAccountLine: Int { accounts.last?.line ?? 0 }
 
@@ -23,6 +24,7 @@ struct ListEnd: Sendable {
             if accounts.count == Self.modelRows { accounts.removeFirst() }
             accounts.append((row.line, row.span))
             (gaps, firstTotalsBelow) = ([], nil)
+            belowAccounts = row.line + row.height
         } else if row.role == .spare {
             return
         } else {
@@ -40,9 +42,13 @@ struct ListEnd: Sendable {
         return start..<start + count
     }
 
-    /// What to tell the owner if totals are in the way of these new lines.
+    /// What to tell the owner if other rows are in the way of these new lines.
     func note(for lines: Range<Int>, tableTotals: Int? = nil) -> String? {
-        guard let totals = tableTotals ?? firstTotalsBelow, totals < lines.lowerBound else { return nil }
+        guard let totals = tableTotals ?? firstTotalsBelow, totals < lines.lowerBound else {
+            guard !lines.isEmpty, lines.lowerBound > belowAccounts else { return nil }
+            return
+                "the new rows begin in row \(lines.lowerBound), because there is no room below the last account; move them up"
+        }
         return "the new rows begin in row \(lines.lowerBound), below the totals in row \(totals), which may not count "
             + "them; move them above the totals, and leave empty rows there for the next update"
     }

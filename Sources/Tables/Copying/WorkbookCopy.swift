@@ -1,4 +1,5 @@
 import Files
+import Values
 
 /// What a copy of a workbook changes besides the rows of its list: ranges, links, and the saved values of formulas.
 final class WorkbookCopy {
@@ -51,10 +52,11 @@ final class WorkbookCopy {
         }
     }
 
-    /// The positions of the accounts and of their ids.
+    /// The positions of the accounts, their ids and their flags.
     private static func readColumns(of layout: TableLayout) -> [Int] {
         let keys: [String] = layout.shape.keys
-        return [layout.filePositions[layout.accountColumn]] + keys.indices.filter { keys[$0] == layout.notes.idColumn }
+        return [layout.filePositions[layout.accountColumn]]
+            + keys.indices.filter { keys[$0] == layout.notes.idColumn || AnswerColumn.flags.isNamed(by: keys[$0]) }
     }
 
     /// Links the account of a new row to its profile, if the accounts above it have links.

@@ -53,10 +53,11 @@ package enum CellDate: Hashable, Sendable {
         let numbers: [Int] = words.compactMap { Int($0) ?? months.firstIndex(of: String($0.prefix(3))).map { $0 + 1 } }
         guard words.count == 3, numbers.count == 3 else { return [] }
         // The places of the year, the month and the day.
-        let orders: [(Int, Int, Int)] =
-            words[0].count == 4 && named != 0
-            ? [(0, 1, 2)]
-            : named == 0 ? [(2, 0, 1)] : named == 1 || text.contains(".") ? [(2, 1, 0)] : [(2, 0, 1), (2, 1, 0)]
+        var orders: [(Int, Int, Int)] = [(2, 0, 1), (2, 1, 0)]
+        if text.contains("-"), words[2].count == 2 { orders.append((0, 1, 2)) }
+        if named == 1 || text.contains(".") { orders = [(2, 1, 0)] }
+        if words[0].count == 4 { orders = [(0, 1, 2)] }
+        if named == 0 { orders = [(2, 0, 1)] }
         func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : "\(number)" }
         return Set(
             orders.compactMap { year, month, day in

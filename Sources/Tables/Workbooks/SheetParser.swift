@@ -52,6 +52,7 @@ final class SheetParser: XMLHandler {
     private(set) var outline: SheetOutline
     /// Whether a formula has no value, or the 0 that programs write when they do not compute it.
     private(set) var lacksFormulaValues: Bool = false
+    private(set) var hasUncomputedFormulas: Bool = false
     /// Whether each column is hidden, up to the widest row read so far.
     private var hidden: [Bool] = []
     /// The shared formulas that are hyperlinks, by their shared index (the attribute `si`).
@@ -203,7 +204,10 @@ final class SheetParser: XMLHandler {
             let isZero: Bool = type != "str" && run.bytes == [UInt8(ascii: "0")]
             if let link, rowLinks.count < TableLimits.columns { rowLinks.append((column, link, hasValue && !isZero)) }
             if !hasValue || isZero { lacksFormulaValues = true }
-            if !hasValue, !text.isEmpty { return Cell("=" + text) }
+            if !hasValue, !text.isEmpty {
+                if link == nil { hasUncomputedFormulas = true }
+                return Cell("=" + text)
+            }
         }
         guard !run.bytes.isEmpty else { return Cell("") }
         let text = SheetText.unescaped(run.bytes)

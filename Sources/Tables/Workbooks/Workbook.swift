@@ -103,6 +103,7 @@ struct Workbook {
         let parser = SheetParser(
             collector, strings: strings.strings, styles: try await styles(in: part("styles")),
             countsFrom1904: countsFrom1904, links: try await links(in: path), outline: outline)
+        collector.notes.hasUncomputedFormulas = parser.hasUncomputedFormulas
         collector.shape.kind = .workbook(parser.outline)
         var hasRows = false
         func handOut() async throws {

@@ -83,6 +83,7 @@ struct EarlierAnswerTests {
     @Test("a date is never guessed")
     func unclearDates() {
         #expect(CellDate("01/02/2026 10:00") == .ambiguous)
+        #expect(CellDate("26-11-30") == .ambiguous)
         #expect(CellDate("02/02/2026").time?.text == "2026-02-02T00:00:00.000Z")
         for cell in ["", "12", "04:00.0", "########", "2026-02-30", "last week", "2026-01-25 25:00"] {
             #expect(CellDate(cell) == .unreadable, "\(cell)")

@@ -192,8 +192,26 @@ extension RealNodes {
                 try table.save(to: world.path("mine.csv"))
                 #expect(try await world.run(line).said.contains("added again: via, flags"))
                 table = try OwnersTable(world.path("mine.csv"))
+                #expect(Set(table["why"]) == ["doNotContact"])
+                table.change("flags") { $0.replacing("doNotContact", with: "") }
+                try table.save(to: world.path("mine.csv"))
+                try await world.run(line)
+                table = try OwnersTable(world.path("mine.csv"))
                 #expect(RandomWorld.columns.map { table[$0] } == RandomWorld.columns.map { first[$0] })
                 #expect(try await world.requests().allSatisfy { $0.contains("/users/me") })
+            }
+        }
+
+        @Test("a press list keeps its own dates, and nobody on it has left whom no check saw following")
+        func pressList() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 30, onX: false) { world in
+                let list = "Bluesky,Joined at,Left at\nme.example,2019-03-01,2023-06-30\nfriend.example,2020-01-05,\n"
+                try list.write(toFile: world.path("press.csv"), atomically: true, encoding: .utf8)
+                try await world.run("check ~/press.csv -o ~/press.csv")
+                try await world.run("check --from me.example --update ~/press.csv --force")
+                let table = try OwnersTable(world.path("press.csv"))
+                #expect(Array(table["Left at"].prefix(2)) == ["2023-06-30", ""])
+                #expect(!table["flags"].contains { $0.contains("left") })
             }
         }
 
