@@ -195,8 +195,7 @@ class AnswerTable {
     const isHeldBack = !keepsRows && this.#asked === 0 && this.#rows.isBeingWrittenIn;
     this.#matching = view.matching;
     this.#added = view.added;
-    if (!keepsRows) this.isBehind = isHeldBack;
-    this.isBehind ||= Boolean(view.outdatedSince);
+    this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
     if (!keepsRows && !isHeldBack) {
       if (first > 0 && first >= view.matching) return this.change({});
       this.#showRows(view, askedAt);

@@ -16,8 +16,9 @@ import { element } from "./common.js";
 const noteLength = 2000;
 const typingSeconds = 1;
 
-/** @param {Entry} entry @returns {string} */
-const dayAndName = ({ contactedAt, contactedBy }) => (contactedAt ?? "").slice(0, 10) + (contactedBy ? ` by ${contactedBy}` : "");
+/** @param {Entry} entry @returns {(Node | string)[]} */
+const dayAndName = ({ contactedAt, contactedBy }) =>
+  contactedAt ? [element("span", { className: "unbroken" }, contactedAt.slice(0, 10)), contactedBy ? ` by ${contactedBy}` : ""] : [];
 
 /** The ways to settle two texts. Each returns the text that stays. @type {Record<string, (draft: Draft, theirs: string) => string>} */
 const settlements = {
@@ -105,10 +106,15 @@ export class Notes {
     return control;
   }
 
-  /** @param {string} id @param {string} account @param {Box} box @param {string} label @param {string} text @returns {HTMLElement} */
+  /** @param {string} id @param {string} account @param {Box} box @param {string} label @param {(Node | string)[]} text @returns {HTMLElement} */
   #box(id, account, box, label, text) {
     const properties = { type: "checkbox", name: `${box} ${id}`, ariaLabel: `${label}: ${account}` };
-    return element("label", { className: "check" }, this.#control("input", properties, { id, account, box }), element("small", {}, text));
+    return element(
+      "label",
+      { className: "check" },
+      this.#control("input", properties, { id, account, box }),
+      element("small", {}, ...text),
+    );
   }
 
   /** @param {string} id @param {string} account @returns {HTMLElement[]} */
@@ -117,13 +123,13 @@ export class Notes {
     const others = (contact.elsewhere ?? []).filter(entry => entry.contactedAt);
     return [
       this.#box(id, account, "contacted", "Contacted", dayAndName(contact)),
-      ...others.map(entry => element("small", { className: "elsewhere" }, `Contacted in ${entry.dataset}, ${dayAndName(entry)}`)),
+      ...others.map(entry => element("small", { className: "elsewhere" }, `Contacted in ${entry.dataset}, `, ...dayAndName(entry))),
     ];
   }
 
   /** @param {string} id @param {string} account @returns {HTMLElement[]} */
   markCell(id, account) {
-    return [this.#box(id, account, "doNotContact", "Do not contact", "")];
+    return [this.#box(id, account, "doNotContact", "Do not contact", [])];
   }
 
   /** @param {string} id @param {string} account @returns {HTMLElement[]} */

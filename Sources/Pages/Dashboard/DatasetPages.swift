@@ -86,8 +86,8 @@ struct DatasetPages {
             optedOut == 0
             ? ""
             : """
-            <p id="opted-out" class="note">\(PlainWords.count(optedOut, "member is", "members are")) left out, because they \
-            have opted out of being shown to logged-out visitors.</p>
+            <p id="opted-out" class="note">\(PlainWords.count(optedOut, "member is", "members are")) left out: opted out\
+            <span class="detail"> of being shown to logged-out visitors</span>.</p>
             """
         return "<div id=\"last-check\"><p id=\"news\">\(news)</p>\(progress.recheck)\(leftOut)</div>"
     }

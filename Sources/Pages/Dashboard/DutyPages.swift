@@ -31,7 +31,7 @@ struct DutyPages {
     func doNotContact() async throws -> DashboardPage {
         guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
         let about: HTML = """
-            <p class="lead">Nobody must write to these people. Every work list leaves them out, in later datasets too. \
+            <p class="lead">Nobody may write to these people. Every work list leaves them out, in later datasets too. \
             To add somebody, tick “Do not contact” in their row of any dataset.</p>
             """
         let list: HTML = try await visit.paged("People", .doNotContact, cursor: "people") { people in

@@ -56,14 +56,13 @@ struct ProgressSections {
             guard part.waiting > 0 else { return coverage.map { "<p class=\"none\">\($0)</p>" } ?? "" }
             return bar(
                 PlainWords.question(question), part,
-                note: coverage ?? (hasSenders ? "any volunteer can look this up" : nil))
+                note: coverage ?? (hasSenders ? "volunteers see this count" : nil))
         }
         if hasSenders, dataset.waiting > 0, accountsOnX < dataset.accounts {
             bars.append(
                 bar(
-                    "Fully answered, with the ties to you", dataset.whole,
-                    note: "only you and friends that you vouch for can read ties (who follows or blocks you), "
-                        + "and the volunteers' page does not count them"))
+                    "All answers, and ties", dataset.whole,
+                    note: "only you and friends that you vouch for can read ties: who follows or blocks you"))
         }
         let left: String =
             dataset.waiting == 0

@@ -40,7 +40,7 @@ assert.deepEqual(await texts(ann, "#state svg"), []);
 assert.deepEqual(await texts(ann, "nav > a, nav summary"), ["Datasets", "Do not contact", "More"]);
 const place = selector => ann.evaluate(`document.querySelector("${selector}").getBoundingClientRect().toJSON()`);
 for (const [width, height] of [
-  [360, 740],
+  [360, 640],
   [1280, 800],
 ]) {
   await ann.send("Emulation.setDeviceMetricsOverride", { width, height, deviceScaleFactor: 1, mobile: false });
