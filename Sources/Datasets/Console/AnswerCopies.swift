@@ -112,7 +112,7 @@ package actor AnswerCopies {
         -> Entry
     {
         let task = Task.detached {
-            let version: Int = hasContacts ? try await access.run(QueryCall.contactChanges(after: .max)).version : 0
+            let version: Int = hasContacts ? try await access.contactsVersion() : 0
             let copy = try AnswerCopy(of: state.record, contactsVersion: version, in: access.environment.scratchFolder)
             var rows = DatasetRows(of: state.record, with: access)
             var page: [DatasetRows.Row]? = try await rows.next()

@@ -4,6 +4,9 @@ import ShardMessages
 
 /// The ticks, notes and marks of a cluster.
 extension DatasetAccess {
+    /// Higher than the number of any mark or change. Nodes cannot send each other `Int.max`.
+    private static let beyondAll: Int = .init(UInt32.max)
+
     /// The name under which the caller's ticks and marks are stored.
     var author: String? { if case .operator(let name, _) = caller { name } else { nil } }
 
@@ -14,7 +17,12 @@ extension DatasetAccess {
 
     /// - Throws: the ``Refusal`` that says why, if the cluster has nodes of an earlier release.
     package func requireContacts() async throws {
-        _ = try await run(QueryCall.contactChanges(after: .max), patiently: false)
+        _ = try await contactsVersion(patiently: false)
+    }
+
+    /// The present ``ContactChanges/version``.
+    func contactsVersion(patiently: Bool = true) async throws -> Int {
+        try await run(QueryCall.contactChanges(after: Self.beyondAll), patiently: patiently).version
     }
 
     /// Returns when the catalog has the contacts that the shards have handed over so far.
@@ -110,8 +118,9 @@ extension DatasetAccess {
     // MARK: Marks
 
     /// A page of the marked accounts, newest first, and the number at which the next page begins.
-    package func markedAccounts(before number: Int, limit: Int) async throws -> (items: [MarkedAccount], next: Int?) {
-        let marks: [ContactMark] = try await run(QueryCall.marks(before: number, limit: limit), patiently: false)
+    package func markedAccounts(before number: Int?, limit: Int) async throws -> (items: [MarkedAccount], next: Int?) {
+        let marks: [ContactMark] = try await run(
+            QueryCall.marks(before: number ?? Self.beyondAll, limit: limit), patiently: false)
         let finder = AccountFinder(access: self)
         if !marks.isEmpty { try await finder.catchUp() }
         let ids: [ScreenName] = marks.map { ScreenName(id: $0.account) }
@@ -135,11 +144,11 @@ extension DatasetAccess {
     /// - Parameter isExact: whether to wait for the ids that were found a moment ago.
     func countsOfMarked(in datasets: [DatasetID], isExact: Bool) async throws -> [DatasetID: DatasetProgress] {
         var counts: [DatasetID: DatasetProgress] = [:]
-        var next: Int? = datasets.isEmpty ? nil : .max
+        var next: Int? = datasets.isEmpty ? nil : Self.beyondAll
         while let number = next {
             let marks: [ContactMark] = try await run(QueryCall.marks(before: number, limit: CommonLimits.rowsPerEntry))
             guard !marks.isEmpty else { break }
-            if isExact, number == .max { try await AccountFinder(access: self).catchUp() }
+            if isExact, number == Self.beyondAll { try await AccountFinder(access: self).catchUp() }
             let named: [NamedUsers] = try await run(
                 NamedUsersCall(marks.map { ScreenName(id: $0.account) }, keptIn: nil))
             let candidates: [ContactQuery.Candidate] = zip(marks, named).flatMap { mark, users in

@@ -33,9 +33,8 @@ extension Endpoints {
     }
 
     func markedAccounts(_ page: PageRequest, _ call: Call) async throws -> Listing<MarkedAccount> {
-        guard let number = try? page.cursor.map({ try Int(encoded: $0) }) ?? .max else {
-            throw MalformedCall.invalidCursor
-        }
+        let number: Int? = page.cursor.flatMap { try? Int(encoded: $0) }
+        guard (number == nil) == (page.cursor == nil) else { throw MalformedCall.invalidCursor }
         let (items, next) = try await access(call).markedAccounts(before: number, limit: page.limit)
         return Listing(items: items, next: next?.encoded())
     }

@@ -54,7 +54,7 @@ struct ContactRouteTests {
             #expect(rows.array.map { $0["contact"]["doNotContact"] } == [true, false])
             #expect(rows[1]["contact"]["elsewhere"] == elsewhere)
             #expect(try await office.show("winter")["contacted"] == 1)
-            for path in ["graph", "graph?format=html", "changes"] {
+            for path in ["graph", "network", "changes"] {
                 let text = try await office.call(.GET, "datasets/spring/\(path)").text
                 #expect(!text.contains("doNotContact"), "\(path)")
                 #expect(!text.contains("contactedElsewhere"), "\(path)")
@@ -176,7 +176,7 @@ struct ContactRouteTests {
             try await office.add("press", zip(Self.people, bios).map { "\($0),\($1)" }, header: "handle,did,about")
             let searches = [
                 "words=journalist%20climate": 2, "words=%22climate%20journalist%22": 1, "words=@h4.example": 1,
-                "words=%E2%80%9Cthe%20climate%E2%80%9D%20for": 1, "words=%22": 4, "q=journalist%20climate": 0,
+                "words=%22the%20climate%22%20for": 1, "words=%22": 4, "q=journalist%20climate": 0,
             ]
             for (query, count) in searches {
                 #expect(

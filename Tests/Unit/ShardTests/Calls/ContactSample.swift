@@ -21,7 +21,7 @@ enum ContactSample {
         let candidate = ContactQuery.Candidate(user: UserAddress(shard: Sample.shard, uid: 5), account: accounts[0])
         let queries: [ContactQuery] = [
             .contacts(accounts, in: names.first, .init(withHistory: true, waitsForFiles: false)),
-            .marks(before: .max, limit: 2), .changes(after: 4), .tallies([DatasetSample.id]),
+            .marks(before: Int(UInt32.max), limit: 2), .changes(after: 4), .tallies([DatasetSample.id]),
             .standings(of: [candidate], in: [DatasetSample.id]),
         ]
         return queries.map { .contacts($0) } + [.chosenRows(DatasetSample.id, [0, 1 << 31])]

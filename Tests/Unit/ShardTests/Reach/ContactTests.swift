@@ -109,25 +109,26 @@ struct ContactTests {
     @Test("a file that brings a deleted account back also brings its mark")
     func returning() throws {
         let world = try world()
+        world.accounts["eve"] = .init()
         try world.add(from: nil)
-        for account in ["amy", "ben"] { try world.delete(account) }
-        try world.add(from: nil, filed: [0: Self.filed, 1: Self.filed])
+        for account in ["amy", "eve"] { try world.delete(account) }
+        try world.add(from: nil, filed: [0: Self.filed, 2: Self.filed])
         #expect(try world.rows(in: "contact_marks") == 2)
     }
 
     @Test("a restored catalog gets the contacts that were handed over after it was copied")
     func restoring() throws {
         let world = try world()
-        try world.add(from: nil, typed: ["amy", "ben"], filed: [0: Self.filed, 1: Self.filed])
-        let elsewhere = try #require(
-            ["amy", "ben"].first { world.shards.shard(of: name("\($0).example")) != DatasetID.catalog })
+        world.accounts = ["eve": .init()]
+        try #require(world.shards.shard(of: name("eve.example")) != DatasetID.catalog)
+        try world.add(from: nil, typed: ["eve"], filed: [0: Self.filed])
         let catalog = try world.shards[1].snapshot()
         try world.checkVerdicts()
         try world.shards.load(catalog, into: DatasetID.catalog)
-        #expect(try !world.contact(elsewhere).isMarked)
+        #expect(try !world.contact("eve").isMarked)
         try ShardMachine.reconcile(world.shards.machines)
         try world.shards.deliverCarelessly()
-        #expect(try world.contact(elsewhere).isMarked)
+        #expect(try world.contact("eve").isMarked)
     }
 
     @Test("an upload that is given up leaves no note behind")
