@@ -3,9 +3,9 @@
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
 import { follow } from "./progress.js";
-import { senders } from "./rows.js";
+import { flagWords, senders, whyWords } from "./rows.js";
 import { ShownRows } from "./table.js";
-import { canWriteWords, counted, flagWords, verdictWords, whyWords } from "./words.js";
+import { canWriteWords, counted, verdictWords } from "./words.js";
 
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group

@@ -2,7 +2,7 @@
 
 import { part } from "./api.js";
 import { element, number } from "./common.js";
-import { canWriteWords, flagWords, handle, outsideLink, profileLink, verdictWords, whyWords } from "./words.js";
+import { canWriteWords, handle, outsideLink, profileLink, verdictWords } from "./words.js";
 
 /**
  * @typedef {import("./notes.js").Notes} Notes
@@ -13,6 +13,45 @@ import { canWriteWords, flagWords, handle, outsideLink, profileLink, verdictWord
  * @typedef {{ key: string, label: string, heading?: string, hasCounts?: boolean, className: string, content: (row: Row) => (Node | string)[] }} Column
  * The rows can be sorted by a column that has a `heading`. Counts are sorted largest first.
  */
+
+/** @type {Record<string, string>} */
+export const whyWords = {
+  open: "Open to anybody",
+  followsYou: "Follows you",
+  doNotContact: "Do not contact",
+  notFollowing: "Only if they follow you",
+  closed: "Accepts no messages",
+  blocked: "Blocked, by you or by them",
+  gone: "The account is gone",
+  optedOut: "Hidden from logged-out visitors",
+  self: "This is you",
+  "": "No answer",
+};
+
+/** @type {Record<string, string>} */
+export const flagWords = {
+  invalid: "not an account",
+  notChecked: "not checked yet",
+  failed: "the check failed",
+  renamed: "has a new name",
+  protected: "not public",
+  suspended: "suspended",
+  nonexistent: "not found",
+  followingOnly: "only from people they follow",
+  conditional: "may accept only the account that checked",
+  unconfirmed: "waits for a second volunteer",
+  disputed: "volunteers disagree",
+  optedOut: "hidden from logged-out visitors",
+  listSkipped: "list too long, skipped",
+  listShort: "list incomplete",
+  demo: "made up for a demonstration",
+  new: "new in the group",
+  left: "has left the group",
+  added: "added by hand",
+  doubtful: "may not be meant as an account",
+  contactedElsewhere: "contacted in another dataset",
+  doNotContact: "do not contact",
+};
 
 /** The added columns that stand after the owner's, in this order. @type {Record<string, string>} */
 const laterColumns = {

@@ -1,4 +1,4 @@
-// Plain words for verdicts and flags, and the addresses of profiles. `PlainWords.swift` has the same words for verdicts.
+// Plain words for answers, and the addresses of profiles. `PlainWords.swift` has the same words for verdicts.
 
 /** @type {Record<string, string>} */
 export const verdictWords = {
@@ -13,45 +13,6 @@ export const verdictWords = {
 
 /** @type {Record<string, string>} */
 export const canWriteWords = { yes: "You can write", no: "You cannot write", "": "Not known" };
-
-/** @type {Record<string, string>} */
-export const whyWords = {
-  open: "Open to anybody",
-  followsYou: "Follows you",
-  doNotContact: "Do not contact",
-  notFollowing: "Only if they follow you",
-  closed: "Accepts no messages",
-  blocked: "Blocked, by you or by them",
-  gone: "The account is gone",
-  optedOut: "Hidden from logged-out visitors",
-  self: "This is you",
-  "": "No answer",
-};
-
-/** @type {Record<string, string>} */
-export const flagWords = {
-  invalid: "not an account",
-  notChecked: "not checked yet",
-  failed: "the check failed",
-  renamed: "has a new name",
-  protected: "not public",
-  suspended: "suspended",
-  nonexistent: "not found",
-  followingOnly: "only from people they follow",
-  conditional: "may accept only the account that checked",
-  unconfirmed: "waits for a second volunteer",
-  disputed: "volunteers disagree",
-  optedOut: "hidden from logged-out visitors",
-  listSkipped: "list too long, skipped",
-  listShort: "list incomplete",
-  demo: "made up for a demonstration",
-  new: "new in the group",
-  left: "has left the group",
-  added: "added by hand",
-  doubtful: "may not be meant as an account",
-  contactedElsewhere: "contacted in another dataset",
-  doNotContact: "do not contact",
-};
 
 /**
  * The address of an account's page. An id is preferred, because a name can pass to somebody else.
