@@ -48,7 +48,11 @@ const actions = {
       `${counted(contacted, "tick")} and ${counted(notes, "note")} will be forgotten.` +
       (contacted > 0 ? " Other work lists will then offer those people again, unless they are ticked elsewhere." : "");
     const rows = `The rows and columns of “${title}” are erased for good, and its checking stops.`;
-    const stays = element("p", {}, `${rows} What is known about the accounts stays, and so does “do not contact”.`);
+    const stays = element(
+      "p",
+      {},
+      `${rows} What is known about the accounts stays, and so does “do not contact” for those that were found.`,
+    );
     if (!(await (contacted + notes > 0 ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
     await send();
     location.assign("/");

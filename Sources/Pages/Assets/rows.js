@@ -162,7 +162,9 @@ export function columnsOf({ headings, accountColumn, added }, rows, notes) {
     label,
     heading,
     className: key,
-    content: ({ account = "", added: { accountID } }) => (accountID ? cell.call(notes, accountID, account) : []),
+    // A row without an id keeps the cells of its file until it has one.
+    content: ({ account = "", added: { accountID }, cells }) =>
+      accountID ? cell.call(notes, accountID, account) : line(heading && cells.get(heading)),
   });
   const noteColumns = [
     noteColumn("contacted", "Contacted", added.contactedAt, notes.tickCell),
@@ -179,7 +181,7 @@ export function columnsOf({ headings, accountColumn, added }, rows, notes) {
       ? [{ key: "answer", label: "Answer", heading: added.canWrite ?? added.verdict, className: "answer", content: answer }]
       : []),
     ...unlessEmpty("remarks", "Remarks", added.flags, remarks, "remarks"),
-    ...(rows.some(row => row.added.accountID) ? noteColumns : []),
+    ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? noteColumns : []),
     ...own.flatMap((heading, place) => unlessEmpty(`own${place}`, labelOf(heading), heading, row => row.cells.get(heading) ?? "")),
     ...Object.entries(laterColumns).flatMap(([kind, label]) =>
       unlessEmpty(kind, label, added[kind], row => inWords(kind, row.added[kind] ?? "")),

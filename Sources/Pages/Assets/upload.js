@@ -212,13 +212,17 @@ class UploadForm {
     }
     const sentences = [...(this.#source?.remarks ?? []), ...(isChosen && reading ? findings(reading) : [])];
     if (this.#contacted.length === 0) {
-      const offered = columns.filter(Boolean).map(heading => new Option(heading, heading, false, heading === contactedColumn));
+      // Wrong ticks would hide people from every work list, so a heading such as "Sent" is only proposed.
+      const chosen = /contacted/i.test(contactedColumn ?? "") ? contactedColumn : undefined;
+      const offered = columns.filter(Boolean).map(heading => new Option(heading, heading, false, heading === chosen));
       this.#contacted.replaceChildren(new Option("None", ""), ...offered);
     }
     if (this.#contacted.value) {
       sentences.push(
         `Rows get the tick “contacted” from the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
       );
+    } else if (contactedColumn) {
+      sentences.push(`If the column “${contactedColumn}” says whom you have contacted, choose it above.`);
     }
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
