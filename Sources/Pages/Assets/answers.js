@@ -3,9 +3,9 @@
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
 import { follow } from "./progress.js";
-import { senders } from "./rows.js";
+import { flagWords, senders, whyWords } from "./rows.js";
 import { ShownRows } from "./table.js";
-import { canWriteWords, counted, flagWords, verdictWords, whyWords } from "./words.js";
+import { canWriteWords, counted, verdictWords } from "./words.js";
 
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
@@ -195,8 +195,7 @@ class AnswerTable {
     const isHeldBack = !keepsRows && this.#asked === 0 && this.#rows.isBeingWrittenIn;
     this.#matching = view.matching;
     this.#added = view.added;
-    if (!keepsRows) this.isBehind = isHeldBack;
-    this.isBehind ||= Boolean(view.outdatedSince);
+    this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
     if (!keepsRows && !isHeldBack) {
       if (first > 0 && first >= view.matching) return this.change({});
       this.#showRows(view, askedAt);
