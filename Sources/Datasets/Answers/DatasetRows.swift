@@ -117,7 +117,9 @@ package struct DatasetRows: Sendable {
         async throws
     {
         let table = AnswerTable(of: record)
-        let writer = try TableWriter(format, headings: table.headings, accountColumns: [record.accountColumn], scratchFolder: access.environment.scratchFolder)
+        let writer = try TableWriter(
+            format, headings: table.headings, accountColumns: [record.accountColumn],
+            scratchFolder: access.environment.scratchFolder)
         let counts: CountColumns? = format == .xlsx ? try await countColumns() : nil
         while let rows = try await next() {
             let kept: [AnswerRow] = rows.map(\.row).compactMap(filter.shown)

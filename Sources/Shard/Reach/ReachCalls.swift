@@ -89,7 +89,9 @@ struct ReachCalls: ShardPart {
         let keys: [NameKey] = ([deletion.account] + deletion.names).map(\.key)
         func isDeleted(_ id: AccountID?) -> Bool { id.map(graph.key) == deletion.account.key }
         for var record in try catalog.publishedRecords() {
-            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }) else { continue }
+            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }) else {
+                continue
+            }
             let rest = String(decoding: record.title.utf8.dropFirst(start.utf8.count), as: UTF8.self)
             guard let name = AccountID(rest).map({ ScreenName(id: $0) }) ?? ScreenName(rest), name.platform == .bluesky
             else { continue }

@@ -18,7 +18,9 @@ struct FilePieces: AsyncSequence, Sendable {
         var opened: FileHandle? = path == "-" ? .standardInput : FileHandle(forReadingAtPath: path)
         do {
             if let lists = try await XArchive.lists(at: path, scratchFolder: NSTemporaryDirectory()) {
-                opened = withExtendedLifetime(lists) { FileHandle(fileDescriptor: dup(lists.number), closeOnDealloc: true) }
+                opened = withExtendedLifetime(lists) {
+                    FileHandle(fileDescriptor: dup(lists.number), closeOnDealloc: true)
+                }
                 try opened?.seek(toOffset: 0)
             }
         } catch let error as TableError {

@@ -29,7 +29,9 @@ struct SuggestionTests {
         while let words = commands.popLast() {
             let help = try #require(await CommandLineParsing.ending(of: words + ["--help"])).standardOutput
             let listed = help.split(separator: "SUBCOMMANDS:").dropFirst().joined()
-            commands += listed.matches(of: /(?:\n  (?=\S)|, (?=[a-z-]+(?:,|\n\n)))([a-z][a-z-]*)/).map { words + [String($0.1)] }
+            commands += listed.matches(of: /(?:\n  (?=\S)|, (?=[a-z-]+(?:,|\n\n)))([a-z][a-z-]*)/).map {
+                words + [String($0.1)]
+            }
             #expect(!help.contains(/"dmcheck[^"]*\n/), "\(words)")
             #expect(!help.contains("\u{A0}"), "\(words)")
             for block in help.split(separator: "\n\n") where block.hasPrefix("dmcheck ") {
