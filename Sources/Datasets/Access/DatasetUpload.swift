@@ -143,7 +143,11 @@ package struct DatasetUpload: Sendable {
         }
         // The dataset is there now. If this fails, a job of each shard erases the old rows.
         try? await access.erase(replaced)
-        return (replaced != nil, layout.notes)
+        var notes: ReadingNotes = layout.notes
+        if old?.hasFiledContacts == true {
+            notes.hints.append("rows that had no id yet keep only the ticks, notes and marks that this file has")
+        }
+        return (replaced != nil, notes)
     }
 }
 

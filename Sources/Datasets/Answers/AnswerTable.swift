@@ -113,7 +113,7 @@ package struct AnswerRow: Sendable {
     /// `nil` for an account that is gone or has opted out, whatever an earlier check has found.
     package var profile: AccountProfile? { answer?.showsProfile == true ? lastProfile : nil }
 
-    package var flags: Set<AnswerFlag> { answer?.flags ?? [.invalid] }
+    package var flags: Set<AnswerFlag> { answer?.flags ?? contact.flags.union([.invalid]) }
 
     /// When the verdict last changed, and what it was before. An earlier answer table counts as a check at its time.
     ///

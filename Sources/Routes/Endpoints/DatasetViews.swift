@@ -33,7 +33,7 @@ extension Endpoints {
             let record: DatasetRecord = try await access(call).record(named: operation.name)
             return Answer(200, try await DatasetView(rows: numbers, of: record, with: access(call)))
         }
-        if operation.worklist || operation.notContacted { try await access(call).requireContacts() }
+        if operation.notContacted { try await access(call).requireContacts() }
         let dataset: DatasetPace = try await pace(of: operation.name, call)
         let record: DatasetRecord = dataset.record
         let folder: String = environment.scratchFolder
@@ -60,6 +60,8 @@ extension Endpoints {
             if try await access(call).hasContacts() {
                 let numbers: [Int] = page.rows.compactMap(\.number)
                 page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows
+                // The copy of a table that is being checked may lack the last ticks and marks.
+                if view.notContacted { page.rows.removeAll { $0.contact?.isTickedOrMarked == true } }
             }
             return Answer(200, page)
         }
@@ -120,6 +122,12 @@ extension AnswerView {
         guard let wanted = try? JSONCoding.decode([String: String].self, from: Array((operation.cells ?? "{}").utf8))
         else { throw MalformedCall(.invalidRequest("cells must be a JSON object of texts.", field: "cells")) }
         for (heading, text) in wanted { cells[try column(heading, in: "cells")] = text }
+    }
+}
+
+extension DatasetNote {
+    fileprivate var isTickedOrMarked: Bool {
+        contactedAt != nil || doNotContact == true || elsewhere?.contains { $0.contactedAt != nil } == true
     }
 }
 

@@ -269,12 +269,13 @@ struct DatasetCommand: AsyncParsableCommand {
         func run() async throws {
             // A dataset can be deleted even if its counts cannot be read.
             let old: Dataset? = try? await cluster.answer(to: .dataset(name)).value
+            if let ticks = old?.contacted, let notes = old?.notes, ticks + notes > 0 {
+                Terminal.printError(
+                    "dmcheck: \(Wording.count(ticks, "tick")) and \(Wording.count(notes, "note")) will be forgotten"
+                        + (ticks > 0 ? ", so other datasets may offer these people again" : "")
+                        + "; accounts with an id keep the mark \"do not contact\"")
+            }
             try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)")
-            guard let ticks = old?.contacted, let notes = old?.notes, ticks + notes > 0 else { return }
-            Terminal.printError(
-                "dmcheck: \(Wording.count(ticks, "tick")) and \(Wording.count(notes, "note")) are forgotten"
-                    + (ticks > 0 ? ", so other datasets may offer these people again" : "")
-                    + "; the marks \"do not contact\" stay")
         }
     }
 }
