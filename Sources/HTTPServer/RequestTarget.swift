@@ -44,7 +44,9 @@ package struct RequestTarget: Equatable, Sendable {
 
     /// Maximum number of query parameters; more than any route has.
     private static let parameters = 16
-    private static let prose: [String] = ["about", "column", "q", "sheet", "title"]
+    private static let prose: [String] = [
+        "about", "by", "cells", "column", "contactedColumn", "idColumn", "q", "sheet", "sort", "title", "words",
+    ]
 
     package static func == (left: RequestTarget, right: RequestTarget) -> Bool {
         left.segments == right.segments && left.query.elementsEqual(right.query) { $0 == $1 }

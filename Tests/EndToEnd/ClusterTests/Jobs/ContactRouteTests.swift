@@ -175,7 +175,8 @@ struct ContactRouteTests {
             let bios = ["Climate journalist", "journalist for the climate", "journalist", "chef"]
             try await office.add("press", zip(Self.people, bios).map { "\($0),\($1)" }, header: "handle,did,about")
             let searches = [
-                "words=journalist%20climate": 2, "words=%22climate%20journalist%22": 1, "words=@h4.example": 1,
+                "words=%E2%80%9Cthe+climate%E2%80%9D+for": 1, "words=journalist%20climate": 2,
+                "words=%22climate%20journalist%22": 1, "words=@h4.example": 1,
                 "words=%22the%20climate%22%20for": 1, "words=%22": 4, "q=journalist%20climate": 0,
             ]
             for (query, count) in searches {
