@@ -175,7 +175,7 @@ package final class RunningNode: Sendable {
             "serving",
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
         #if DEBUG
-            logger.notice("this is the quick build, which is several times slower under load; Scripts/install builds the optimised program")
+            logger.notice("this is the quick build, which is slow under load; Scripts/install builds the optimised one")
         #endif
         return RunningNode(
             http: HostPort(host: configuration.http.host, port: port),

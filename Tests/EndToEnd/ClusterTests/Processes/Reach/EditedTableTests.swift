@@ -183,7 +183,7 @@ extension RealNodes {
         func keptAnswers() async throws {
             try await Self.withFollowersOnX { world, table, _ in
                 let (first, line) = (table, "check ~/mine.csv \(Self.onX) --max-age 1d -o ~/mine.csv")
-                table.change("flags") { $0 + " doNotContact" }
+                for row in table.rows.indices { table[row, "flags"] += " doNotContact" }
                 try table.save(to: world.path("mine.csv"))
                 try await world.run(line)
                 table = try OwnersTable(world.path("mine.csv"))
@@ -210,7 +210,7 @@ extension RealNodes {
                 try await world.run("check ~/press.csv -o ~/press.csv")
                 try await world.run("check --from me.example --update ~/press.csv --force")
                 let table = try OwnersTable(world.path("press.csv"))
-                #expect(Array(table["Left at"].prefix(2)) == ["2023-06-30", ""])
+                #expect(Array(table["leftat"].prefix(2)) == ["2023-06-30", ""])
                 #expect(!table["flags"].contains { $0.contains("left") })
             }
         }
