@@ -74,7 +74,7 @@ extension RealNodes {
                 let isShown = truth[id]?["isShown"] == true
                 if listed.contains(id) || readsOwnerTies && isShown && members.contains(id) { return "" }
                 if before["checkedAt"].isNull { return "added" }
-                return isShown && (ending != .cutShort || before.flags.contains("left")) ? "left" : ""
+                return isShown && (ending != .cutShort || MonthsTests.hasLeft(before)) ? "left" : ""
             }
         }
 
@@ -113,12 +113,15 @@ extension RealNodes {
                     table = world.rows(of: "people.ndjson")
                     dataset = try await Self.recheckedDataset(in: world, on: node)
 
-                    // A dataset remembers that an account had left before it was gone, and a table cannot.
+                    // A dataset's row shows no departure while its account is gone, but the dataset remembers it.
                     let wereGone = before.dataset.filter { ["gone", "optedOut"].contains($0["why"]) }
                     let forgotten = Set(ending == .cutShort ? wereGone.map { $0["accountID"] } : [])
+                    // These unfollowed in a month that was cut short. A table cannot tell them from strangers.
+                    let unfollowed = before.table.filter { $0["followsYou"] == "no" && !Self.hasLeft($0) }
+                    let strangers = Set(group == .ownFollowers ? unfollowed.map { $0["accountID"] } : [])
                     let confirms = group == .ownFollowers || group == .othersFollowers && ending != .cutShort
                     let wrongInTable = Self.faults(
-                        in: table, after: before.table, month, readsOwnerTies: confirms, excusing: [])
+                        in: table, after: before.table, month, readsOwnerTies: confirms, strangers: strangers)
                     let wrongInDataset = Self.faults(
                         in: dataset, after: before.dataset, month, readsOwnerTies: group == .ownFollowers,
                         excusing: forgotten)
@@ -128,7 +131,8 @@ extension RealNodes {
 
                     // Only `check` reads ties with an owner who is no sender, and so sees through a list that ends early.
                     let unconfirmed = group == .othersFollowers ? month.members.subtracting(month.listed) : []
-                    let excused = unconfirmed.union(forgotten).union(ending == .cutShort ? differing : [])
+                    let excused = unconfirmed.union(forgotten).union(strangers)
+                        .union(ending == .cutShort ? differing : [])
                     try #require(table.count == dataset.count, place)
                     differing = []
                     for (one, other) in zip(table, dataset) {
@@ -186,9 +190,12 @@ extension RealNodes {
 
         /// What is wrong with the rows, their order, their verdicts and their membership.
         ///
-        /// - Parameter excused: the accounts that may be flagged `left` although the month does not show it.
+        /// - Parameters:
+        ///   - excused: the accounts that may be flagged `left` although the month does not show it.
+        ///   - strangers: the accounts that must not be flagged `left`.
         private static func faults(
-            in rows: [JSON], after before: [JSON], _ month: Month, readsOwnerTies: Bool, excusing excused: Set<JSON>
+            in rows: [JSON], after before: [JSON], _ month: Month, readsOwnerTies: Bool,
+            excusing excused: Set<JSON> = [], strangers: Set<JSON> = []
         ) -> [String] {
             let kept = rows.prefix(before.count)
             guard kept.map({ $0["account"] }) == before.map({ $0["account"] }) else { return ["the rows have moved"] }
@@ -198,11 +205,16 @@ extension RealNodes {
             return rows.enumerated().compactMap { place, row in
                 let id = row["accountID"]
                 let verdict = month.truth[id]?["verdict"] ?? .null
-                let flag = month.flag(of: id, after: before.dropFirst(place).first, readsOwnerTies: readsOwnerTies)
+                var flag = month.flag(of: id, after: before.dropFirst(place).first, readsOwnerTies: readsOwnerTies)
+                if flag == "left" && strangers.contains(id) { flag = "" }
                 let found = row.flags.filter(["new", "left", "added"].contains).joined(separator: " ")
                 let isRight = row["verdict"] == verdict && (found == flag || found == "left" && excused.contains(id))
                 return isRight ? nil : "\(row) should have the verdict \(verdict) and the flag '\(flag)'"
             }
+        }
+
+        private static func hasLeft(_ row: JSON) -> Bool {
+            row.flags.contains("left") || row["leftAt"].string?.isEmpty == false
         }
 
         /// The cells that both sides must have alike: no times, and all flags but `left`.
