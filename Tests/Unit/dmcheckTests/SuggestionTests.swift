@@ -29,9 +29,12 @@ struct SuggestionTests {
         while let words = commands.popLast() {
             let help = try #require(await CommandLineParsing.ending(of: words + ["--help"])).standardOutput
             let listed = help.split(separator: "SUBCOMMANDS:").dropFirst().joined()
-            commands += listed.matches(of: /(?:\n  (?=\S)|, (?=[a-z-]+(?:,|\n\n)))([a-z][a-z-]*)/).map {
-                words + [String($0.1)]
+            // A line begins with one command and its summary, or has several commands.
+            let names = listed.matches(of: /\n  ((?:[a-z][a-z-]*, )*[a-z][a-z-]*)/).flatMap {
+                $0.1.split(separator: ", ")
             }
+            try #require(names.isEmpty || words.count < 3, "\(words) is no command")
+            commands += names.map { words + [String($0)] }
             #expect(!help.contains(/"dmcheck[^"]*\n/), "\(words)")
             #expect(!help.contains("\u{A0}"), "\(words)")
             for block in help.split(separator: "\n\n") where block.hasPrefix("dmcheck ") {

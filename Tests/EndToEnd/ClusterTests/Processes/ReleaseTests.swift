@@ -59,6 +59,10 @@ extension RealNodes {
                     let found = values.count == 1 ? values[0] : .array(values)
                     #expect(try found.extends(JSON(text: row[1])), "\(row[0]) gives \(found)")
                 }
+                if release == "655db8a" {
+                    let rows = try await api.operate(.GET, "/v1/datasets/replaced/rows").json["items"].array
+                    #expect(rows.map { $0["flags"].string?.contains("contactedElsewhere") } == [true, true, false])
+                }
                 #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
                 #expect(try await api.operate(.GET, "/v1/settings").json["unreportedUsersPerSource"].int == 2000)
                 try await expectDataset(api, hasBluesky: release != "b5d8cf4")
@@ -310,8 +314,13 @@ extension JSON {
         switch (self, old) {
         case (.object(let fields), .object(let old)):
             old.allSatisfy { key, value in
+                // Up to release 655db8ab, a dataset knew nothing of the ticks in other datasets.
+                if key == "flags", let flags = fields[key]?.string, flags.contains("contactedElsewhere") {
+                    let others = flags.split(separator: " ").filter { $0 != "contactedElsewhere" }
+                    return flags == value.string || others.joined(separator: " ") == value.string
+                }
                 // Release 84331f4 gave a row the newest of its checks, and the manual corrects that to the oldest.
-                key == "checkedAt" && value != ""
+                return key == "checkedAt" && value != ""
                     ? fields[key] != "" && fields[key]?.string ?? "~" <= value.string ?? ""
                     : fields[key]?.extends(value) == true
             }
