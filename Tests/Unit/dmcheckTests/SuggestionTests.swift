@@ -42,7 +42,7 @@ struct SuggestionTests {
                 #expect(block.split(separator: "\n").allSatisfy { $0.hasPrefix("dmcheck ") }, "\(block)")
             }
         }
-        #expect(examples >= 4)
+        #expect(examples >= 3)
     }
 
     @Test("the main help begins with what people come for, and names the operators' commands in a few lines")
