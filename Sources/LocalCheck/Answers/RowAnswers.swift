@@ -32,8 +32,8 @@ struct RowAnswers {
         defer { number += 1 }
         var (lookedUp, tiesOnly) = try await stored.row(number)
         // A row with a rounded id is looked up by its name, which may have gone to another account.
-        let isStranger: Bool = lookedUp?.answer?.user.accountID.map { row.roundedID?.fits($0) == false } ?? false
-        if isStranger, let user = row.table.user {
+        let isNameTaken: Bool = lookedUp?.answer?.user.accountID.map { row.roundedID?.fits($0) == false } ?? false
+        if isNameTaken, let user = row.table.user {
             lookedUp = AnswerRow(ownCells: row.table.cells, answer: AccountAnswer(user: user, flags: [.notChecked]))
         }
         var isEarlier: Bool = false
@@ -44,7 +44,7 @@ struct RowAnswers {
         } else {
             answered = try checked(row.table, as: lookedUp)
             let isBeyondLimit: Bool =
-                answered.flags.contains(.notChecked) && !isStranger
+                answered.flags.contains(.notChecked) && !isNameTaken
                 && answered.answer.map { ending.limited.contains($0.user.screenName.platform) } == true
             if answered.answer == nil || isBeyondLimit, let earlier = answers.answer(of: row.table) {
                 if plan.graph != nil { summary.unreadLists += 1 }
@@ -59,13 +59,13 @@ struct RowAnswers {
         }
         let ties: Ties? = lookedUp?.ties ?? tiesOnly?.ties ?? row.member?.ties
         setMembership(of: row, in: &answered, lookedUp: lookedUp?.answer, ties: ties)
-        if let senders, !isStranger {
+        if let senders, !isNameTaken {
             addReach(from: senders, to: &answered, of: row, ties: ties, stored: lookedUp ?? tiesOnly)
         }
         answered.answer = answered.answer.map { withFlags(of: row, $0) }
         guard !row.table.isBesideList else { return answered }
         if row.roundedID != nil, answered.answer?.user.accountID == nil {
-            summary.countRoundedID(isNameTaken: isStranger)
+            summary.countRoundedID(isNameTaken: isNameTaken)
         }
         let isByID: Bool = row.table.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)

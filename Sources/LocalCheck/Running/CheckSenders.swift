@@ -44,7 +44,7 @@ struct CheckSenders {
         return Senders(senders, checkedAt: Timestamp(Date()))
     }
 
-    /// Those of the accounts that exist. Without a token, all on X are taken to.
+    /// The accounts that exist. Without a token, every account on X counts as existing.
     func existing(_ accounts: [ScreenName]) async throws -> [ScreenName] {
         let onBluesky: [ScreenName] = accounts.filter { $0.platform == .bluesky }
         let found: [FoundSender] = try await findOnBluesky(onBluesky.map { Sender($0) })
