@@ -29,6 +29,8 @@ package actor BlueskyTies {
 
     /// After this time, a batch that fails is not split any further, so that its lease does not expire.
     private static let splittingTime: Duration = .seconds(25)
+    /// An id that no account has. Bluesky asks its database about it, which it does not do about the sender itself.
+    private static let probeAccount: String = "did:plc:aaaaaaaaaaaaaaaaaaaaaaaa"
 
     private let checker: BlueskyChecker
     private let clock: PersistentChecker.Stopwatch
@@ -91,7 +93,7 @@ package actor BlueskyTies {
             var entries: [String: Relationship]
             do { entries = try await relationships(of: sender, with: batch) } catch .temporary {
                 // If this request fails too, the platform is at fault, and not an account of the batch.
-                _ = try await relationships(of: sender, with: [sender])
+                _ = try await relationships(of: sender, with: [Self.probeAccount])
                 entries = try await splitting(batch, of: sender, until: end)
             }
             var ties: [Tie] = []

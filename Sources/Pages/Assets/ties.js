@@ -15,6 +15,8 @@ import { isDID, usersPerRequest } from "./bluesky.js";
 const tiesPerRequest = 30;
 // After this time, a batch that fails is not split any further, so that its lease does not expire.
 const splittingSeconds = 25;
+// An id that no account has. Bluesky asks its database about it, which it does not do about the sender itself.
+const probeAccount = "did:plc:aaaaaaaaaaaaaaaaaaaaaaaa";
 /** By the verdict. With any other, the sender is active. @type {Record<string, string>} */
 const senderStates = { nonexistent: "missing", suspended: "suspended", protected: "optedOut" };
 
@@ -121,7 +123,7 @@ export class TieReader {
     const entries = await this.#relationships(sender, batch);
     if (entries) return entries;
     // If this request fails too, Bluesky is at fault, and not an account of the batch.
-    if (!(await this.#relationships(sender, [sender]))) throw new Error("Bluesky does not tell who follows or blocks the sender.");
+    if (!(await this.#relationships(sender, [probeAccount]))) throw new Error("Bluesky does not tell who follows or blocks the sender.");
     return split(batch);
   }
 

@@ -11,7 +11,7 @@ const table = async name => objects(await call("GET", `datasets/${name}/export?f
 
 step("the tab reads every kind of answer about ties as the command line does");
 const samples = JSON.parse(readFileSync(new URL("../../Tools/StandIns/bluesky-ties.json", import.meta.url)));
-async function readSamples({ sender, lists, accounts }, knowsSender) {
+async function readSamples({ sender, lists, accounts }, fault) {
   const [{ Bluesky }, { TieReader }] = await Promise.all(["bluesky", "ties"].map(name => import(`/assets/${name}.js`)));
   const realFetch = window.fetch;
   window.fetch = async (address, options) => {
@@ -22,8 +22,10 @@ async function readSamples({ sender, lists, accounts }, knowsSender) {
     if (query.has("list")) return Response.json(lists[query.get("list")].body, { status: lists[query.get("list")].status });
     if (query.has("actors")) return Response.json({ profiles: [] });
     const asked = query.getAll("others").map(did => accounts.find(({ account }) => account === did) ?? { entry: { did } });
-    if (asked.some(({ failsBatch }) => failsBatch)) return Response.json({ error: "InternalServerError" }, { status: 500 });
-    return Response.json({ relationships: asked.flatMap(({ entry }) => (knowsSender ? (entry ?? []) : { notFound: true })) });
+    // Bluesky answers about the sender itself without its database.
+    const isDown = fault === "database" && query.getAll("others").join() !== sender;
+    if (isDown || asked.some(({ failsBatch }) => failsBatch)) return Response.json({ error: "InternalServerError" }, { status: 500 });
+    return Response.json({ relationships: asked.flatMap(({ entry }) => (fault === "sender" ? { notFound: true } : (entry ?? []))) });
   };
   const lease = { senders: [sender], accounts: accounts.map(({ account }) => account), unknownSettings: [] };
   const { ties, failed, failure } = await new TieReader(new Bluesky("samples", undefined, () => {})).read(lease);
@@ -32,10 +34,10 @@ async function readSamples({ sender, lists, accounts }, knowsSender) {
   const found = Object.fromEntries([...ties.map(tie => [tie.accountID, words(tie)]), ...failed.map(account => [account, "failed"])]);
   return { found, hasFailed: Boolean(failure) };
 }
-const read = knowsSender => tab.evaluate(`(${readSamples})(${JSON.stringify(samples)}, ${knowsSender})`);
+const read = fault => tab.evaluate(`(${readSamples})(${JSON.stringify(samples)}, "${fault}")`);
 const expected = Object.fromEntries(samples.accounts.map(({ account, expected }) => [account, expected]));
-assert.deepEqual(await read(true), { found: expected, hasFailed: false });
-assert.deepEqual(await read(false), { found: {}, hasFailed: true });
+assert.deepEqual(await read("none"), { found: expected, hasFailed: false });
+for (const fault of ["sender", "database"]) assert.deepEqual(await read(fault), { found: {}, hasFailed: true });
 
 step("the sender is remembered, and its followers are checked without a file");
 await tab.click("#followers");

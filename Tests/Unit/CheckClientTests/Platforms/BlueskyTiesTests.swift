@@ -46,8 +46,9 @@ struct BlueskyTiesTests {
                 PlatformResponse(
                     status: status, body: String(decoding: (try? JSONEncoder().encode(body)) ?? Data(), as: UTF8.self))
             }
-            if let outage { return answer(outage, .object([:])) }
             let query = queryFields(request.target)
+            // Bluesky answers about the sender itself without its database, and so also during an outage.
+            if let outage, query["others"] != [samples.sender] { return answer(outage, .object([:])) }
             if let uri = query["list"]?.first, let list = samples.lists[uri] {
                 listRequests.append(uri)
                 return answer(list.status, list.body)
@@ -55,8 +56,8 @@ struct BlueskyTiesTests {
             let others = query["others"] ?? []
             let asked = samples.accounts.filter { others.contains($0.account) }
             if asked.contains(where: { $0.failsBatch == true }) { return answer(500, .object([:])) }
-            let own: [JSONValue] = others.contains(samples.sender) ? [.object(["did": .string(samples.sender)])] : []
-            return answer(200, .object(["relationships": .array(own + asked.compactMap(\.entry))]))
+            let unknown = Set(others).subtracting(asked.map(\.account)).map { JSONValue.object(["did": .string($0)]) }
+            return answer(200, .object(["relationships": .array(unknown + asked.compactMap(\.entry))]))
         }
     }
 
@@ -94,7 +95,7 @@ struct BlueskyTiesTests {
         }
     }
 
-    @Test("an outage or a rate limit is not the fault of any account", arguments: [200, 429, 503])
+    @Test("an outage or a rate limit is not the fault of any account", arguments: [200, 429, 500, 503])
     func outage(status: Int) async throws {
         let samples = try Samples.read()
         let (results, failure) = await BlueskyTies(BlueskyChecker(api: StandIn(samples, outage: status))).read(
