@@ -1,11 +1,30 @@
 import Values
 
-/// Where a row stands with its table's group. This is the one place that decides the flags `new`, `left` and `added`.
+/// Where a row stands with its table's groups. This is the one place that decides the flags `new`, `left` and `added`.
 ///
 /// Absence from a reading proves little: the platform also leaves out accounts that are gone, and a list can end early
 /// without an error. So an account has left only if a later check shows it, and its ties with the group's owner agree.
 package struct GroupMembership: Hashable, Sendable {
-    /// What is known about a row after a reading of the group.
+    /// What a reading says about a row and one of the groups.
+    package struct Standing: Hashable, Sendable {
+        package let listing: Listing
+        package let ownerTies: OwnerTies
+        /// Whether the row's earlier ties already showed that the account was no member.
+        package let wasStranger: Bool
+
+        package init(listing: Listing, ownerTies: OwnerTies, wasStranger: Bool = false) {
+            self.listing = listing
+            self.ownerTies = ownerTies
+            self.wasStranger = wasStranger
+        }
+
+        /// Whether the row's column `groups` names the group after the reading.
+        package func isNamed(wasNamed: Bool) -> Bool {
+            listing == .listed || ownerTies == .member || listing == .notReached && wasNamed
+        }
+    }
+
+    /// What is known about a row after a reading of all groups.
     package struct Evidence: Hashable, Sendable {
         package let listing: Listing
         package let presence: Presence
@@ -25,6 +44,16 @@ package struct GroupMembership: Hashable, Sendable {
             self.isTypedIn = isTypedIn
         }
 
+        /// A member of any group is a member. An account is missing only if every group was read whole and lacks it.
+        package init(in groups: [Standing], presence: Presence, isTypedIn: Bool) {
+            self.init(
+                listing: [.listed, .notReached].first(where: groups.map(\.listing).contains) ?? .missing,
+                presence: presence,
+                ownerTies: [.member, .notRead, .stranger].first(where: groups.map(\.ownerTies).contains)
+                    ?? .unavailable,
+                isTypedIn: isTypedIn, wasStranger: groups.allSatisfy(\.wasStranger))
+        }
+
         package var showsMember: Bool { listing == .listed || ownerTies == .member }
     }
 
@@ -32,7 +61,7 @@ package struct GroupMembership: Hashable, Sendable {
     package enum Listing: Hashable, Sendable, CaseIterable {
         case listed
         case missing
-        /// It was not listed, but the reading was cut short.
+        /// It was not listed, but the reading was cut short, or the group could not be read.
         case notReached
     }
 
@@ -53,7 +82,7 @@ package struct GroupMembership: Hashable, Sendable {
         case member
         case stranger
         case notRead
-        /// No ties can tell: the group is a list or a pack, or ties with its owner are never read.
+        /// No ties can tell: the group is of another kind, or ties with its owner are never read.
         case unavailable
 
         /// - Parameter position: the owner's place among the senders of the ties.

@@ -42,6 +42,8 @@ package struct ReadingChoices: Sendable {
     /// Whether the user has confirmed that the file's earlier answers belong to this column, even if another column
     /// also has accounts.
     package var areAnswersOwn: Bool = false
+    /// Whether an answer table's column `groups` is renewed. Otherwise it is kept like the owner's columns.
+    package var renewsGroups: Bool = false
 
     package init(
         column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil,

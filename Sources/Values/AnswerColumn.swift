@@ -4,7 +4,7 @@ import Coding
 package enum AnswerColumn: String, Sendable, CaseIterable {
     case accountID, currentName, verdict, canWrite, why, via, followsYou, youFollow, followings, followers
     case checkedAt, changedAt, previousVerdict, flags
-    case displayName, bio, followersCount, followingsCount, postsCount, createdAt
+    case displayName, bio, groups, followersCount, followingsCount, postsCount, createdAt
     case joinedAt, leftAt
 
     /// The condition under which a table has a column.
@@ -15,6 +15,8 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case details
         /// The table is kept in line with a group.
         case group
+        /// Its rows come from more than one group.
+        case severalGroups
     }
 
     /// The prefix for an added column whose heading the owner's file already uses.
@@ -31,6 +33,7 @@ package enum AnswerColumn: String, Sendable, CaseIterable {
         case .followers: .asked(.followers)
         case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: .details
         case .joinedAt, .leftAt: .group
+        case .groups: .severalGroups
         }
     }
 }

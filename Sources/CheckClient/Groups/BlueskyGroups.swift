@@ -2,12 +2,17 @@ import struct Values.AccountGroup
 import enum Values.BlueskyPlatform
 import enum Values.Platform
 
-/// Reads followers, follows, lists and starter packs from Bluesky. Every page has its members' verdicts, but not their counts.
+/// Reads groups from Bluesky. Every page has its members' verdicts, but not their counts.
 package struct BlueskyGroups: GroupSource {
     private struct ListView: Decodable {
         let uri: String
         let name: Lenient<String>?
         let listItemCount: Int?
+    }
+
+    private struct Post: Decodable {
+        let uri: String
+        let likeCount: Int?, repostCount: Int?
     }
 
     private let checker: BlueskyChecker
@@ -60,7 +65,31 @@ package struct BlueskyGroups: GroupSource {
                 .list(id: list.uri), list.name?.value ?? "starter pack \(key)", list.listItemCount,
                 as: .pack(owner: id, key: key))
         case .shortLink(let code): return try await find(pack(behind: code))
+        case .likes(let actor, let key):
+            let (post, owner): (Post, ActorProfile) = try await post(key, of: actor)
+            return found(
+                .likes(id: post.uri), "likes of \(owner.name ?? owner.did)/\(key)", post.likeCount,
+                as: .likes(owner: owner.did, key: key))
+        case .reposts(let actor, let key):
+            let (post, owner): (Post, ActorProfile) = try await post(key, of: actor)
+            return found(
+                .reposts(id: post.uri), "reposts of \(owner.name ?? owner.did)/\(key)", post.repostCount,
+                as: .reposts(owner: owner.did, key: key))
         }
+    }
+
+    /// The pages of a post are empty without an error if the post is gone, or if its URI has a handle.
+    private func post(_ key: String, of actor: String) async throws -> (Post, ActorProfile) {
+        let owner: ActorProfile = try await owner(actor)
+        return (try await post(at: "at://\(owner.did)/app.bsky.feed.post/\(key)"), owner)
+    }
+
+    private func post(at uri: String) async throws -> Post {
+        struct Answer: Decodable { let posts: [Post] }
+        guard let post = try await get(Answer.self, "feed.getPosts", [("uris", uri)]).posts.first else {
+            throw GroupRefusal("the post was not found on Bluesky")
+        }
+        return post
     }
 
     package func page(of group: FoundGroup, at cursor: String?, size: Int, withVerdicts: Bool) async throws -> GroupPage
@@ -70,12 +99,14 @@ package struct BlueskyGroups: GroupSource {
             case .followers(let id): ("graph.getFollowers", ("actor", id))
             case .followings(let id): ("graph.getFollows", ("actor", id))
             case .list(let id): ("graph.getList", ("list", id))
+            case .likes(let id): ("feed.getLikes", ("uri", id))
+            case .reposts(let id): ("feed.getRepostedBy", ("uri", id))
             }
         let page: GraphPage = try await get(
             GraphPage.self, method, [subject, ("limit", String(size))] + (cursor.map { [("cursor", $0)] } ?? []))
-        guard let actors = page.followers ?? page.follows ?? page.items?.map(\.subject) else {
-            throw BlueskyChecker.unreadable
-        }
+        guard let actors = page.actors else { throw BlueskyChecker.unreadable }
+        // The post may have been deleted since it was found, and then its members have not left.
+        if actors.isEmpty, page.cursor == nil, subject.0 == "uri" { _ = try await post(at: subject.1) }
         let members: [GroupMember] = actors.map { actor in
             GroupMember(
                 id: actor.did, name: actor.name, hasOptedOut: actor.hasOptedOut,

@@ -21,6 +21,8 @@ package struct FoundGroup: Codable, Hashable, Sendable {
         case followers(id: String)
         case followings(id: String)
         case list(id: String)
+        case likes(id: String)
+        case reposts(id: String)
     }
 
     package let source: Source

@@ -4,6 +4,7 @@ import enum Values.XPlatform
 /// Reads followers, followings and the members of lists from X. A page has its members' verdicts and counts.
 package struct XGroups: GroupSource {
     private static let membersPerPage: Int = 100
+    private static let noPosts = GroupRefusal("the likes and reposts of a post are read only on Bluesky")
 
     private let checker: XChecker
 
@@ -17,6 +18,7 @@ package struct XGroups: GroupSource {
         case .followings(let name): try await find(.followings, of: name)
         case .list(_, let id): try await find(list: id)
         case .pack, .shortLink: throw GroupRefusal("X has no starter packs")
+        case .likes, .reposts: throw Self.noPosts
         }
     }
 
@@ -74,6 +76,7 @@ package struct XGroups: GroupSource {
             case .followers(let id): (id, "users/\(id.percentEncoded)/followers", "follows.read")
             case .followings(let id): (id, "users/\(id.percentEncoded)/following", "follows.read")
             case .list(let id): (id, "lists/\(id.percentEncoded)/members", "list.read")
+            case .likes, .reposts: throw Self.noPosts
             }
         let isVerified: Bool = withVerdicts ? try await checker.isViewerVerified() : false
         let token: String = cursor.map { "&pagination_token=\($0.percentEncoded)" } ?? ""

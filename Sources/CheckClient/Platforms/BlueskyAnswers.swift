@@ -57,14 +57,19 @@ struct ActorProfile: Decodable {
     }
 }
 
-/// The answer to `getFollowers`, `getFollows` or `getList`.
+/// A page of a group. Each method has its own name for the accounts.
 struct GraphPage: Decodable {
     struct Item: Decodable { let subject: ActorProfile }
+    struct Like: Decodable { let actor: ActorProfile }
 
     let items: [Item]?
+    let likes: [Like]?
+    let repostedBy: [ActorProfile]?
     let followers: [ActorProfile]?
     let follows: [ActorProfile]?
     let cursor: String?
+
+    var actors: [ActorProfile]? { followers ?? follows ?? repostedBy ?? items?.map(\.subject) ?? likes?.map(\.actor) }
 }
 
 /// The body of an answer with status 400.

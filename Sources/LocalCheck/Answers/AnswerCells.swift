@@ -44,7 +44,7 @@ extension AnswerCells {
             case .joinedAt: if isAsWritten { kept = lasting.joinedAt }
             case .leftAt: if isAsWritten { kept = lasting.leftAt }
             case .currentName, .verdict, .canWrite, .why, .via, .followsYou, .youFollow, .followings, .followers,
-                .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt:
+                .displayName, .bio, .groups, .followersCount, .followingsCount, .postsCount, .createdAt:
                 break
             }
             guard let kept else { continue }

@@ -15,10 +15,10 @@ struct AddedColumns {
     private let keptDigits: Int
 
     /// `nil` if the header is not that of an answer table.
-    init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?, purpose: ReadingOptions.Purpose) {
-        let search = AnswerSearch(header, rows: rows)
+    init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?, options: ReadingOptions) {
+        let search = AnswerSearch(header, rows: rows, withGroups: options.choices.renewsGroups)
         // Programs send lists of users with such headings, and rely on the strict reading of their ids.
-        guard purpose == .dataset || search.isComplete, let positions = search.positions() else { return nil }
+        guard options.purpose == .dataset || search.isComplete, let positions = search.positions() else { return nil }
         self.positions = positions
         all = Set(positions.values)
         isComplete = search.isComplete
@@ -106,7 +106,7 @@ struct AddedColumns {
         }
         return LastingCells(
             marks: marks, words: flags.otherWords, joinedAt: text(.joinedAt, record),
-            leftAt: text(.leftAt, record))
+            leftAt: text(.leftAt, record), groups: cell(.groups, record))
     }
 
     private func cell(_ column: AnswerColumn, _ record: Record) -> String { positions[column].map { record[$0] } ?? "" }

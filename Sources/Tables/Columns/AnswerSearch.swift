@@ -17,10 +17,10 @@ struct AnswerSearch {
     /// The rows that show an answer. Totals and rows that the owner has typed say nothing about a column.
     private var rows: [Record]
 
-    init(_ header: [String], rows: ArraySlice<Record>) {
+    init(_ header: [String], rows: ArraySlice<Record>, withGroups: Bool) {
         let folded: [String] = header.map(\.foldedHeading)
         var found: [AnswerColumn: Int] = [:]
-        for column in AnswerColumn.allCases {
+        for column in AnswerColumn.allCases where column != .groups || withGroups {
             let forms: [String] = [2, 1, 0].map { String(repeating: AnswerColumn.prefix, count: $0) + column.rawValue }
             found[column] = forms.compactMap { header.lastIndex(of: $0) ?? folded.lastIndex(of: $0.lowercased()) }.first
         }
@@ -55,6 +55,7 @@ struct AnswerSearch {
                 return isPrefixed || (hasSenders || isAmongAnswers(column)) && fits(column)
             case .followings, .followers: return isPrefixed || isInPlaceOfCounts(column)
             case .displayName, .bio, .followersCount, .followingsCount, .postsCount, .createdAt: return hasDetails
+            case .groups: return true
             case .joinedAt, .leftAt:
                 // A list of members may have had such a column before its first check, but hardly with milliseconds.
                 let isSpeltLikeOthers: Bool =
@@ -146,7 +147,7 @@ struct AnswerSearch {
         case .checkedAt, .changedAt, .joinedAt, .leftAt, .createdAt: return CellDate(cell) != .unreadable
         case .flags: return !FlagCell(cell).known.isEmpty
         case .followings, .followers, .followersCount, .followingsCount, .postsCount: return cell.isDigits
-        case .displayName, .bio: return true
+        case .displayName, .bio, .groups: return true
         }
     }
 }

@@ -36,7 +36,7 @@ package struct LastingCells: Hashable, Sendable {
     /// The owner's words among the flags.
     package var words: [String] = []
     /// As they are written.
-    package var joinedAt: String = "", leftAt: String = ""
+    package var joinedAt: String = "", leftAt: String = "", groups: String = ""
 }
 
 extension EarlierAnswer {

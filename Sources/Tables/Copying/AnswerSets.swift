@@ -28,9 +28,9 @@ struct AnswerSets {
             guard prefix.hasSuffix("_"), seen.insert(prefix.foldedHeading).inserted else { continue }
             byPrefix[prefix] = AddedColumns(
                 header.map { $0.heading(afterAnySpellingOf: prefix) }, rows: rows,
-                idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) }, purpose: options.purpose)
+                idColumn: idColumn.map { String($0.trimmingPrefix(prefix)) }, options: options)
         }
-        let unprefixed = AddedColumns(header, rows: rows, idColumn: idColumn, purpose: options.purpose)
+        let unprefixed = AddedColumns(header, rows: rows, idColumn: idColumn, options: options)
         self.headings = headings
         self.rows = rows
         self.byPrefix = byPrefix

@@ -25,8 +25,8 @@ package struct AnswerHeadings: Sendable {
 
     /// Whether the check asks for more or less than the earlier one. Otherwise every earlier column keeps its place.
     package var hasOtherQuestions: Bool {
-        Set(earlier.keys.map(\.condition)).union([.always, .group])
-            != Set(columns.map(\.column.condition)).union([.always, .group])
+        Set(earlier.keys.map(\.condition)).union([.always, .group, .severalGroups])
+            != Set(columns.map(\.column.condition)).union([.always, .group, .severalGroups])
     }
 
     /// The columns that the earlier answers must have had, and that the file lacks.

@@ -7,7 +7,7 @@ struct SheetEditor: RowEditor {
     /// The widths of new columns, in characters.
     private static let widths: [AnswerColumn: Int] = [
         .accountID: 34, .currentName: 28, .via: 28, .checkedAt: 25, .changedAt: 25, .displayName: 28, .bio: 50,
-        .createdAt: 25,
+        .groups: 50, .createdAt: 25,
     ]
     private static let usualWidth: Int = 16
 

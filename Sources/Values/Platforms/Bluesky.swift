@@ -99,7 +99,8 @@ package enum BlueskyPlatform: PlatformDefinition {
     package static let linkAddress: String = "https://go.bsky.app"
     package static let groupForms: [String] = [
         "bsky.app/profile/NAME/followers", "bsky.app/profile/NAME/follows", "bsky.app/profile/NAME/lists/KEY",
-        "bsky.app/starter-pack/NAME/KEY", "go.bsky.app/CODE",
+        "bsky.app/starter-pack/NAME/KEY", "go.bsky.app/CODE", "bsky.app/profile/NAME/post/KEY/liked-by",
+        "bsky.app/profile/NAME/post/KEY/reposted-by",
     ]
 
     package static func group(ofPage path: [String], at host: String) -> AccountGroup.Kind? {
@@ -116,13 +117,24 @@ package enum BlueskyPlatform: PlatformDefinition {
         if path == ["starter-pack-short", last] { return .shortLink(last) }
         let written = ShortText(String(unescaped(path[1][...]).trimmingPrefix("@")))
         guard let owner = isID(written) ? written.string : folded(written)?.string else { return nil }
+        let post: String = path.count == 5 && isRecordKey(path[3]) ? path[3] : ""
         return switch [path[0]] + path.dropFirst(2) {
         case ["profile", "followers"]: .followers(of: owner)
         case ["profile", "follows"]: .followings(of: owner)
         case ["profile", "lists", last]: .list(owner: owner, key: last)
         case ["starter-pack", last], ["start", last]: .pack(owner: owner, key: last)
+        case ["profile", "post", post, "liked-by"]: .likes(owner: owner, key: post)
+        case ["profile", "post", post, "reposted-by"]: .reposts(owner: owner, key: post)
         default: nil
         }
+    }
+
+    /// The likers and the reposters of the post at this address; empty for any other address.
+    static func audiences(ofPost address: String) -> [AccountGroup.Kind] {
+        let page: Substring = (WrittenName.trimmed(address)?.withoutQuery ?? "")
+            .replacing("at://", with: "bsky.app/profile/").replacing("/app.bsky.feed.post/", with: "/post/")
+        guard page.split(separator: "/").dropLast().last == "post" else { return [] }
+        return ["liked-by", "reposted-by"].compactMap { AccountGroup(address: "\(page)/\($0)")?.kind }
     }
 
     /// The address that ``group(ofPage:at:)`` reads as this group.
@@ -133,6 +145,8 @@ package enum BlueskyPlatform: PlatformDefinition {
         case .list(let owner, let key): "https://bsky.app/profile/\(owner ?? "")/lists/\(key)"
         case .pack(let owner, let key): "https://bsky.app/starter-pack/\(owner)/\(key)"
         case .shortLink(let code): "\(linkAddress)/\(code)"
+        case .likes(let owner, let key): "https://bsky.app/profile/\(owner)/post/\(key)/liked-by"
+        case .reposts(let owner, let key): "https://bsky.app/profile/\(owner)/post/\(key)/reposted-by"
         }
     }
 

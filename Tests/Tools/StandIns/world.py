@@ -2,18 +2,21 @@
 
 The world has the senders me.example and friend.example, and p1.example to pCOUNT.example. Most of them follow
 me.example. Settings and opt-outs have about their real shares. Blocks, block lists and gone accounts are more common
-than in reality. The list "members" of me.example has every second account.
+than in reality. The list "members" of me.example has every second account. Its post "news" (/profile/me.example/post/news)
+is liked by every third account, and reposted by every fifth.
 
 Tests steer it by these calls:
 
     GET  /truth?from=A,B   every account, with the right cells for these senders
     GET  /members?of=A     the ids on a whole list of A's followers, in its order; without A, those on the list "members"
+                           With ?group=likes or reposts, those of the post.
     GET  /log              the requests to the platform since the last such call
     POST /month            lets a month pass: accounts come, go, and change their names, settings, follows and blocks
     POST /set?actor=A&...  sets handle, setting, status, is_hidden or follows_count of an account; follows=B and unfollows=B
+    POST /group?name=G&... for G members or news: sets exists=false or true, and for the list title=T
     POST /fail?text=T      requests whose address has the text T get status 500 from now on; without a text, none do
     POST /end?after=N      lists end without an error after N accounts; without N, they are whole again
-                           With &only=followers, follows or items, the other kinds of list stay whole.
+                           With &only=followers, follows, items, likes or repostedBy, the other kinds of list stay whole.
     POST /hang?after=N     of the next requests for ties, those after the first N get no answer; without N, all do again
                            With &text=T, this holds for the requests whose address has the text T.
 """
@@ -51,6 +54,7 @@ class AccountList:
     purpose: str
     members: set
     exists: bool = True
+    title: str = ""
 
     @property
     def uri(self):
@@ -59,6 +63,14 @@ class AccountList:
     @property
     def is_shown(self):
         return self.exists and self.owner.status == "active"
+
+
+@dataclass(eq=False)
+class Post:
+    uri: str
+    likes: set = field(default_factory=set)
+    reposts: set = field(default_factory=set)
+    exists: bool = True
 
 
 class RefusalError(Exception):
@@ -90,6 +102,7 @@ class World:
             for one in self.block_lists
         ]
         self.members = AccountList(self.me, "members", CURATELIST, set())
+        self.post = Post(f"at://{self.me.did}/app.bsky.feed.post/news")
         self.people, self.list_ends = [], {}
         for _ in range(count):
             self.add_person()
@@ -127,6 +140,10 @@ class World:
             person.block_lists.append(self.random.choice(self.lists_of_senders))
         if len(self.people) % 2 == 0:
             self.members.members.add(person)
+        if len(self.people) % 3 == 0:
+            self.post.likes.add(person)
+        if len(self.people) % 5 == 0:
+            self.post.reposts.add(person)
 
     def rename(self, account, handle):
         del self.by_actor[account.handle]
@@ -163,6 +180,8 @@ class World:
                 self.me.follows ^= {person}
             if draw() < 0.03:
                 self.friend.blocks ^= {person}
+        draw = random.Random(f"{self.seed} {self.months} likes").random
+        self.post.likes ^= {person for person in self.people if draw() < 0.15}
 
     # The truth
 
@@ -184,6 +203,9 @@ class World:
 
     def items(self, named):
         return self.shown([one for one in self.accounts if one in named.members], named.owner)
+
+    def audience(self, kind):
+        return self.shown([one for one in self.accounts if one in getattr(self.post, kind)], self.me)
 
     def verdict(self, account):
         if account.status != "active":
@@ -284,19 +306,33 @@ class World:
         more = {"cursor": str(start + limit)} if start + limit < len(accounts) else {}
         return {key: [item(self.view(one)) for one in accounts[start : start + limit]]} | more
 
+    def about_post(self, method, query):
+        """A post that is gone, or whose URI has a handle, is no error."""
+        is_found = self.post.exists and self.post.uri in query.get("uris", query.get("uri"))
+        likes, reposts = (self.audience(kind) if is_found else [] for kind in ("likes", "reposts"))
+        if method == "feed.getLikes":
+            return self.page("likes", likes, query, lambda view: {"actor": view})
+        if method == "feed.getRepostedBy":
+            return self.page("repostedBy", reposts, query)
+        post = {"uri": self.post.uri, "author": self.view(self.me), "likeCount": len(likes), "repostCount": len(reposts)}
+        return {"posts": [post] if is_found else []}
+
     def answer(self, method, query):
         if method == "actor.getProfiles":
             found = [self.by_actor.get(actor.lower()) for actor in query["actors"]]
             return {"profiles": [self.view(one, True) for one in found if one and one.status == "active"]}
         if method == "graph.getRelationships":
             return self.relationships(query["actor"][0], query.get("others", []))
+        if method.startswith("feed."):
+            return self.about_post(method, query)
         if method == "graph.getList":
             lists = [*self.block_lists, *self.lists_of_senders, self.members]
             named = next((one for one in lists if one.uri == query["list"][0] and one.is_shown), None)
             if named is None:
                 raise RefusalError("List not found")
             members = self.items(named)
-            about = {"uri": named.uri, "name": named.key, "purpose": named.purpose, "listItemCount": len(members)}
+            title = named.title or named.key
+            about = {"uri": named.uri, "name": title, "purpose": named.purpose, "listItemCount": len(members)}
             return {"list": about} | self.page("items", members, query, lambda view: {"subject": view})
         owner = self.active(query["actor"][0])
         if method == "graph.getFollowers":
@@ -334,6 +370,8 @@ class Server(ThreadingHTTPServer):
             return self.world.truth([self.world.by_actor[actor] for actor in query["from"][0].split(",")])
         if path == "/members":
             world = self.world
+            if "group" in query:
+                return [one.did for one in world.audience(query["group"][0])]
             owner = world.by_actor[query["of"][0]] if "of" in query else None
             return [one.did for one in (world.shown(world.followers(owner), owner) if owner else world.items(world.members))]
         if path == "/log":
@@ -343,10 +381,14 @@ class Server(ThreadingHTTPServer):
             self.world.pass_month()
         elif path == "/set":
             self.world.change(query)
+        elif path == "/group":
+            group = self.world.post if query.pop("name") == ["news"] else self.world.members
+            for name, (value,) in query.items():
+                setattr(group, name, value == "true" if name == "exists" else value)
         elif path == "/fail":
             self.failing = query.get("text", [None])[0]
         elif path == "/end":
-            kinds = query.get("only", ["followers", "follows", "items"])
+            kinds = query.get("only", ["followers", "follows", "items", "likes", "repostedBy"])
             self.world.list_ends = dict.fromkeys(kinds, int(query["after"][0])) if "after" in query else {}
         elif path == "/hang":
             self.hanging = query.get("text", ["getRelationships"])[0] if "after" in query else None
