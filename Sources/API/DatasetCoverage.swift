@@ -44,7 +44,24 @@ extension Dataset {
         }
     }
 
-    /// What the last reading of a dataset's group has found.
+    /// One of the groups that each recheck reads again.
+    public struct Group: Model {
+        /// Its address.
+        public var source: String = ""
+        /// Its title in the column `groups`; `nil` if the dataset has only this group, or the title is not known yet.
+        public var title: String?
+        /// How its last reading has ended: `whole`, `cutShort` or `refused`. It is `nil` before the first recheck.
+        public var ending: String?
+        /// Why that reading was not whole.
+        public var fault: String?
+
+        package static let schemaName: String = "DatasetGroup"
+        package static let schemaNote: String =
+            "title: as in the column groups; ending: of its last reading: whole, cutShort or refused; fault: why it was not whole"
+        package init() {}
+    }
+
+    /// What the last reading of a dataset's groups has found.
     public struct Members: Model {
         /// Accounts that it has added.
         public var new: Int = 0

@@ -17,6 +17,7 @@ package struct ViewDataset: APIOperation {
     @QueryItem(note: "true: notContacted, and canWrite is yes, or the verdict is dm on a platform without a sender")
     package var worklist: Bool = false
     @QueryItem(.length(1...1000), note: "only the rows that this sender can write to") package var via: String? = nil
+    @QueryItem(.length(1...1000), note: "only the rows in the group with this title") package var group: String? = nil
     @QueryItem(note: "only the rows that a later reading has flagged left") package var leftSince: Timestamp? = nil
     @QueryItem(note: "only the rows with all these flags, with commas") package var flags: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
@@ -27,7 +28,8 @@ package struct ViewDataset: APIOperation {
     @QueryItem(note: #"only the rows with these cells, as JSON: {"party":"Amber"}"#) package var cells: String? = nil
     @QueryItem(note: "a heading; numbers come before texts, and empty cells last") package var sort: String? = nil
     @QueryItem(note: "true: the largest first") package var descending: Bool = false
-    @QueryItem(note: "a heading by which the matching rows are counted") package var by: String? = nil
+    @QueryItem(note: "a heading by which the matching rows are counted; by groups, a row counts in each of its groups")
+    package var by: String? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: "matching rows to pass over") package var offset: Int? = nil
     @QueryItem(.range(0...ViewDataset.mostRows), note: "25 if not given") package var limit: Int? = nil
     @QueryItem(note: "true: answer at once, from the first rows alone") package var glimpse: Bool = false
@@ -116,12 +118,13 @@ package struct DatasetView: Model {
     package var total: Int = 0
     package var groups: [Group] = []
     package var choices: [Choice] = []
+    package var groupTitles: [String] = []
     package var flags: [String: Int] = [:]
     package var leftOut: LeftOut?
     package var outdatedSince: Date?
 
     package static let schemaNote: String =
-        "added: the heading of each added column; flags: of all rows; "
+        "added: the heading of each added column; groupTitles: the values of the parameter group; flags: of all rows; "
         + "outdatedSince: answers that came after this time may be missing from the counts and the choice of rows, while a large dataset is being checked"
     package init() {}
 }
@@ -197,7 +200,7 @@ package struct DatasetWaits: Model {
         package static let schemaName: String = "DatasetWait"
         package static let schemaNote: String =
             "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
-            + "sender (one cannot be used) or source (the group was not read whole); or, with client and until, coolDown or throttled"
+            + "sender (one cannot be used) or source (a group was not read whole); or, with client and until, coolDown or throttled"
         package init() {}
     }
 

@@ -2,6 +2,9 @@ import Foundation
 import Values
 
 package struct AddDataset: APIOperation {
+    private static let titlesNote: String =
+        "a title for each address in source, written as in the file's column groups; if not given, a volunteer finds them"
+
     package static let endpoint: Endpoint<Dataset> = Endpoint(
         Self(), .PUT, "/v1/datasets/{name}", "Add a table of accounts, and mark those that have no answer",
         access: .operator, body: .file, answers: .json(201, "The new dataset"), .json(200, "It replaced another"),
@@ -23,7 +26,8 @@ package struct AddDataset: APIOperation {
     @QueryItem(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
     @QueryItem(note: ChangeDataset.detailsNote) package var details: Bool = false
     @QueryItem(.length(1...4000), note: ChangeDataset.fromNote) package var from: String? = nil
-    @QueryItem(.length(1...1000), note: ChangeDataset.sourceNote) package var source: String? = nil
+    @QueryItem(.length(1...GroupList.longestText), note: ChangeDataset.sourceNote) package var source: String? = nil
+    @QueryItem(.length(1...GroupList.longestText), note: AddDataset.titlesNote) package var sourceTitles: String? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: "members of source that the file lacks because they have opted out")
     package var optedOut: Int? = nil
     @QueryItem(note: "with replace, for a corrected file: the group stays, and so do new and left")
@@ -42,7 +46,8 @@ package struct ChangeDataset: APIOperation {
     static let detailsNote: String = "keep each account's displayName, bio, counts and createdAt; false erases them"
     static let fromNote: String =
         "who will write: up to \(CommonLimits.senders) accounts on Bluesky, with commas; none removes them"
-    static let sourceNote: String = "the address of a group on Bluesky, which each recheck reads again; none removes it"
+    static let sourceNote: String =
+        "up to \(GroupList.mostGroups) addresses of groups on Bluesky, with spaces, which each recheck reads again; none removes them"
 
     package static let endpoint: Endpoint<Dataset> = Endpoint(
         Self(), .PATCH, "/v1/datasets/{name}", "Change a dataset's terms, and queue what they want",
@@ -55,7 +60,7 @@ package struct ChangeDataset: APIOperation {
     @Field(.range(0...Int(Int32.max)), note: ChangeDataset.everyNote) package var everySeconds: Int? = nil
     @Field(note: ChangeDataset.detailsNote) package var details: Bool? = nil
     @Field(.length(1...4000), note: ChangeDataset.fromNote) package var from: String? = nil
-    @Field(.length(1...1000), note: ChangeDataset.sourceNote) package var source: String? = nil
+    @Field(.length(1...GroupList.longestText), note: ChangeDataset.sourceNote) package var source: String? = nil
 
     /// A change with no field set.
     package static var empty: ChangeDataset { ChangeDataset() }
@@ -230,6 +235,11 @@ extension Call {
         changeDataset(dataset, ChangeDataset(source: link ?? "none"))
     }
 
+    /// Sets up to 20 groups on Bluesky, which each recheck reads again as one list. An empty list removes them.
+    public static func setSources(_ links: [String], of dataset: String) -> Self where Answer == Dataset {
+        setSource(links.isEmpty ? nil : links.joined(separator: " "), of: dataset)
+    }
+
     package static func changeDataset(_ name: String, _ change: ChangeDataset) -> Self where Answer == Dataset {
         var call = Self(change, waitSeconds: secondsForAllRows) { $0.$name = name }
         call.body = call.body ?? [String: Int]()
@@ -320,11 +330,15 @@ public struct Dataset: Model {
     /// Accounts by whether a sender can write to them; `nil` if it has no senders. Those that are marked `doNotContact`
     /// count as `no`.
     public var byCanWrite: ByCanWrite?
-    /// The address of the group that each recheck reads again.
+    /// The first of ``sources``.
     public var source: String?
-    /// When that group was last read.
+    /// The addresses of the groups that each recheck reads again; `nil` if it has none.
+    public var sources: [String]?
+    /// The state of each of ``sources``.
+    public var groups: [Group]?
+    /// When those groups were last read.
     public var sourceReadAt: Date?
-    /// What the last reading of that group has found.
+    /// What the last reading of those groups has found.
     public var members: Members?
     /// Accounts that are ticked as contacted in this dataset; `nil` while the cluster has nodes of an earlier release.
     public var contacted: Int?

@@ -7,6 +7,8 @@ package struct RequestPrivateLease: APIOperation {
     package static let endpoint: Endpoint<PrivateGrant> = Endpoint(
         Self(), .POST, "/v1/private-leases", "Ask for work on senders, ties or a group; only a vouched client gets any",
         access: .client, answers: .json(200, "A lease, or when to ask again"), problems: [.forbidden, .conflict])
+    @QueryItem(note: "true: the client can read leases with sources, and the likes and reposts of a post")
+    package var allGroups: Bool = false
 }
 
 package struct ReportPrivateResults: APIOperation {
@@ -18,7 +20,9 @@ package struct ReportPrivateResults: APIOperation {
 }
 
 extension Call {
-    package static var privateLease: Call<PrivateGrant> { .init(RequestPrivateLease()) }
+    package static func privateLease(allGroups: Bool) -> Self where Answer == PrivateGrant {
+        Self(RequestPrivateLease(allGroups: allGroups))
+    }
 
     package static func report(private lease: String, _ results: PrivateResults) -> Self where Answer == Done {
         Self(ReportPrivateResults(lease: lease, results: results))
@@ -43,11 +47,13 @@ package struct PrivateLease: Model {
     package var accounts: [String] = []
     package var unknownSettings: [String] = []
     package var source: String?
+    package var sources: [String]?
     package var freshSince: Date?
 
     package static let schemaNote: String =
         "kind senders: look up the senders (handles or DIDs); ties: read those between the senders and the accounts, and "
         + "the setting of each account in unknownSettings; source: find the DID of the owner of source; members: read source. "
+        + "sources: in place of source, if the dataset has several groups. "
         + "freshSince: forget what you learnt about block lists under a lease with another value"
     package init() {}
 }
@@ -88,11 +94,22 @@ package struct PrivateResults: Model {
         package init() {}
     }
 
+    package struct Group: Model {
+        @Field(.length(1...1000)) package var source: String? = nil
+        @Field(.length(0...PrivateResults.titleLength)) package var title: String? = nil
+        @Field(.oneOf(Ending.allCases.map(\.rawValue))) package var ending: String? = nil
+        @Field(.length(0...PrivateResults.faultLength)) package var fault: String? = nil
+
+        package static let schemaName: String = "PrivateResultsGroup"
+        package init() {}
+    }
+
     package enum Ending: String, Sendable, CaseIterable { case whole, cutShort, refused }
 
     /// The maximum number of entries in each array of a report.
     package static let entries: Int = 400
     package static let faultLength: Int = 300
+    package static let titleLength: Int = 200
 
     package var senders: [Sender]?
     package var ties: [Ties]?
@@ -102,11 +119,14 @@ package struct PrivateResults: Model {
     @Field(.oneOf(Ending.allCases.map(\.rawValue))) package var ending: String? = nil
     @Field(.length(0...Self.faultLength)) package var fault: String? = nil
     package var optedOut: Int?
+    @Field(.range(0...GroupList.mostGroups - 1)) package var group: Int? = nil
+    package var groups: [Group]?
 
     package static let schemaNote: String =
-        "A report with members and without ending renews the lease. Every other report ends it, and work that it does not "
+        "A report with members and without ending or groups renews the lease. Every other report ends it, and work that it does not "
         + "mention is handed out again. senders: in the lease's order; failed: accounts for which alone the platform fails; "
         + "members: without those that have opted out, whose number optedOut gives beside ending; source: the group's address with its owner's DID; fault: why the "
-        + "ending is not whole. A list has at most \(entries) entries"
+        + "ending is not whole. If the lease has sources, group is the position of the one that has listed members, from 0, and "
+        + "groups has source, ending and fault for each. New rows are added in the order of the reports. A list has at most \(entries) entries"
     package init() {}
 }

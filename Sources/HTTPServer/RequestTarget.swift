@@ -43,9 +43,10 @@ package struct RequestTarget: Equatable, Sendable {
     }
 
     /// Maximum number of query parameters; more than any route has.
-    private static let parameters = 16
+    private static let parameters = 32
     private static let prose: [String] = [
-        "about", "by", "cells", "column", "contactedColumn", "idColumn", "q", "sheet", "sort", "title", "words",
+        "about", "by", "cells", "column", "contactedColumn", "group", "idColumn", "q", "sheet", "sort", "source",
+        "sourceTitles", "title", "words",
     ]
 
     package static func == (left: RequestTarget, right: RequestTarget) -> Bool {

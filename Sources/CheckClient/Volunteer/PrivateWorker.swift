@@ -1,10 +1,6 @@
 import Foundation
 import Synchronization
 
-import struct Values.AccountGroup
-import struct Values.AccountID
-import enum Values.BlueskyPlatform
-
 /// Does the work on Bluesky that only a vouched volunteer gets: it looks senders up, and reads ties and groups.
 ///
 /// It runs beside a ``Volunteer`` and uses the same checker, so both keep to one pace. If the operator does not vouch for
@@ -30,8 +26,8 @@ package final class PrivateWorker: Sendable {
     private let onFailure: @Sendable (PlatformFailure, _ lasting: Duration) -> Void
     /// When the platform first failed after the last progress.
     private let failingSince = Mutex<ContinuousClock.Instant?>(nil)
-    /// How often the reading of each group has failed in a row.
-    private let groupFailures = Mutex<[String: Int]>([:])
+    /// How often the reading of each list of groups has failed in a row.
+    private let groupFailures = Mutex<[[String]: Int]>([:])
 
     /// - Parameters:
     ///   - isEager: asks for work ten times a second, because the node is its own.
@@ -63,7 +59,7 @@ package final class PrivateWorker: Sendable {
         repeat {
             let longer: Duration = max(Self.firstPause, min(pause * 2, Self.longestPause))
             do throws(ClientError) {
-                let grant: PrivateGrant = try await client.send(.privateLease)
+                let grant: PrivateGrant = try await askForWork()
                 guard let lease = grant.lease else {
                     pause =
                         isEager
@@ -84,6 +80,14 @@ package final class PrivateWorker: Sendable {
         } while (try? await Task.sleep(for: pause)) != nil
     }
 
+    private func askForWork() async throws(ClientError) -> PrivateGrant {
+        do { return try await client.send(.privateLease(allGroups: true)) } catch {
+            // A node of an earlier release does not know the parameter.
+            guard error.kind == .invalidRequest else { throw error }
+            return try await client.send(.privateLease(allGroups: false))
+        }
+    }
+
     /// Ends the lease with whatever could be read.
     private func work(on lease: PrivateLease) async -> PlatformFailure? {
         let began: ContinuousClock.Instant = .now
@@ -93,8 +97,8 @@ package final class PrivateWorker: Sendable {
             switch PrivateLease.Kind(rawValue: lease.kind) {
             case .senders: results.senders = try await checker.senders(lease.senders)
             case .ties: (results, failure) = await ties.read(lease)
-            case .source: results = try await readGroup(of: lease, withMembers: false)
-            case .members: results = try await readGroup(of: lease, withMembers: true)
+            case .source: results = try await readGroups(of: lease, withMembers: false)
+            case .members: results = try await readGroups(of: lease, withMembers: true)
             case nil: failure = .permanent("the cluster has a kind of work that this program does not know; upgrade it")
             }
         } catch {
@@ -137,8 +141,8 @@ package final class PrivateWorker: Sendable {
 
     // MARK: Groups
 
-    /// Reports each page as it comes, and returns the report that ends the lease.
-    private func readGroup(of lease: PrivateLease, withMembers: Bool) async throws -> PrivateResults {
+    /// Reports the pages, and returns the report that ends the lease.
+    private func readGroups(of lease: PrivateLease, withMembers: Bool) async throws -> PrivateResults {
         let shortLinks: any PlatformAPI = try links()
         // A wait for the platform can be longer than the lease.
         let renewing = Task {
@@ -147,71 +151,22 @@ package final class PrivateWorker: Sendable {
                 try await report(.with { $0.members = [] }, on: lease)
             }
         }
-        var outcome: Result<PrivateResults, any Error>
+        let addresses: [String] = lease.sources ?? [lease.source ?? ""]
+        let failures: Int = groupFailures.withLock { $0[addresses] ?? 0 }
+        let groups = LeasedGroups(
+            addresses: addresses, source: BlueskyGroups(checker, links: shortLinks), withMembers: withMembers,
+            isLastAttempt: failures + 1 >= Self.groupAttempts
+        ) { try await self.report($0, on: lease) }
+        let outcome: Result<PrivateResults, any Error>
         do {
-            let source = BlueskyGroups(checker, links: shortLinks)
-            outcome = .success(try await read(from: source, under: lease, withMembers: withMembers))
-        } catch let refusal as GroupRefusal {
-            outcome = .success(Self.ending(.refused, because: refusal.description))
-        } catch PlatformFailure.temporary(let reason, _) {
-            let isLast: Bool = countFailure(of: lease) >= Self.groupAttempts
-            outcome =
-                isLast ? .success(Self.ending(.refused, because: reason)) : .failure(PlatformFailure.temporary(reason))
+            outcome = .success(try await groups.read())
+            groupFailures.withLock { $0[addresses] = nil }
         } catch {
             outcome = .failure(error)
+            if case PlatformFailure.temporary = error { groupFailures.withLock { $0[addresses, default: 0] += 1 } }
         }
-        if case .success = outcome { groupFailures.withLock { $0[lease.source ?? ""] = nil } }
         renewing.cancel()
         await shortLinks.close()
         return try outcome.get()
-    }
-
-    private func countFailure(of lease: PrivateLease) -> Int {
-        groupFailures.withLock { counts in
-            counts[lease.source ?? "", default: 0] += 1
-            return counts[lease.source ?? "", default: 0]
-        }
-    }
-
-    private func read(from source: BlueskyGroups, under lease: PrivateLease, withMembers: Bool) async throws
-        -> PrivateResults
-    {
-        guard let group = lease.source.flatMap(AccountGroup.init(address:)), group.platform == .bluesky else {
-            throw GroupRefusal("the volunteer's program does not know this kind of group")
-        }
-        var reading = GroupReading(from: source, terms: BlueskyPlatform.terms, limit: nil) { _ in }
-        var progress: GroupProgress = try await reading.begin(group.kind)
-        while withMembers, let (members, _) = try await reading.next(&progress, withVerdicts: false) {
-            var page = PrivateResults()
-            page.members = members.filter { AccountID($0.id) != nil }.map { member in
-                var entry = PrivateResults.Member()
-                entry.accountID = member.id
-                entry.currentName = member.name
-                return entry
-            }
-            try await report(page, on: lease)
-        }
-        var results = PrivateResults()
-        if withMembers {
-            results = Self.ending(progress.isCutShort ? .cutShort : .whole, because: progress.shortfall)
-            results.optedOut = progress.hidden
-        }
-        results.source = progress.group.address
-        return results
-    }
-
-    private static func ending(_ ending: PrivateResults.Ending, because fault: String?) -> PrivateResults {
-        var results = PrivateResults()
-        results.ending = ending.rawValue
-        results.fault = fault.map { String($0.unicodeScalars.prefix(PrivateResults.faultLength)) }
-        return results
-    }
-}
-
-extension GroupProgress {
-    /// Why the reading of the group is incomplete; `nil` if it is complete.
-    fileprivate var shortfall: String? {
-        if case .refused(let reason) = ending { return reason }
-        return isCutShort ? "Bluesky gave \(members + hidden) of about \(group.size ?? 0) members" : nil
     }
 }

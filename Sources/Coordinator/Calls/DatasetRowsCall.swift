@@ -12,20 +12,24 @@ package struct DatasetRowsCall: OperatorCall {
     private var rows: [DatasetRow]
     /// The reading of the dataset's group that has shown the rows' accounts; `nil` for the rows of an upload.
     private let reading: (begunAt: Timestamp, client: ClientID)?
+    /// The key of the source that has listed them, if the dataset has several.
+    private let group: Int?
     /// The commands of each shard that are not sent yet.
     private var unsent: [ShardID: Deque<DatasetCommand>] = [:]
     private var outstanding: Int = 0
 
     package init(
-        dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: (begunAt: Timestamp, client: ClientID)? = nil
+        dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: (begunAt: Timestamp, client: ClientID)? = nil,
+        group: Int? = nil
     ) {
         self.dataset = dataset
         self.reading = reading
+        self.group = group
         self.rows = rows
     }
 
     var needs: Needs {
-        if rows.contains(where: { $0.contact != nil }) { return Needs(version: StateVersion.contacts) }
+        if group != nil || rows.contains(where: { $0.contact != nil }) { return Needs(version: StateVersion.contacts) }
         if reading != nil || rows.contains(where: { $0.writtenName != nil }) {
             return Needs(version: StateVersion.reach)
         }
@@ -73,7 +77,8 @@ package struct DatasetRowsCall: OperatorCall {
     private func command(for rows: [DatasetRow]) -> DatasetCommand {
         let uids: [Int64] = rows.map { $0.knownUser?.uid ?? 0 }
         if let reading {
-            return .reach(.addMembers(dataset, reading.client, reading: reading.begunAt, rows, uids: uids))
+            return .reach(
+                .addMembers(dataset, reading.client, reading: reading.begunAt, rows, uids: uids, group: group))
         }
         if rows.first?.writtenName != nil {
             return .storeAliases(dataset, rows, writtenNames: rows.compactMap(\.writtenName))

@@ -41,11 +41,13 @@ package struct DatasetUpload: Sendable {
         hasReplaced: Bool, notes: ReadingNotes
     )
     where Chunks.Element == [UInt8] {
-        let options = ReadingOptions(
-            purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
-        return try await store(
+        try await store(
             with: access,
             from: { version, replaced, take in
+                var choices: ReadingChoices = self.choices
+                choices.renewsGroups = (keepsGroup ? replaced?.terms?.group : settings.group)?.areSeveral == true
+                let options = ReadingOptions(
+                    purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
                 var hasAccount: Bool = false
                 var contacts: ContactImport?
                 var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
@@ -84,11 +86,13 @@ package struct DatasetUpload: Sendable {
         let hasJobs: Bool = stateVersion >= StateVersion.jobs
         // A cluster that has old nodes refuses this, before the file is read.
         if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
-        if keepsGroup || contactedColumn != nil { try await access.requireContacts() }
+        if keepsGroup || contactedColumn != nil || settings.stateVersion >= StateVersion.contacts {
+            try await access.requireContacts()
+        }
         let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
         let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
         let now: Timestamp = access.environment.now()
-        let terms: DatasetTerms? =
+        var terms: DatasetTerms? =
             hasJobs || !isUsual
             ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now)
                 ?? DatasetTerms(settings, at: now) : nil
@@ -110,9 +114,12 @@ package struct DatasetUpload: Sendable {
         do {
             var record = DatasetRecord(id: id, name: name)
             var count: Int = 0
+            var titles: [String] = []
             layout = try await source(stateVersion, old) { rows in
-                var numbered: [DatasetRow] = zip(count..., rows).compactMap {
-                    $1?.stored(as: $0, version: stateVersion)
+                var numbered: [DatasetRow] = try zip(count..., rows).compactMap { number, row in
+                    guard var row else { return nil }
+                    try row.cells.keep(groups: row.groups, in: &titles)
+                    return row.stored(as: number, version: stateVersion)
                 }
                 count += rows.count
                 guard !numbered.isEmpty else { return }
@@ -128,8 +135,9 @@ package struct DatasetUpload: Sendable {
             record.questions = terms?.questions ?? settings.questions
             record.headings = layout.headings
             record.accountColumn = layout.accountColumn
+            terms?.group?.filedTitles = titles
             record.terms = terms
-            try await access.runInAllShards { _ in
+            try await access.runInAllShards { [terms] _ in
                 terms.map { .adoptUnder($0, id, lane) } ?? .adopt(id, settings.questions, lane)
             }
             if record.hasFiledContacts { try await access.waitForFiledContacts() }

@@ -17,19 +17,21 @@ package struct PrivateWork: Sendable {
     }
 
     /// Gets a private lease. Senders and groups come first, because other work waits for them.
-    package func take() async throws -> (lease: PrivateLeaseRecord?, isVouched: Bool) {
-        let offer: PrivateOffer = try await access.ask(.offer(client), patiently: false).offer
+    ///
+    /// - Parameter allGroups: whether the client can read several groups, and a post's audience.
+    package func take(allGroups: Bool) async throws -> (lease: PrivateLeaseRecord?, isVouched: Bool) {
+        func lease(at shard: ShardID) async throws -> PrivateLeaseRecord? {
+            try await access.perform(.lease(client, allGroups: allGroups), at: shard, patiently: false).lease
+        }
+        let query: ReachQuery = .offer(client, allGroups: allGroups)
+        let offer: PrivateOffer = try await access.ask(query, patiently: false).offer
         guard offer == .work || offer == .nothingNow else { return (nil, offer != .notVouched) }
-        if offer == .work, let lease = try await lease(at: DatasetID.catalog) { return (lease, true) }
-        let offers: [ReachAnswer] = try await access.run(QueryCall.reachOfAll(.offer(client)), patiently: false)
+        if offer == .work, let granted = try await lease(at: DatasetID.catalog) { return (granted, true) }
+        let offers: [ReachAnswer] = try await access.run(QueryCall.reachOfAll(query), patiently: false)
         for index in offers.indices.shuffled() where offers[index].offer == .work {
-            if let lease = try await lease(at: ShardID(index: index)) { return (lease, true) }
+            if let granted = try await lease(at: ShardID(index: index)) { return (granted, true) }
         }
         return (nil, true)
-    }
-
-    private func lease(at shard: ShardID) async throws -> PrivateLeaseRecord? {
-        try await access.perform(.lease(client), at: shard, patiently: false).lease
     }
 
     package func end(_ lease: PrivateLeaseID, with report: PrivateReport) async throws {
@@ -46,19 +48,30 @@ package struct PrivateWork: Sendable {
     }
 
     /// Takes a page of a group, and renews the lease. Members that the dataset lacks get a row at its end.
-    package func take(_ members: [NamedAccount], under lease: PrivateLeaseID) async throws {
+    ///
+    /// - Parameter position: the place of that group among those of the lease, if it has several.
+    package func take(_ members: [NamedAccount], ofGroupAt position: Int?, under lease: PrivateLeaseID) async throws {
         try await requireVouching(at: DatasetID.catalog)
-        let reading: Timestamp = try await access.perform(.continueReading(lease, client, newRows: 0)).reading
+        let renewal: ReachAnswer = try await access.perform(.continueReading(lease, client, newRows: 0))
         guard !members.isEmpty else { return }
+        let reading: Timestamp = renewal.reading
+        let group: Int? = position.flatMap { renewal.groupKeys.dropFirst($0).first }
+        guard group != nil || renewal.groupKeys.isEmpty else {
+            throw Refusal.conflict(
+                "the lease has \(renewal.groupKeys.count) sources, and group must be the position of one")
+        }
         let users: [[UserAddress]] = try await access.users(withIDs: members.compactMap(\.accountID))
         let present: Set<UserAddress> = try await access.members(among: users.flatMap(\.self)) { shard, uids in
-            try await access.perform(.seeMembers(lease.dataset, client, reading: reading, uids: uids), at: shard)
+            try await access.perform(
+                .seeMembers(lease.dataset, client, reading: reading, uids: uids, group: group), at: shard)
         }
         let new: [NamedAccount] = zip(members, users).filter { present.isDisjoint(with: $1) }.map(\.0)
-        if !new.isEmpty { try await add(new, under: lease, reading: reading) }
+        if !new.isEmpty { try await add(new, of: group, under: lease, reading: reading) }
     }
 
-    private func add(_ members: [NamedAccount], under lease: PrivateLeaseID, reading: Timestamp) async throws {
+    private func add(_ members: [NamedAccount], of group: Int?, under lease: PrivateLeaseID, reading: Timestamp)
+        async throws
+    {
         guard let record = try await access.allRecords().first(where: { $0.id == lease.dataset }),
             let terms = record.terms
         else { throw Refusal.leaseGone }
@@ -72,7 +85,8 @@ package struct PrivateWork: Sendable {
             return DatasetRow(number: number, user: member, cells: StoredCells(cells: cells).bytes)
         }
         try await RowOwners(under: terms, replacing: nil, with: access).assign(&rows)
-        try await access.run(DatasetRowsCall(dataset: record.id, rows: rows, asMembersIn: (reading, client)))
+        try await access.run(
+            DatasetRowsCall(dataset: record.id, rows: rows, asMembersIn: (reading, client), group: group))
     }
 }
 

@@ -40,15 +40,29 @@ extension Senders {
 }
 
 extension DatasetGroup {
-    package init(link: String) throws(InvalidReachOption) {
-        let group: AccountGroup? = AccountGroup(address: link)
-        guard group?.platform == .bluesky || link == InvalidReachOption.none else {
+    /// Reads addresses that are separated by spaces.
+    ///
+    /// - Parameter titles: one for each address, written as in the column `groups`.
+    package init(links: String, titles: String? = nil) throws(InvalidReachOption) {
+        guard links != InvalidReachOption.none else {
+            self.init(kinds: [])
+            return
+        }
+        let groups: GroupList
+        do { groups = try GroupList(links) } catch {
             throw InvalidReachOption(
-                description: group != nil
-                    ? "cannot be a group on X, because each reading costs money"
-                    : "takes none, or the address of a group on Bluesky: \(BlueskyPlatform.groupForms.joined(separator: ", "))"
+                description:
+                    "takes none, or addresses of groups on Bluesky (\(BlueskyPlatform.groupForms.joined(separator: ", "))): \(error)"
             )
         }
-        self.init(group?.kind)
+        guard groups.platform == .bluesky else {
+            throw InvalidReachOption(description: "cannot be a group on X, because each reading costs money")
+        }
+        let given: [String]? = titles.map(GroupTitles.titles)
+        guard given?.count ?? groups.all.count == groups.all.count else {
+            throw InvalidReachOption(
+                description: "has \(groups.all.count) different addresses, and sourceTitles needs as many titles")
+        }
+        self.init(kinds: groups.kinds, titles: given ?? [])
     }
 }

@@ -1,4 +1,5 @@
 import Coding
+import Coordinator
 import ShardMessages
 import Tables
 
@@ -13,11 +14,14 @@ struct StoredCells: Hashable, PackedRecord {
     var isDoubtful: Bool?
     /// From state version 9 on.
     var mergedValues: [MergedValue]?
+    /// The positions of its groups in ``DatasetGroup/filedTitles``. From state version 10 on.
+    var groups: [Int]?
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
             cells: coder.next(\.cells), earlier: coder.next(\.earlier), look: coder.trailing(\.look),
-            isDoubtful: coder.trailing(\.isDoubtful), mergedValues: coder.trailing(\.mergedValues))
+            isDoubtful: coder.trailing(\.isDoubtful), mergedValues: coder.trailing(\.mergedValues),
+            groups: coder.trailing(\.groups))
     }
 
     mutating func markDoubtful() {
@@ -31,6 +35,25 @@ struct StoredCells: Hashable, PackedRecord {
         look = look ?? RowLook()
         isDoubtful = isDoubtful ?? false
         mergedValues = values
+    }
+
+    /// Keeps the groups that a cell names, and adds those to `titles` that it lacks.
+    mutating func keep(groups cell: String, in titles: inout [String]) throws(Refusal) {
+        for whole in GroupTitles.titles(in: cell) {
+            let title = String(whole.unicodeScalars.prefix(3 * GroupTitles.longestTitle))
+            let position: Int = titles.firstIndex(of: title) ?? titles.count
+            // Renamed groups and those of an earlier list may be among them.
+            guard position < 2 * GroupList.mostGroups else {
+                throw .conflict(
+                    "the column groups has more than \(position) different titles; if it is your own, give it another heading"
+                )
+            }
+            if position == titles.count { titles.append(title) }
+            look = look ?? RowLook()
+            isDoubtful = isDoubtful ?? false
+            mergedValues = mergedValues ?? []
+            if groups?.contains(position) != true { groups = (groups ?? []) + [position] }
+        }
     }
 
     /// Takes a column out of the row.
@@ -50,6 +73,8 @@ struct UploadRow: PackedRecord {
     let user: NamedAccount?
     var contact: FiledContact
     var cells: StoredCells
+    /// Its cell in the column `groups`, if the dataset renews that.
+    let groups: String
 
     /// The row as all nodes can read it while this state version is in force.
     func stored(as number: Int, version: UInt32) -> DatasetRow {
@@ -66,14 +91,18 @@ struct UploadRow: PackedRecord {
     }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
-        try Self(user: coder.next(\.user), contact: coder.next(\.contact), cells: coder.next(\.cells))
+        try Self(
+            user: coder.next(\.user), contact: coder.next(\.contact), cells: coder.next(\.cells),
+            groups: coder.next(\.groups))
     }
 }
 
 extension UploadRow {
     init(_ row: TableRow, contact: FiledContact = FiledContact(note: RowNote(), isMarked: false, author: nil)) {
         self.init(
-            user: row.user, contact: contact, cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look)
+            user: row.user, contact: contact,
+            cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look),
+            groups: row.lasting.groups
         )
         if row.isDoubtful { cells.markDoubtful() }
         cells.keep(row.mergedValues)

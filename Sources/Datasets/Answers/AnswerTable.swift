@@ -23,6 +23,8 @@ package struct AnswerRow: Sendable {
     package private(set) var platformReach: Reach = Reach()
     /// The times of the readings that flagged the row `new` and `left`.
     package var joinedAt: Timestamp?, leftAt: Timestamp?
+    /// Its cell in the column `groups`.
+    package var groups: String = ""
     /// Whether the dataset has a sender on the platform of its account.
     private var hasSender: Bool = false
     /// Its tick, its note and its mark. They are empty until ``take(_:)``.
@@ -41,7 +43,7 @@ package struct AnswerRow: Sendable {
         self.earlier = earlier
     }
 
-    init(_ row: AnsweredRow, of dataset: DatasetRecord) throws(CodingError) {
+    init(_ row: AnsweredRow, of dataset: DatasetRecord, groupColumn: GroupColumn?) throws(CodingError) {
         let columns: Int = dataset.headings.count
         let stored = try StoredCells(encoded: row.cells)
         let filled: [Cell] = stored.cells + repeatElement(Cell(""), count: max(0, columns - stored.cells.count))
@@ -58,11 +60,15 @@ package struct AnswerRow: Sendable {
         joinedAt = row.facts.joinedAt ?? (moves.first?.kind == .joined ? moves.first?.at : nil)
         leftAt = row.facts.leftAt ?? (flags.contains(.left) ? moves.last?.at : nil)
         filed = row.facts.filed
-        guard let senders = dataset.terms?.senders, let answer else { return }
+        let senders: Senders? = dataset.terms?.senders
+        if let senders, row.facts.fingerprint == senders.fingerprint { ties = row.facts.ties }
+        let tiesOnBluesky: Ties? = answer?.user.screenName.platform == .bluesky ? ties : nil
+        groups =
+            groupColumn?.cell(
+                listed: row.facts.groups, filed: stored.groups ?? [], ties: tiesOnBluesky, senders: senders) ?? ""
+        guard let senders, let answer else { return }
         hasSender = !senders.on(answer.user.screenName.platform).isEmpty
-        if row.facts.fingerprint == senders.fingerprint {
-            ties = row.facts.ties
-        } else if row.facts.ties != nil {
+        if ties == nil, row.facts.ties != nil {
             // The senders have just changed, and the shard still has the earlier ones.
             self.answer?.flags.insert(.notChecked)
         }
@@ -151,7 +157,7 @@ package struct AnswerTable: Sendable {
 
     package init(
         ownHeadings: [String], questions: [Question], hasDetails: Bool = false, hasSenders: Bool = false,
-        hasGroup: Bool = false, hasNotes: Bool = false
+        hasGroup: Bool = false, hasSeveralGroups: Bool = false, hasNotes: Bool = false
     ) {
         added = AnswerColumn.allCases.filter { column in
             switch column.condition {
@@ -160,6 +166,7 @@ package struct AnswerTable: Sendable {
             case .senders: hasSenders
             case .details: hasDetails
             case .group: hasGroup
+            case .severalGroups: hasSeveralGroups
             }
         }
         addedNames = added.map(\.rawValue) + (hasNotes ? Self.noteColumns : [])
@@ -169,7 +176,8 @@ package struct AnswerTable: Sendable {
     package init(of dataset: DatasetRecord) {
         self.init(
             ownHeadings: dataset.headings, questions: dataset.questions, hasDetails: dataset.hasDetails,
-            hasSenders: dataset.hasSenders, hasGroup: dataset.hasGroup, hasNotes: dataset.showsNotes)
+            hasSenders: dataset.hasSenders, hasGroup: dataset.hasGroup, hasSeveralGroups: dataset.hasSeveralGroups,
+            hasNotes: dataset.showsNotes)
     }
 
     /// The heading of an added column. The owner's column keeps its own.
@@ -209,6 +217,7 @@ package struct AnswerTable: Sendable {
             case .flags: Cell(row.flags.text)
             case .displayName: Cell(profile?.displayName ?? "")
             case .bio: Cell(profile?.bio ?? "")
+            case .groups: Cell(row.groups)
             case .followersCount: cell(profile?.followersCount)
             case .followingsCount: cell(profile?.followingsCount)
             case .postsCount: cell(profile?.postsCount)

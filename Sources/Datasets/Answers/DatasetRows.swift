@@ -67,7 +67,8 @@ package struct DatasetRows: Sendable {
     private func complete(_ answered: [AnsweredRow]) async throws -> [Row] {
         var answered: [AnsweredRow] = answered
         try await joinHistories(of: &answered)
-        var rows: [Row] = try answered.map { ($0.number, try AnswerRow($0, of: record)) }
+        let groups = GroupColumn(of: record.terms?.group)
+        var rows: [Row] = try answered.map { ($0.number, try AnswerRow($0, of: record, groupColumn: groups)) }
         guard contacts != .omitted else { return rows }
         let accounts: [AccountID] = rows.compactMap(\.row.answer?.user.accountID)
         var found: ArraySlice<Contact> =

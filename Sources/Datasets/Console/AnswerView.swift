@@ -12,6 +12,8 @@ package struct AnswerView: Sendable {
     package var cells: [Int: String] = [:]
     /// The name that a row must have in its cell `via`.
     package var sender: String?
+    /// The title that a row must have in its cell `groups`.
+    package var groupTitle: String?
     /// Leaves out those who are ticked in any dataset, or marked.
     package var notContacted: Bool = false
     package var sortColumn: Int?
@@ -21,14 +23,16 @@ package struct AnswerView: Sendable {
     /// Why a row that matches is left out all the same.
     private enum Omission { case marked, doubtful, contacted, contactedElsewhere }
 
-    private let viaColumn: Int?
+    private let viaColumn: Int?, titlesColumn: Int?
 
     package init(of copy: AnswerCopy) {
         self.copy = copy
         let table: AnswerTable = copy.table
-        viaColumn = table.addedNames.firstIndex(of: AnswerColumn.via.rawValue).map {
-            table.headings.count - table.addedNames.count + $0
+        func position(of column: AnswerColumn) -> Int? {
+            table.addedNames.firstIndex(of: column.rawValue).map { table.headings.count - table.addedNames.count + $0 }
         }
+        viaColumn = position(of: .via)
+        titlesColumn = position(of: .groups)
     }
 
     /// Whether the view is a list of people to write to, which leaves out the marked and the doubtful.
@@ -48,7 +52,11 @@ package struct AnswerView: Sendable {
                 }
                 view.matching += 1
                 try order.add(key(of: row), number: row.number)
-                if let groupColumn { groups.count(row, under: row.cells[groupColumn]) }
+                guard let groupColumn else { continue }
+                let cell: String = row.cells[groupColumn]
+                for value in groupColumn == titlesColumn && !cell.isEmpty ? GroupTitles.titles(in: cell) : [cell] {
+                    groups.count(row, under: value)
+                }
             }
         }
         let numbers: [Int] = try order.next(positions.count, skipping: positions.lowerBound)
@@ -91,6 +99,9 @@ package struct AnswerView: Sendable {
 
     private func matches(_ row: AnswerCopy.Row) -> Bool {
         if let sender, let viaColumn, !row.cells[viaColumn].split(separator: " ").contains(sender[...]) { return false }
+        if let groupTitle, let titlesColumn, !GroupTitles.titles(in: row.cells[titlesColumn]).contains(groupTitle) {
+            return false
+        }
         return cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
     }
 

@@ -154,5 +154,7 @@ package struct FollowGraph: Sendable {
     private var details: [AnswerColumn] {
         (dataset?.hasSenders == true ? AnswerColumn.reach : [])
             + (dataset?.hasDetails == true ? AnswerColumn.details : [])
+            // Only the present members of each group are kept.
+            + (dataset?.hasSeveralGroups == true && lists.asOf == nil ? [AnswerColumn.groups] : [])
     }
 }

@@ -235,7 +235,9 @@ extension Dataset {
             counts.no = progress.accounts { $0.canWrite == false }
             byCanWrite = counts
         }
-        source = work.terms.group?.kind.map(BlueskyPlatform.address)
+        groups = work.terms.group?.described
+        sources = groups?.map(\.source)
+        source = sources?.first
         sourceReadAt = work.terms.group.map { max($0.readAt, record.createdAt).date }
         waitingFor += work.waits(progress, of: record.name).compactMap(\.text)
         // Scripts poll until `waiting` is 0, so it must not be 0 too early. While a group is being read, any row may

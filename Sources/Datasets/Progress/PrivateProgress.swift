@@ -46,17 +46,26 @@ struct PrivateProgress {
                 "Who you can write to is not known, because \(sender.fault). "
                     + "Name other senders with \"dmcheck dataset set \(name) --from ACCOUNTS\".")
         }
-        if let group = terms.group, let ending = group.ending, ending != .whole {
-            let outcome: String =
-                ending == .refused ? "could not be read" : "was cut short, so nobody counts as having left"
-            note(.source, "The group \(outcome): \(group.fault.shown()). The next recheck reads it again.")
+        for group in terms.group?.described ?? [] {
+            guard let fault = group.fault else { continue }
+            let name: String = [group.title.map { "\"\($0)\"" }, "at \(group.source)"].compactMap(\.self).joined(
+                separator: " ")
+            let subject: String = terms.group?.areSeveral == true ? "The group \(name)" : "The group"
+            let isRefused: Bool = group.ending == PrivateResults.Ending.refused.rawValue
+            let outcome: String = isRefused ? "could not be read" : "was cut short"
+            let effect: String = isRefused && terms.group?.areSeveral != true ? "" : ", so nobody counts as having left"
+            note(.source, "\(subject) \(outcome)\(effect): \(fault.shown()). The next recheck reads it again.")
         }
         var work: [String] = []
         if let senders = terms.senders, senders.unusable.isEmpty, withoutTies > 0 || senders.needLookUp(since: recheck)
         {
             work.append("find out who you can write to")
         }
-        if terms.group?.needsReading(since: recheck) == true { work.append("read the group again") }
+        var advice: String = ""
+        if let group = terms.group, group.needsReading(since: recheck) {
+            work.append(group.areSeveral ? "read the groups again" : "read the group again")
+            if group.needsAllGroups { advice = " An earlier release cannot read several groups, or a post's audience." }
+        }
         let isAttended: Bool =
             activity.isReadingGroup || activity.lastAt.map { now < $0.adding(seconds: Self.presenceSeconds) } == true
         if !work.isEmpty, !isAttended {
@@ -66,7 +75,7 @@ struct PrivateProgress {
                 ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
                 : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
                     + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
-            note(.noVouchedVolunteer, accounts: withoutTies, text)
+            note(.noVouchedVolunteer, accounts: withoutTies, hasOwnVolunteer ? text : text + advice)
         }
         return waits
     }
@@ -93,6 +102,27 @@ extension DatasetAccess {
             guard let terms = record.terms, let activity = activities[record.id] else { return nil }
             return PrivateProgress(
                 terms: terms, activity: activity, now: environment.now(), hasOwnVolunteer: environment.hasOwnVolunteer)
+        }
+    }
+}
+
+extension DatasetGroup {
+    /// The sources, as the API shows them.
+    var described: [Dataset.Group] {
+        zip(sources, titles.all).map { source, title in
+            let ending: PrivateResults.Ending? =
+                switch source.ending {
+                case .whole: .whole
+                case .cutShort: .cutShort
+                case .refused: .refused
+                case nil: nil
+                }
+            var group = Dataset.Group()
+            group.source = BlueskyPlatform.address(of: source.kind)
+            group.title = source.title.isEmpty ? nil : title
+            group.ending = ending?.rawValue
+            group.fault = ending == nil || ending == .whole ? nil : source.fault
+            return group
         }
     }
 }

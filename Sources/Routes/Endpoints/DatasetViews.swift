@@ -56,6 +56,7 @@ extension Endpoints {
             var page: DatasetView = try await view.page(
                 first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
             page.accountColumn = copy.keys[record.accountColumn]
+            page.groupTitles = record.groupTitles
             page.outdatedSince = outdatedSince?.date
             if try await access(call).hasContacts() {
                 let numbers: [Int] = page.rows.compactMap(\.number)
@@ -116,6 +117,11 @@ extension AnswerView {
             }
             sender = found.label
         }
+        if let title = operation.group, !record.groupTitles.contains(title) {
+            throw MalformedCall(
+                .invalidRequest("group must be the title of one of the dataset's groups.", field: "group"))
+        }
+        groupTitle = operation.group
         isDescending = operation.descending
         sortColumn = try operation.sort.map { try column($0, in: "sort") }
         groupColumn = try operation.by.map { try column($0, in: "by") }
@@ -123,6 +129,10 @@ extension AnswerView {
         else { throw MalformedCall(.invalidRequest("cells must be a JSON object of texts.", field: "cells")) }
         for (heading, text) in wanted { cells[try column(heading, in: "cells")] = text }
     }
+}
+
+extension DatasetRecord {
+    fileprivate var groupTitles: [String] { GroupColumn(of: terms?.group)?.allTitles ?? [] }
 }
 
 extension DatasetNote {

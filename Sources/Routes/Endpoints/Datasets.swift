@@ -96,7 +96,7 @@ extension Endpoints {
         )
         upload.settings.everySeconds = operation.everySeconds
         upload.settings.details = operation.details ? true : nil
-        try upload.settings.take(from: operation.from, source: operation.source) {
+        try upload.settings.take(from: operation.from, source: operation.source, titles: operation.sourceTitles) {
             HTTPProblem.invalidRequest($0, field: $1).closing()
         }
         guard !operation.keepSource || operation.source == nil else {
@@ -264,11 +264,13 @@ extension DatasetChange {
     /// Takes the values of `from` and `source`. Senders need the question `dm`.
     ///
     /// - Parameter problem: makes the answer to a value that cannot be used, from a sentence and the field's name.
-    fileprivate mutating func take(from: String?, source: String?, problem: (String, String) -> HTTPProblem) throws {
+    fileprivate mutating func take(
+        from: String?, source: String?, titles: String? = nil, problem: (String, String) -> HTTPProblem
+    ) throws {
         do { if let from { senders = try Senders(list: from, isForDataset: true) } } catch {
             throw MalformedCall(problem("from \(error).", "from"))
         }
-        do { if let source { group = try DatasetGroup(link: source) } } catch {
+        do { if let source { group = try DatasetGroup(links: source, titles: titles) } } catch {
             throw MalformedCall(problem("source \(error).", "source"))
         }
         if senders?.all.isEmpty == false, !questions.contains(.dm) { questions.insert(.dm, at: 0) }

@@ -11,8 +11,8 @@ extension Endpoints {
 
     var privateLeases: [Route] {
         [
-            Route(RequestPrivateLease.self) { _, call in
-                let (lease, isVouched) = try await work(of: call).take()
+            Route(RequestPrivateLease.self) { operation, call in
+                let (lease, isVouched) = try await work(of: call).take(allGroups: operation.allGroups && knowsContacts)
                 var grant = PrivateGrant()
                 grant.lease = lease.map(PrivateLease.init)
                 if lease == nil {
@@ -37,8 +37,12 @@ extension Endpoints {
         if knowsContacts { report.optedOut = results.optedOut }
         guard let lease = PrivateLeaseID(operation.lease) else { throw HTTPProblem.leaseGone }
         do {
-            if let members = results.members { try await work.take(members.compactMap(\.account), under: lease) }
-            if results.members == nil || report.ending != nil { try await work.end(lease, with: report) }
+            if let members = results.members {
+                try await work.take(members.compactMap(\.account), ofGroupAt: results.group, under: lease)
+            }
+            if results.members == nil || report.ending != nil || results.groups != nil {
+                try await work.end(lease, with: report)
+            }
         } catch let refusal as Refusal where refusal == Refusal(.unknownDataset) {
             throw HTTPProblem.leaseGone
         }
@@ -62,7 +66,8 @@ extension PrivateLease {
         senders = record.senders
         accounts = record.accounts.map(\.text)
         unknownSettings = record.unknownSettings.map(\.text)
-        source = record.group.map(BlueskyPlatform.address)
+        let addresses: [String] = record.groups.map(BlueskyPlatform.address)
+        if addresses.count > 1 { sources = addresses } else { source = addresses.first }
         freshSince = record.freshSince?.date
     }
 }
@@ -81,18 +86,38 @@ extension PrivateReport {
             AccountID(read.accountID).map { AccountTies(account: $0, ties: Ties(read)) }
         }
         ties += (results.failed ?? []).compactMap { AccountID($0) }.map { AccountTies(account: $0, ties: nil) }
-        group = results.source.flatMap(AccountGroup.init(address:)).flatMap { $0.platform == .bluesky ? $0.kind : nil }
-        guard results.source == nil || group?.owner.flatMap(onBluesky(id:)) != nil else {
+        let lone = try DatasetGroup.Finding(
+            source: results.source, title: nil, ending: results.ending, fault: results.fault)
+        group = lone.kind
+        ending = lone.ending
+        fault = lone.fault
+        guard results.groups?.count ?? 0 <= GroupList.mostGroups else {
+            throw .invalidFields("groups has at most \(GroupList.mostGroups) entries.", field: "groups")
+        }
+        for found in results.groups ?? [] {
+            groups.append(try .init(source: found.source, title: found.title, ending: found.ending, fault: found.fault))
+        }
+    }
+}
+
+extension DatasetGroup.Finding {
+    fileprivate init(source: String?, title: String?, ending word: String?, fault: String?) throws(HTTPProblem) {
+        let kind: AccountGroup.Kind? = source.flatMap(AccountGroup.init(address:)).flatMap {
+            $0.platform == .bluesky ? $0.kind : nil
+        }
+        guard source == nil || kind?.owner.flatMap(onBluesky(id:)) != nil else {
             throw .invalidFields("source must be the address of a group, with the DID of its owner.", field: "source")
         }
-        ending = results.ending.flatMap(PrivateResults.Ending.init).map {
+        let ending: DatasetGroup.Ending? = word.flatMap(PrivateResults.Ending.init).map {
             switch $0 {
             case .whole: .whole
             case .cutShort: .cutShort
             case .refused: .refused
             }
         }
-        fault = String((results.fault ?? "").unicodeScalars.prefix(PrivateResults.faultLength))
+        self.init(
+            kind: kind, title: String((title ?? "").unicodeScalars.prefix(GroupTitles.longestTitle)), ending: ending,
+            fault: String((fault ?? "").unicodeScalars.prefix(PrivateResults.faultLength)))
     }
 }
 

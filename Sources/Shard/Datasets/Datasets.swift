@@ -41,7 +41,7 @@ final class Datasets {
         tables = DatasetTables(sql: sql)
         figures = FiguresTable(sql: sql)
         profiles = Profiles(context)
-        reach = ReachTables(sql: sql)
+        reach = ReachTables(sql: sql, listings: GroupListings(context: context))
         filed = FiledContacts(sql: sql, channels: channels)
         watchesLeases = try context.load("leftLeases") ?? false
         parts = Dictionary(uniqueKeysWithValues: try tables.parts(includingErased: false).map { ($0.id, $0) })
@@ -151,7 +151,7 @@ final class Datasets {
             noteChange(ofUser: uid)
             if try reach.isJoiningReverted(of: uid, in: id) { try removeAddedMember(uid, from: id) }
         }
-        return !reverted.isEmpty
+        return try !reverted.isEmpty || reach.listings.eraseSome(of: work)
     }
 
     /// Removes an account that a reading has added, unless a row of the organiser has turned out to be that account.

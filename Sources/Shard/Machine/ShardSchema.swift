@@ -43,7 +43,9 @@ enum ShardSchema {
 
     private static let version9: [String] = [ReachTables.tables, ContactBook.notesTable]
 
-    private static let version10: [String] = [ContactBook.tables, FiledContacts.table, ReachTables.movesIndex]
+    private static let version10: [String] = [
+        ContactBook.tables, FiledContacts.table, ReachTables.movesIndex, GroupListings.table,
+    ]
 
     private static let users = """
         CREATE TABLE state(key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;

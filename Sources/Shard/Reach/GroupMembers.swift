@@ -1,4 +1,4 @@
-/// Keeps a dataset's rows in line with its group: it adds the members that are new, and finds those that have left.
+/// Keeps a dataset's rows in line with its groups: it adds the members that are new, and finds those that have left.
 ///
 /// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
 /// again, and ``GroupMembership`` then decides whether it has left.
@@ -8,12 +8,16 @@ struct GroupMembers: ShardPart {
     private var tables: ReachTables { datasets.reach }
 
     /// Marks users as seen in a reading of the group. Returns those that already have a row in the dataset.
-    func see(_ uids: [Int64], in id: DatasetID, reading: Timestamp, by client: ClientID) throws -> [Int64] {
-        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+    ///
+    /// - Parameter source: the key of the source that has listed them, if the dataset has several.
+    func see(_ uids: [Int64], in id: DatasetID, source: Int?, reading: Timestamp, by client: ClientID) throws -> [Int64]
+    {
+        guard let part = datasets.whole(id), part.hasPrivateData else { throw CheckRefusal.unknownDataset }
         let members: [Int64] = try uids.filter { try datasets.tables.contains($0, in: id) }
         for uid in members {
             try tables.confirmJoining(of: uid, in: id, by: client)
             try noteMember(uid, in: id, reading: reading, from: WorkSource(client: client, at: context.now))
+            if let source { try tables.listings.add(uid, to: source, in: part, reading: reading, by: client) }
         }
         return members
     }
@@ -29,8 +33,8 @@ struct GroupMembers: ShardPart {
     }
 
     /// Adds a row for each member that has none. Deleted accounts are skipped.
-    func add(_ rows: [DatasetRow], to id: DatasetID, reading: Timestamp, by client: ClientID) throws {
-        guard datasets.whole(id)?.hasPrivateData == true else { throw CheckRefusal.unknownDataset }
+    func add(_ rows: [DatasetRow], to id: DatasetID, source: Int?, reading: Timestamp, by client: ClientID) throws {
+        guard let part = datasets.whole(id), part.hasPrivateData else { throw CheckRefusal.unknownDataset }
         for var row in rows {
             guard let named = row.user, try !isDeleted(named) else { continue }
             let known: UserRow? =
@@ -40,7 +44,7 @@ struct GroupMembers: ShardPart {
                     try users.find(UserKeys(stores: stores).user(forRow: named).screenName)
                 }
             if let known, known.account == nil || known.account == named.accountID,
-                try !see([known.uid], in: id, reading: reading, by: client).isEmpty
+                try !see([known.uid], in: id, source: source, reading: reading, by: client).isEmpty
             {
                 continue
             }
@@ -48,8 +52,9 @@ struct GroupMembers: ShardPart {
             while try datasets.tables.rowUser(row.number, of: id) != nil { row.number += 1 }
             guard let uid = try DatasetMarking(stores: stores).append(row, to: id) else { continue }
             try tables.save(ReachTables.Membership(seen: reading, joined: reading), of: uid, in: id)
-            let source = WorkSource(client: client, at: context.now)
-            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
+            let report = WorkSource(client: client, at: context.now)
+            try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: report)
+            if let source { try tables.listings.add(uid, to: source, in: part, reading: reading, by: client) }
         }
     }
 
@@ -79,21 +84,25 @@ struct GroupMembers: ShardPart {
     /// Decides whether an account that is missing from the group has left it, once its check has finished.
     func update(_ user: UserRow, in part: DatasetPart) throws {
         guard let group = part.terms?.group else { return try tables.eraseMembership(of: user.uid, in: part.id) }
-        guard user.name?.platform == .bluesky, let kind = group.kind else { return }
-        let sender: Int? = part.terms?.senders?.position(ofOwnerOf: kind, on: .bluesky)
+        guard user.name?.platform == .bluesky else { return }
+        let senders: Senders? = part.terms?.senders
+        let isOwnedBySender: Bool = group.sources.contains {
+            senders?.position(ofOwnerOf: $0.kind, on: .bluesky) != nil
+        }
         let isMissing: Bool = try isMissing(user.uid, from: part)
-        guard try isMissing || sender != nil && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
+        guard try isMissing || isOwnedBySender && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
             return
         }
         let keeping = TieKeeping(stores: stores)
-        let ties: ReachTables.StoredTies? = try sender == nil ? nil : keeping.freshTies(of: user, in: part)
+        let ties: ReachTables.StoredTies? = try isOwnedBySender ? keeping.freshTies(of: user, in: part) : nil
         var membership =
             try tables.membership(of: user.uid, in: part.id)
             ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
+        let standings: [GroupMembership.Standing] = group.kinds.map { kind in
+            .init(listing: isMissing ? .missing : .notReached, ownerTies: .init(ties?.ties, of: kind, senders: senders))
+        }
         let evidence = GroupMembership.Evidence(
-            listing: isMissing ? .missing : .notReached, presence: try presence(of: user, in: part),
-            ownerTies: sender.map { GroupMembership.OwnerTies(ties?.ties, of: kind, ownerAt: $0) } ?? .unavailable,
-            isTypedIn: membership.isAdded)
+            in: standings, presence: try presence(of: user, in: part), isTypedIn: membership.isAdded)
         if evidence.showsMember, let ties {
             return try noteMember(user.uid, in: part.id, reading: group.reading, from: ties.source)
         }
@@ -148,6 +157,7 @@ struct GroupMembers: ShardPart {
             .flag(showsProfile: row.answer?.showsProfile == true)
         if let flag { row.answer?.flags.insert(flag) }
         guard context.hasContacts else { return }
+        row.facts.groups = try tables.listings.keys(of: uid, in: part)
         row.facts.joinedAt = membership.joined
         row.facts.leftAt = flag == .left ? membership.seen : nil
     }

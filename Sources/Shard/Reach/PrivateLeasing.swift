@@ -33,18 +33,25 @@ struct PrivateLeasing: ShardPart {
 
     // MARK: Granting
 
-    func offer(to client: ClientID) throws -> PrivateOffer {
+    /// - Parameter allGroups: whether the client can read several groups, and a post's audience.
+    func offer(to client: ClientID, allGroups: Bool) throws -> PrivateOffer {
         guard trust.statuses.isVouched(client) else { return .notVouched }
         guard case let parts = parts, !parts.isEmpty else { return .neverAny }
-        return try parts.contains { try dueAtCatalog(in: $0) != nil || !dueTies(in: $0).isEmpty } ? .work : .nothingNow
+        let hasWork: Bool = try parts.contains {
+            try dueAtCatalog(in: $0, allGroups: allGroups) != nil || !dueTies(in: $0).isEmpty
+        }
+        return hasWork ? .work : .nothingNow
     }
 
-    func grant(to client: ClientID) throws -> PrivateLeaseRecord? {
+    func grant(to client: ClientID, allGroups: Bool) throws -> PrivateLeaseRecord? {
         guard trust.statuses.isVouched(client), case let parts = parts, !parts.isEmpty else { return nil }
         // Each request begins at another dataset, so that a large one does not hold up the others.
         let first: Int = context.draw(0, below: parts.count)
         for var part in parts[first...] + parts[..<first] {
-            guard let lease = try grantAtCatalog(to: client, in: &part) ?? grantTies(to: client, in: part) else {
+            guard
+                let lease = try grantAtCatalog(to: client, allGroups: allGroups, in: &part)
+                    ?? grantTies(to: client, in: part)
+            else {
                 continue
             }
             part.privateWorkAt = context.now
@@ -59,13 +66,15 @@ struct PrivateLeasing: ShardPart {
         return PrivateLeaseRecord(id: id, kind: kind, deadline: deadline)
     }
 
-    private func grantAtCatalog(to client: ClientID, in part: inout DatasetPart) throws -> PrivateLeaseRecord? {
-        guard let (kind, terms) = try dueAtCatalog(in: part) else { return nil }
+    private func grantAtCatalog(to client: ClientID, allGroups: Bool, in part: inout DatasetPart) throws
+        -> PrivateLeaseRecord?
+    {
+        guard let (kind, terms) = try dueAtCatalog(in: part, allGroups: allGroups) else { return nil }
         var lease: PrivateLeaseRecord = newLease(kind, in: part)
         if kind == .senders {
             lease.senders = terms.senders?.all.map(\.actor) ?? []
         } else {
-            lease.group = terms.group?.kind
+            lease.groups = terms.group?.kinds ?? []
         }
         let held = CatalogLease(
             kind: kind, number: lease.id.number, client: client, edition: terms.edition(of: kind) ?? 0,
@@ -98,7 +107,8 @@ struct PrivateLeasing: ShardPart {
     }
 
     /// The next unleased work on the dataset's senders or group. Only the catalog's shard has such work.
-    private func dueAtCatalog(in part: DatasetPart) throws -> (PrivateLeaseRecord.Kind, DatasetTerms)? {
+    private func dueAtCatalog(in part: DatasetPart, allGroups: Bool) throws -> (PrivateLeaseRecord.Kind, DatasetTerms)?
+    {
         guard context.shard == DatasetID.catalog, let terms = try datasets.catalog.record(part.id)?.terms else {
             return nil
         }
@@ -112,9 +122,11 @@ struct PrivateLeasing: ShardPart {
                 return (.senders, terms)
             }
         }
-        guard let group = terms.group, held.allSatisfy({ $0 == .senders }) else { return nil }
+        guard let group = terms.group, allGroups || !group.needsAllGroups, held.allSatisfy({ $0 == .senders }) else {
+            return nil
+        }
         if group.needsReading(since: recheck) { return (.members, terms) }
-        return group.isBound || group.ending != nil ? nil : (.source, terms)
+        return group.needsFinding ? (.source, terms) : nil
     }
 
     private func liveLeases(in part: DatasetPart, under terms: DatasetTerms) -> [CatalogLease] {
@@ -161,8 +173,11 @@ struct PrivateLeasing: ShardPart {
         guard var part = datasets.whole(id.dataset), try catalogLease(id, of: client, in: part)?.kind == .members,
             let place = part.catalogLeases.firstIndex(where: { $0.number == id.number })
         else { throw CheckRefusal.leaseGone }
-        let answer = ReachAnswer(
+        var answer = ReachAnswer(
             reading: part.catalogLeases[place].grantedAt, firstRow: Self.firstAddedRow + part.addedRows)
+        if let group = try datasets.catalog.record(part.id)?.terms?.group, group.areSeveral {
+            answer.groupKeys = group.sources.map(\.key)
+        }
         part.catalogLeases[place].deadline = deadline
         part.addedRows += newRows
         part.privateWorkAt = context.now
@@ -188,10 +203,7 @@ struct PrivateLeasing: ShardPart {
                 terms.senders?.take(found, checkedAt: lease.grantedAt, from: source)
                 return
             }
-            if terms.group?.isBound == false, let kind = report.group { terms.group?.kind = kind }
-            guard let ending = report.ending, lease.kind == .members || ending == .refused else { return }
-            terms.group?.noteReading(begunAt: lease.grantedAt, ending: ending, fault: report.fault, from: source)
-            if ending != .refused { terms.group?.optedOut = report.optedOut }
+            terms.group?.take(report, isReading: lease.kind == .members, begunAt: lease.grantedAt, from: source)
         }
     }
 

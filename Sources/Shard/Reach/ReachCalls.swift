@@ -1,7 +1,10 @@
 /// Carries out the commands and queries about senders, ties, groups and notes, and what deletions and reverts mean for them.
 struct ReachCalls: ShardPart {
-    /// How the commands and the console begin the title of somebody's followers or follows.
-    private static let titleStarts: [String] = ["followers of ", "follows of ", "Followers of ", "Followed by "]
+    /// How the commands and the console begin a title that has the name of a group's owner.
+    private static let titleStarts: [String] = [
+        "followers of ", "follows of ", "likes of ", "reposts of ", "Followers of ", "Followed by ", "Likes of ",
+        "Reposts of ",
+    ]
 
     let stores: Stores
 
@@ -15,17 +18,19 @@ struct ReachCalls: ShardPart {
     /// - Throws: a ``CheckRefusal``, before anything is written.
     func apply(_ command: ReachCommand) throws -> ReachAnswer {
         switch command {
-        case .lease(let client): return ReachAnswer(lease: try leasing.grant(to: client))
+        case .lease(let client, let allGroups):
+            return ReachAnswer(lease: try leasing.grant(to: client, allGroups: allGroups))
         case .report(let lease, let client, let report):
             try leasing.take(report, under: lease, from: client)
             return ReachAnswer()
         case .continueReading(let lease, let client, let newRows):
             return try leasing.continueReading(under: lease, of: client, newRows: newRows)
-        case .seeMembers(let id, let client, let reading, let uids):
-            return ReachAnswer(members: try members.see(uids, in: id, reading: reading, by: client))
-        case .addMembers(let id, let client, let reading, let rows, let uids):
+        case .seeMembers(let id, let client, let reading, let uids, let group):
+            return ReachAnswer(members: try members.see(uids, in: id, source: group, reading: reading, by: client))
+        case .addMembers(let id, let client, let reading, let rows, let uids, let group):
             try members.add(
-                zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, reading: reading, by: client)
+                zip(rows, uids).map { $1 > 0 ? $0.known(as: $1) : $0 }, to: id, source: group, reading: reading,
+                by: client)
             return ReachAnswer()
         case .note(let name, let account, let contacted, let text):
             let edit = NoteEdit(contacted: contacted, text: text)
@@ -45,7 +50,7 @@ struct ReachCalls: ShardPart {
 
     func answer(_ query: ReachQuery) throws -> ReachAnswer {
         switch query {
-        case .offer(let client): ReachAnswer(offer: try leasing.offer(to: client))
+        case .offer(let client, let allGroups): ReachAnswer(offer: try leasing.offer(to: client, allGroups: allGroups))
         case .activity(let ids): ReachAnswer(activities: try ids.map(leasing.activity))
         case .members(let id, let uids):
             ReachAnswer(members: try uids.filter { try datasets.tables.contains($0, in: id) })
@@ -76,33 +81,48 @@ struct ReachCalls: ShardPart {
     func accountDeleted(_ deletion: AccountDeletion) throws {
         guard isCatalog else { return }
         let key: NameKey = deletion.account.key
-        if context.hasContacts { try eraseFromTitles(deletion) }
+        // Before state version 10, only the id counts.
+        let names: [NameKey] = context.hasContacts ? ([deletion.account] + deletion.names).map(\.key) : []
+        func isDeleted(_ actor: String) -> Bool {
+            if let id = AccountID(actor) { return graph.key(id) == key }
+            return ScreenName(actor).map { $0.platform == .bluesky && names.contains(graph.key($0)) } == true
+        }
+        if context.hasContacts { try eraseFromTitles(isDeleted) }
         for name in try catalog.contacts.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
         try reviseAllTerms { terms in
             terms.senders?.erase { graph.key($0) == key }
-            if terms.group?.kind?.owner.flatMap({ AccountID($0) }).map(graph.key) == key { terms.group = nil }
+            terms.group = terms.group?.erasing(
+                owner: isDeleted, titles: { title in Self.owner(inTitle: title).map { isDeleted($0.actor) } == true })
         }
     }
 
     /// Takes a deleted account out of the titles that dmcheck has made from its name. Other titles are the operator's.
-    private func eraseFromTitles(_ deletion: AccountDeletion) throws {
-        let keys: [NameKey] = ([deletion.account] + deletion.names).map(\.key)
-        func isDeleted(_ id: AccountID?) -> Bool { id.map(graph.key) == deletion.account.key }
+    private func eraseFromTitles(_ isDeleted: (String) -> Bool) throws {
         for var record in try catalog.publishedRecords() {
-            guard let start = Self.titleStarts.first(where: { record.title.utf8.starts(with: $0.utf8) }) else {
-                continue
-            }
-            let rest = String(decoding: record.title.utf8.dropFirst(start.utf8.count), as: UTF8.self)
-            guard let name = AccountID(rest).map({ ScreenName(id: $0) }) ?? ScreenName(rest), name.platform == .bluesky
+            guard let (start, actor, rest) = Self.owner(inTitle: record.title),
+                let name = AccountID(actor).map({ ScreenName(id: $0) }) ?? ScreenName(actor), name.platform == .bluesky
             else { continue }
             // The title has the name of the day on which the dataset was added.
-            let wasOwner: Bool = isDeleted(record.terms?.group?.kind?.ownerOfFollows.flatMap { AccountID($0) })
+            let wasOwner: Bool = record.terms?.group?.kinds.first?.owner.map(isDeleted) == true
             let wasSender: Bool =
-                record.terms?.senders?.all.contains { isDeleted($0.id) && [$0.written, $0.name].contains(name) } == true
-            guard wasOwner || wasSender || keys.contains(graph.key(name)) else { continue }
-            record.title = start + "a deleted account"
+                record.terms?.senders?.all.contains {
+                    [$0.written, $0.name].contains(name) && isDeleted($0.id?.text ?? "")
+                } == true
+            guard wasOwner || wasSender || isDeleted(actor) else { continue }
+            record.title = start + "a deleted account" + rest
             try catalog.save(record)
         }
+    }
+
+    /// Splits a title such as `likes of NAME/KEY and 2 more groups` around the name. The key is left out.
+    private static func owner(inTitle title: String) -> (start: String, actor: String, rest: String)? {
+        guard let start = titleStarts.first(where: { title.utf8.starts(with: $0.utf8) }) else { return nil }
+        let tail: Substring.UTF8View = title.utf8.dropFirst(start.utf8.count)
+        let word: Substring.UTF8View = tail.prefix { !" ,;".utf8.contains($0) }
+        return (
+            start, String(decoding: word.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self),
+            String(decoding: tail.dropFirst(word.count), as: UTF8.self)
+        )
     }
 
     /// Takes back some of a client's private work. Returns `false` if nothing was left to take back.

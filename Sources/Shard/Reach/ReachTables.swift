@@ -66,6 +66,7 @@ struct ReachTables {
     }
 
     let sql: StatementCache
+    let listings: GroupListings
 
     func erase(_ uid: Int64, in id: DatasetID) throws {
         try eraseTies(of: uid, in: id)
@@ -90,6 +91,7 @@ struct ReachTables {
 
     /// Gives the next version of a dataset the membership of the version that it replaces, with its changes.
     func copyMembership(of uid: Int64, from old: DatasetID, to new: DatasetID) throws {
+        try listings.copy(of: uid, from: old, to: new)
         try sql.run(
             """
             INSERT OR IGNORE INTO group_members SELECT uid, ?3, seen, joined, has_left, is_added FROM group_members
@@ -223,6 +225,7 @@ struct ReachTables {
 
     func eraseMembership(of uid: Int64, in id: DatasetID) throws {
         try sql.run("DELETE FROM group_members WHERE uid = ? AND dataset = ?", uid, id)
+        try listings.erase(uid, in: id)
     }
 
     /// Counts the accounts that a later reading has added or has found to have left.

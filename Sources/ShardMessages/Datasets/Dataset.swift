@@ -47,7 +47,8 @@ package struct DatasetRecord: Hashable, Sendable, NumberedRecord {
 
     package var hasDetails: Bool { terms?.hasDetails == true }
     package var hasSenders: Bool { terms?.senders != nil }
-    package var hasGroup: Bool { terms?.group?.kind != nil }
+    package var hasGroup: Bool { terms?.group != nil }
+    package var hasSeveralGroups: Bool { terms?.group?.areSeveral == true }
     /// Whether its table has the columns `contactedAt` and `note`.
     package var showsNotes: Bool { hasNotes || hasFiledNotes }
 

@@ -186,7 +186,7 @@ package enum DatasetQuery: Hashable, Sendable, Coded {
         case .asked(let service, _, _): Needs(version: StateVersion.datasets, service: service)
         case .named, .all, .progress, .rows: Needs(version: StateVersion.datasets)
         case .figures: Needs(version: StateVersion.jobs)
-        case .reach: Needs(version: StateVersion.reach)
+        case .reach(let query): Needs(version: query.stateVersion)
         case .chosenRows: Needs(version: StateVersion.contacts)
         case .contacts(let query): query.needs
         }

@@ -93,8 +93,8 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             senders = new.all.isEmpty ? nil : new.keepingIDs(of: senders, matchesFormerNames: isReplacement)
             senders?.edition = version
         }
-        if let new = change.group, new.kind != group?.kind {
-            group = new.kind.map { DatasetGroup($0, optedOut: new.optedOut, edition: version, at: now) }
+        if let new = change.group, new.kinds != group?.kinds ?? [] {
+            group = new.sources.isEmpty ? nil : DatasetGroup(new, replacing: group, edition: version, at: now)
         }
         let all: [Question] = Question.allCases.filter { questions.contains($0) || change.questions.contains($0) }
         askedAt = all.map { (change.maxAgeSeconds == nil ? asked($0) : nil) ?? now }

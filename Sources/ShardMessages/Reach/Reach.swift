@@ -50,6 +50,8 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
     package var joinedAt: Timestamp?, leftAt: Timestamp?
     /// What the row's file has said about it, until the catalog has that.
     package var filed: FiledContact?
+    /// The keys of the sources that have listed the account in their last whole reading, or since.
+    package var groups: [Int] = []
 
     package init() {}
 
@@ -62,6 +64,7 @@ package struct PrivateFacts: Hashable, Sendable, NumberedRecord {
         facts.leftAt = try coder.field(5, \.leftAt)
         facts.filed = try coder.field(6, \.filed)
         facts.eventsOfTies = try coder.rows(7, \.eventsOfTies)
+        facts.groups = try coder.rows(8, \.groups)
         return facts
     }
 }

@@ -37,9 +37,9 @@ package struct PrivateLeaseRecord: Hashable, Sendable, NumberedRecord {
         /// Look the senders up.
         case senders = 1
         case ties = 2
-        /// Find the id of a group's owner.
+        /// Find the ids of the groups' owners, and the titles.
         case source = 3
-        /// Read a group.
+        /// Read the groups.
         case members = 4
     }
 
@@ -50,7 +50,8 @@ package struct PrivateLeaseRecord: Hashable, Sendable, NumberedRecord {
     package var accounts: [AccountID] = []
     /// Those accounts whose verdict does not tell whether they accept messages from accounts that they follow.
     package var unknownSettings: [AccountID] = []
-    package var group: AccountGroup.Kind?
+    /// More than one from state version 10 on.
+    package var groups: [AccountGroup.Kind] = []
     /// When the senders were last looked up. What a volunteer has learnt about block lists before then is outdated.
     package var freshSince: Timestamp?
 
@@ -64,16 +65,18 @@ package struct PrivateLeaseRecord: Hashable, Sendable, NumberedRecord {
         self.senders = senders
         self.accounts = accounts
         self.unknownSettings = unknownSettings
-        self.group = group
+        groups = group.map { [$0] } ?? []
         self.freshSince = freshSince
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
-        try Self(
+        var lease = try Self(
             id: coder.field(1, \.id), kind: coder.field(2, \.kind), deadline: coder.field(3, \.deadline),
             senders: coder.repeated(4, \.senders), accounts: coder.rows(5, \.accounts),
-            unknownSettings: coder.rows(6, \.unknownSettings), group: coder.field(7, \.group),
+            unknownSettings: coder.rows(6, \.unknownSettings), group: coder.field(7, \.groups.first),
             freshSince: coder.field(8, \.freshSince))
+        lease.groups += try coder.rows(9) { Array($0.groups.dropFirst()) }
+        return lease
     }
 }
 
@@ -97,14 +100,25 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
     /// The results for the senders, in the lease's order.
     package var senders: [FoundSender] = []
     package var ties: [AccountTies] = []
-    /// The group with the id of its owner.
+    /// A lone group with the id of its owner, and how its reading has ended.
     package var group: AccountGroup.Kind?
     package var ending: DatasetGroup.Ending?
     package var fault: String = ""
     /// The members that the reading has left out because they have opted out. From state version 10 on.
     package var optedOut: Int?
+    /// Takes the place of `group`, `ending` and `fault` if the lease has several groups. From state version 10 on.
+    package var groups: [DatasetGroup.Finding] = []
 
     package init() {}
+
+    /// What was found about each group of the lease.
+    var findings: [DatasetGroup.Finding] {
+        groups.isEmpty ? [DatasetGroup.Finding(kind: group, ending: ending, fault: fault)] : groups
+    }
+
+    fileprivate var stateVersion: UInt32 {
+        optedOut == nil && groups.isEmpty ? group?.stateVersion ?? StateVersion.reach : StateVersion.contacts
+    }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
         var report = Self()
@@ -114,6 +128,7 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
         report.ending = try coder.field(4, \.ending)
         report.fault = try coder.field(5, \.fault)
         report.optedOut = try coder.field(6, \.optedOut)
+        report.groups = try coder.repeated(7, \.groups)
         return report
     }
 }
@@ -122,12 +137,16 @@ package struct PrivateReport: Hashable, Sendable, NumberedRecord {
 package enum ReachCommand: Hashable, Sendable, Coded {
     // For every shard
     /// Grants a private lease, if the shard has such work and the client is vouched for.
-    case lease(ClientID)
+    ///
+    /// - Parameter allGroups: whether the client can read several groups, and a post's audience.
+    case lease(ClientID, allGroups: Bool = false)
     case report(PrivateLeaseID, ClientID, PrivateReport)
     /// Notes that a reading of the dataset's group has shown these users. The answer has those that are in the dataset.
-    case seeMembers(DatasetID, ClientID, reading: Timestamp, uids: [Int64])
+    ///
+    /// - Parameter group: the key of the source that has listed them, if the dataset has several.
+    case seeMembers(DatasetID, ClientID, reading: Timestamp, uids: [Int64], group: Int? = nil)
     /// Adds rows for new members. `uids` has each row's user, or 0 if the node has found none.
-    case addMembers(DatasetID, ClientID, reading: Timestamp, [DatasetRow], uids: [Int64])
+    case addMembers(DatasetID, ClientID, reading: Timestamp, [DatasetRow], uids: [Int64], group: Int? = nil)
     /// Stores the contacts of an upload beside their rows.
     case file(DatasetID, [Filed<Int>])
 
@@ -143,25 +162,30 @@ package enum ReachCommand: Hashable, Sendable, Coded {
 
     package var stateVersion: UInt32 {
         switch self {
-        case .lease, .seeMembers, .addMembers, .continueReading, .note: StateVersion.reach
-        case .report(_, _, let report): report.optedOut == nil ? StateVersion.reach : StateVersion.contacts
+        case .continueReading, .note: StateVersion.reach
+        case .lease(_, let allGroups): allGroups ? StateVersion.contacts : StateVersion.reach
+        case .seeMembers(_, _, _, _, let group), .addMembers(_, _, _, _, _, let group):
+            group == nil ? StateVersion.reach : StateVersion.contacts
+        case .report(_, _, let report): report.stateVersion
         case .file, .edit, .unmark: StateVersion.contacts
         }
     }
 
     private enum Tag: UInt8, CaseTag {
         case lease = 1, report = 2, seeMembers = 3, addMembers = 4, continueReading = 5, note = 6
-        case file = 7, edit = 8, unmark = 9
+        case file = 7, edit = 8, unmark = 9, leaseWithAllGroups = 10, seeMembersOfGroup = 11, addMembersOfGroup = 12
     }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
-        case .lease(let client): writer.put(Tag.lease, client)
+        case .lease(let client, let allGroups): writer.put(allGroups ? Tag.leaseWithAllGroups : Tag.lease, client)
         case .report(let lease, let client, let report): writer.put(Tag.report, lease, client, Counted(report))
-        case .seeMembers(let id, let client, let reading, let uids):
-            writer.put(Tag.seeMembers, id, client, reading, uids)
-        case .addMembers(let id, let client, let reading, let rows, let uids):
-            writer.put(Tag.addMembers, id, client, reading, rows, uids)
+        case .seeMembers(let id, let client, let reading, let uids, let group):
+            writer.put(group == nil ? Tag.seeMembers : Tag.seeMembersOfGroup, id, client, reading, uids)
+            if let group { writer.put(group) }
+        case .addMembers(let id, let client, let reading, let rows, let uids, let group):
+            writer.put(group == nil ? Tag.addMembers : Tag.addMembersOfGroup, id, client, reading, rows, uids)
+            if let group { writer.put(group) }
         case .continueReading(let lease, let client, let rows): writer.put(Tag.continueReading, lease, client, rows)
         case .note(let name, let account, let contacted, let text): writer.put(Tag.note, name, account, contacted, text)
         case .file(let id, let contacts): writer.put(Tag.file, id, contacts)
@@ -171,14 +195,18 @@ package enum ReachCommand: Hashable, Sendable, Coded {
     }
 
     package init(from reader: inout ByteReader) throws(CodingError) {
-        switch try reader.take(Tag.self) {
-        case .lease: self = try .lease(reader.take())
+        let tag: Tag = try reader.take(Tag.self)
+        switch tag {
+        case .lease, .leaseWithAllGroups: self = try .lease(reader.take(), allGroups: tag != .lease)
         case .report: self = try .report(reader.take(), reader.take(), reader.take(Counted<PrivateReport>.self).value)
-        case .seeMembers:
-            self = try .seeMembers(reader.take(), reader.take(), reading: reader.take(), uids: reader.take())
-        case .addMembers:
+        case .seeMembers, .seeMembersOfGroup:
+            self = try .seeMembers(
+                reader.take(), reader.take(), reading: reader.take(), uids: reader.take(),
+                group: tag == .seeMembers ? nil : .some(reader.take(Int.self)))
+        case .addMembers, .addMembersOfGroup:
             self = try .addMembers(
-                reader.take(), reader.take(), reading: reader.take(), reader.take(), uids: reader.take())
+                reader.take(), reader.take(), reading: reader.take(), reader.take(), uids: reader.take(),
+                group: tag == .addMembers ? nil : .some(reader.take(Int.self)))
         case .continueReading: self = try .continueReading(reader.take(), reader.take(), newRows: reader.take())
         case .note: self = try .note(reader.take(), reader.take(), contacted: reader.take(), text: reader.take())
         case .file: self = try .file(reader.take(), reader.take())
@@ -190,18 +218,22 @@ package enum ReachCommand: Hashable, Sendable, Coded {
 
 package enum ReachQuery: Hashable, Sendable, Coded {
     /// Whether a request for a private lease would get one.
-    case offer(ClientID)
+    case offer(ClientID, allGroups: Bool = false)
     case activity([DatasetID])
     /// Which of these users are in the dataset.
     case members(DatasetID, uids: [Int64])
     /// Asks the catalog for the accounts' notes. A large answer may cover only the first accounts.
     case notes(DatasetName, [AccountID])
 
-    private enum Tag: UInt8, CaseTag { case offer = 1, activity = 2, members = 3, notes = 4 }
+    var stateVersion: UInt32 {
+        if case .offer(_, allGroups: true) = self { StateVersion.contacts } else { StateVersion.reach }
+    }
+
+    private enum Tag: UInt8, CaseTag { case offer = 1, activity = 2, members = 3, notes = 4, offerWithAllGroups = 5 }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
-        case .offer(let client): writer.put(Tag.offer, client)
+        case .offer(let client, let allGroups): writer.put(allGroups ? Tag.offerWithAllGroups : Tag.offer, client)
         case .activity(let ids): writer.put(Tag.activity, ids)
         case .members(let id, let uids): writer.put(Tag.members, id, uids)
         case .notes(let name, let accounts): writer.put(Tag.notes, name, accounts)
@@ -211,6 +243,7 @@ package enum ReachQuery: Hashable, Sendable, Coded {
     package init(from reader: inout ByteReader) throws(CodingError) {
         switch try reader.take(Tag.self) {
         case .offer: self = try .offer(reader.take())
+        case .offerWithAllGroups: self = try .offer(reader.take(), allGroups: true)
         case .activity: self = try .activity(reader.take())
         case .members: self = try .members(reader.take(), uids: reader.take())
         case .notes: self = try .notes(reader.take(), reader.take())
@@ -264,6 +297,8 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
     /// When the group's current reading began, and the first row number that was reserved for new members.
     package var reading = Timestamp(milliseconds: 0)
     package var firstRow: Int = 0
+    /// The keys of the sources that are being read, if there are several.
+    package var groupKeys: [Int] = []
     package var members: [Int64] = []
     /// `activities` and `notes` are in the order of the query's datasets or accounts.
     package var activities: [PrivateActivity] = []
@@ -291,6 +326,7 @@ package struct ReachAnswer: Hashable, Sendable, NumberedRecord {
             firstRow: coder.field(4, \.firstRow), members: coder.rows(5, \.members),
             activities: coder.rows(6, \.activities), notes: coder.rows(7, \.notes))
         answer.contact = try coder.field(8, \.contact)
+        answer.groupKeys = try coder.rows(9, \.groupKeys)
         return answer
     }
 }

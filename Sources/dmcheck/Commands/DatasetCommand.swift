@@ -25,7 +25,7 @@ struct DatasetCommand: AsyncParsableCommand {
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Change a dataset's questions, senders, group, schedule or limits.")
+            abstract: "Change a dataset's questions, senders, groups, schedule or limits.")
 
         @Argument(help: "The dataset.")
         var name: String
@@ -44,16 +44,21 @@ struct DatasetCommand: AsyncParsableCommand {
                 valueName: "accounts|none"))
         var from: String?
 
-        @Option(help: ArgumentHelp("The group on Bluesky that each recheck reads again.", valueName: "link|none"))
-        var source: String?
+        @Option(
+            name: .customLong("source"),
+            help: ArgumentHelp(
+                "A group on Bluesky that each recheck reads again. Repeat it for several.", valueName: "link|none"))
+        var sources: [String] = []
 
         @OptionGroup var terms: TermOptions
         @OptionGroup var cluster: ClusterOptions
 
+        private var source: String? { sources.isEmpty ? nil : sources.joined(separator: " ") }
+
         func validate() throws {
             if let ask { try DatasetSource.requireQuestions(in: ask) }
             try DatasetSource.requireSenders(in: from, isForDataset: true)
-            do { if let source { _ = try DatasetGroup(link: source) } } catch {
+            do { if let source { _ = try DatasetGroup(links: source) } } catch {
                 throw ValidationError("--source \(error).")
             }
             guard [ask, from, source].allSatisfy({ $0 == nil }), terms.maxConnections == nil, terms.maxAge == nil,
