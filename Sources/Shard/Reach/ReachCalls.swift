@@ -99,14 +99,15 @@ struct ReachCalls: ShardPart {
     /// Takes a deleted account out of the titles that dmcheck has made from its name. Other titles are the operator's.
     private func eraseFromTitles(_ isDeleted: (String) -> Bool) throws {
         for var record in try catalog.publishedRecords() {
-            guard let (start, actor, rest) = Self.owner(inTitle: record.title),
-                let name = AccountID(actor).map({ ScreenName(id: $0) }) ?? ScreenName(actor), name.platform == .bluesky
-            else { continue }
+            guard let (start, actor, rest) = Self.owner(inTitle: record.title) else { continue }
+            let name: ScreenName? = AccountID(actor).map { ScreenName(id: $0) } ?? ScreenName(actor)
+            // Beside the number of further groups, a long name is cut off.
+            guard name?.platform == .bluesky || record.hasSeveralGroups else { continue }
             // The title has the name of the day on which the dataset was added.
             let wasOwner: Bool = record.terms?.group?.kinds.first?.owner.map(isDeleted) == true
             let wasSender: Bool =
                 record.terms?.senders?.all.contains {
-                    [$0.written, $0.name].contains(name) && isDeleted($0.id?.text ?? "")
+                    name != nil && [$0.written, $0.name].contains(name) && isDeleted($0.id?.text ?? "")
                 } == true
             guard wasOwner || wasSender || isDeleted(actor) else { continue }
             record.title = start + "a deleted account" + rest

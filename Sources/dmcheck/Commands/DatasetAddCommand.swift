@@ -1,3 +1,4 @@
+import AnswerRules
 import ArgumentParser
 import CheckClient
 import CommandIO
@@ -7,13 +8,17 @@ import Node
 import Tables
 import Values
 
+import struct ShardMessages.DatasetGroup
 import struct ShardMessages.DatasetName
 
 extension DatasetCommand {
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Add a file, a group or some names, and mark the accounts that have no fresh answer.",
-            discussion: "This command reads a group itself. --checker-token-file and --limit are for a group on X.")
+            abstract: "Add a file, groups or some names, and mark the accounts that have no fresh answer.",
+            discussion: "This command reads groups itself. --checker-token-file and --limit are for a group on X.")
+
+        /// A node takes a request line of 8 KiB, and so do most proxies.
+        private static let longestTarget: Int = 7500
 
         @OptionGroup var source: DatasetSource
 
@@ -32,7 +37,7 @@ extension DatasetCommand {
         @Flag(help: "Replace the dataset of this name, if there is one.")
         var replace: Bool = false
 
-        @Flag(help: "With --replace and a corrected file: keep the dataset's group, and who is new or has left.")
+        @Flag(help: "With --replace and a corrected file: keep the dataset's groups, and who is new or has left.")
         var keepSource: Bool = false
 
         @Option(
@@ -49,7 +54,7 @@ extension DatasetCommand {
             return switch try source.rows {
             case .file(let path): DatasetName(ofFile: path)
             case .names(let names): DatasetName(words: names.joined(separator: " "))
-            case .group(let group): DatasetName(words: group.label)
+            case .groups(let groups): DatasetName(words: groups.all[0].label)
             }
         }
 
@@ -61,7 +66,7 @@ extension DatasetCommand {
             }
             guard replace || !keepSource else { throw ValidationError("--keep-source needs --replace.") }
             if source.limit != nil || source.checkerTokenFile != nil {
-                guard case .group = try source.rows else {
+                guard try source.rows.groups != nil else {
                     throw ValidationError(
                         "--limit and --checker-token-file are for reading a group; a volunteer gives its own to dmcheck work."
                     )
@@ -75,8 +80,17 @@ extension DatasetCommand {
         func run() async throws {
             let name: String = try chosenName()?.text ?? ""
             // Reading a group can take long and cost money, so first check that the dataset can be added.
-            let isGroup: Bool = if case .group = try source.rows { true } else { false }
-            let old: Dataset? = isGroup || replace ? try await requireRoom(for: name) : nil
+            let groups: GroupList? = try source.rows.groups
+            let old: Dataset? = groups != nil || replace ? try await requireRoom(for: name) : nil
+            let version: Int =
+                groups?.platform == .bluesky ? try await cluster.answer(to: .cluster()).value.stateVersion : 0
+            if let groups, groups.platform == .bluesky, version < StateVersion.contacts,
+                DatasetGroup(kinds: groups.kinds).needsAllGroups
+            {
+                throw CommandFailure(
+                    "the cluster has nodes of an earlier release, which cannot keep several groups or a post's audience; upgrade them first"
+                )
+            }
             let file = try await SourceFile(source.options(), for: .dataset, isQuiet: cluster.json)
             var isAdded: Bool = false
             defer { file.close(isUsed: isAdded) }
@@ -97,7 +111,7 @@ extension DatasetCommand {
             upload.from = source.from
             upload.keepSource = keepSource
             upload.contactedColumn = contactedColumn
-            if let group = file.group { try await describe(group, in: &upload) }
+            if let group = file.group { describe(group, in: &upload, stateVersion: version) }
             let answer: Verbatim<Dataset> = try await cluster.connected { [upload] in
                 try await $0.addDataset(upload, file: file.source.file)
             }
@@ -106,7 +120,7 @@ extension DatasetCommand {
             if file.group != nil { dataset.reading = nil }
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
             Terminal.output(cluster.json ? try answer.json.line : dataset.text)
-            if let link = old?.source, dataset.source == nil {
+            if let link = (old?.sources ?? old?.source.map { [$0] })?.joined(separator: " "), dataset.source == nil {
                 Terminal.printError(
                     "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "
                         + "it); to name it again: \(cluster.advice("dataset set \(name) --source \(link.shellWord)"))")
@@ -116,18 +130,21 @@ extension DatasetCommand {
             }
         }
 
-        /// Makes the group the dataset's source. Warns if the cluster cannot store one, because it has nodes of an earlier
+        /// Makes the groups the dataset's sources. Warns if the cluster cannot store one, because it has nodes of an earlier
         /// release.
-        private func describe(_ group: GroupReport, in upload: inout AddDataset) async throws {
-            guard let address = group.address else { return }
-            let version: Int = try await cluster.connected { try await $0.send(.cluster()).stateVersion }
+        private func describe(_ group: GroupReport, in upload: inout AddDataset, stateVersion version: Int) {
+            guard case let addresses = group.parts.compactMap(\.address), !addresses.isEmpty else { return }
             guard version >= StateVersion.reach else {
                 return Terminal.printError(
                     "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
                         + "after the upgrade, run \"dmcheck dataset set NAME --source LINK\"")
             }
-            upload.source = address
+            upload.source = addresses.joined(separator: " ")
             if version >= StateVersion.contacts { upload.optedOut = group.hidden }
+            guard addresses.count > 1 else { return }
+            upload.sourceTitles = group.parts.map(\.title).joined(separator: GroupTitles.separator)
+            // Without the titles, a volunteer finds them.
+            if Call.addDataset(upload).target.utf8.count > Self.longestTarget { upload.sourceTitles = nil }
         }
 
         /// Refuses a name that is taken, unless `--replace` is given. Returns the existing dataset.

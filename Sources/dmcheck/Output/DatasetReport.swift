@@ -14,7 +14,15 @@ extension Dataset {
             ("questions", questions.joined(separator: ", ")), ("column of accounts", "\"\(accountColumn)\""),
         ]
         if let from { facts.append(("senders", from.joined(separator: ", "))) }
-        if let source { facts.append(("source", source + (sourceReadAt.map { ", read \(Wording.time($0))" } ?? ""))) }
+        let read: String = sourceReadAt.map { ", read \(Wording.time($0))" } ?? ""
+        if let groups, groups.count > 1 {
+            facts.append(("sources", "\(groups.count) groups\(read)"))
+            for (number, group) in zip(1..., groups) {
+                facts.append(("  \(number)", group.source + (group.title.map { " (\($0))" } ?? "")))
+            }
+        } else if let source {
+            facts.append(("source", source + read))
+        }
         if let members, let since = members.since {
             facts.append(("  members", "\(members.new) new, \(members.left) left since \(Wording.time(since))"))
         }

@@ -186,6 +186,12 @@ final class UpgradeTests {
         ]
         for (method, path, body) in calls { try await node.call(method, path, body, status: [409]) }
         try await node.call(.PUT, "/v1/datasets/other?contactedColumn=sent", csv: file, status: [409])
+        let profile = "https://bsky.app/profile/me.example"
+        for source in ["\(profile)/followers \(profile)/follows", "\(profile)/post/news/liked-by"] {
+            try await node.call(.PATCH, "/v1/datasets/noted", ["source": .string(source)], status: [409])
+            try await node.call(
+                .PUT, "/v1/datasets/other?source=\(source.replacing(" ", with: "+"))", csv: file, status: [409])
+        }
         let marked =
             "handle,accountID,currentName,verdict,checkedAt,flags\nnoted.example,did:plc:noted,,,,doNotContact\n"
         try await node.call(.PUT, "/v1/datasets/other", csv: marked, status: [409])

@@ -48,7 +48,27 @@ enum DatasetSample {
             + records.map { .change($0.name, change) }
             + [.storeKnown(id, rows, uids: [3, 4]), .adoptUnder(terms, id, .normal), .pass(id, terms)]
             + [.storeAliases(id, rows, writtenNames: rows.compactMap { $0.user?.screenName })]
-            + reachCommands(with: rows) + ContactSample.commands
+            + reachCommands(with: rows) + ContactSample.commands + groupCommands(with: rows)
+    }
+
+    private static func groupCommands(with rows: [DatasetRow]) -> [DatasetCommand] {
+        guard let lease = PrivateLeaseID("77-1-ff") else { return [] }
+        let kinds: [AccountGroup.Kind] = [.likes(owner: "did:plc:a", key: "k"), .reposts(owner: "did:plc:a", key: "k")]
+        let client = ClientID(rawValue: 7)
+        var change = DatasetChange()
+        change.group = DatasetGroup(kinds: kinds, titles: ["Zürich"])
+        var report = PrivateReport()
+        report.groups = [.init(kind: kinds[0], title: "Bern", ending: .whole), .init(ending: .refused, fault: "gone")]
+        var terms = DatasetTerms(change, at: Sample.moment)
+        terms.group?.filedTitles = ["", "Zürich"]
+        terms.group?.take(
+            report, isReading: true, begunAt: Sample.moment, from: .init(client: client, at: Sample.moment))
+        let commands: [ReachCommand] = [
+            .lease(client, allGroups: true), .report(lease, client, report),
+            .seeMembers(id, client, reading: Sample.moment, uids: [1], group: 0),
+            .addMembers(id, client, reading: Sample.moment, rows, uids: [0, 4], group: 21),
+        ]
+        return commands.map { .reach($0) } + [.change(records[0].name, change), .pass(id, terms)]
     }
 
     private static func reachCommands(with rows: [DatasetRow]) -> [DatasetCommand] {
@@ -82,6 +102,7 @@ enum DatasetSample {
             .follows(FollowFilter(dataset: id, service: .followers), Sample.pages[1]),
             .asked(nil, asOf: Sample.moment, Sample.pages[0]), .figures([id]), .reach(.activity([id])),
             .reach(.offer(ClientID(rawValue: 7))), .reach(.members(id, uids: [3])), .reach(.notes(records[0].name, [])),
+            .reach(.offer(ClientID(rawValue: 7), allGroups: true)),
         ]
     }
 

@@ -71,14 +71,16 @@ final class ReachWorld {
     /// Adds all accounts as the dataset, or replaces it.
     func add(
         from senders: [String]? = ["me"], group: AccountGroup.Kind? = nil, typed: Set<String> = [],
-        cells: [String]? = nil, keepingGroup: Bool = false, title: String = "", filed: [Int: FiledContact] = [:]
+        cells: [String]? = nil, keepingGroup: Bool = false, title: String = "", filed: [Int: FiledContact] = [:],
+        groups: DatasetGroup? = nil, filedTitles: [String] = []
     ) throws {
         var change = DatasetChange(questions: [.dm], senders: senders.map(Self.senders))
-        change.group = group.map(DatasetGroup.init)
+        change.group = groups ?? group.map { DatasetGroup($0) }
         let old = try? record
-        let terms =
+        var terms =
             old?.terms?.replaced(by: change, of: old?.id, keepingGroup: keepingGroup, at: shards.now)
             ?? DatasetTerms(change, at: shards.now)
+        terms.group?.filedTitles = filedTitles
         let cells =
             cells ?? accounts.keys.sorted().map { "\($0).example" + (typed.contains($0) ? "" : "=did:plc:\($0)") }
         var record = try shards.store(cells, replacing: true)
@@ -181,8 +183,10 @@ final class ReachWorld {
         try #require(try shards.step(.reach(command), at: shard).reach)
     }
 
-    func lease(_ volunteer: Volunteer) throws -> PrivateLeaseRecord? {
-        for shard in shards.ids { if let lease = try perform(.lease(volunteer.id), at: shard).lease { return lease } }
+    func lease(_ volunteer: Volunteer, allGroups: Bool = false) throws -> PrivateLeaseRecord? {
+        for shard in shards.ids {
+            if let lease = try perform(.lease(volunteer.id, allGroups: allGroups), at: shard).lease { return lease }
+        }
         return nil
     }
 

@@ -158,6 +158,69 @@ extension RealNodes {
             }
         }
 
+        @Test("several groups are one list, and a missing one is named while the other is read")
+        func severalGroups() async throws {
+            try await Desk.with(seed: 14) { desk in
+                let world = desk.world
+                let api = try desk.cluster.api("n3")
+                let sources = ["lists/members", "post/news/liked-by"].map {
+                    "https://bsky.app/profile/did:plc:me/\($0)"
+                }
+                let titles = ["Zürich, Bern", "likes of me.example/news"]
+                /// Each shown member once and in order, with its cell.
+                func truth() async throws -> [[JSON]] {
+                    let accounts = try await world.truth(from: "did:plc:me")
+                    let groups = try await [world.members(of: nil), world.steer("/members?group=likes")]
+                    var seen: Set<JSON> = []
+                    return groups.joined().filter { accounts[$0]?["isShown"] == true && seen.insert($0).inserted }.map {
+                        id in
+                        [id, .string(zip(titles, groups).filter { $1.contains(id) }.map(\.0).joined(separator: "; "))]
+                    }
+                }
+                func cells(_ rows: [JSON]) -> [[JSON]] { rows.map { [$0["accountID"], $0["groups"]] } }
+
+                try await world.steer("/group?name=members&title=Z%C3%BCrich%3B%20Bern")
+                try await world.run("dataset add \(sources.joined(separator: " ")) --name people")
+                let first = try await truth()
+                #expect(try await cells(world.run("dataset export people --json").rows) == first)
+                #expect(try await desk.dataset()["source"].string == sources[0])
+                #expect(try await desk.dataset()["sources"].array.map(\.string) == sources)
+                let sizes = titles.map { title in first.count { $0[1].string?.contains(title) == true } }
+                let counted = try await api.operate(.GET, "/v1/datasets/people/view?by=groups").json
+                #expect(counted["groupTitles"].array.map(\.string) == titles)
+                #expect(counted["groups"].array.map { $0["rows"].int } == sizes)
+                let filtered = try await api.operate(.GET, "/v1/datasets/people/view?group=Z%C3%BCrich,+Bern").json
+                #expect(filtered["matching"].int == sizes[0])
+                let graph = try await api.operate(.GET, "/v1/datasets/people/graph?within=true").text
+                #expect(graph.contains(titles.joined(separator: "; ")))
+
+                try await world.run("dataset export people -o ~/corrected.csv")
+                try await world.run("dataset add ~/corrected.csv --name people --replace --keep-source")
+                #expect(try await cells(world.run("dataset export people --json").rows) == first)
+
+                let volunteer = try desk.startVolunteer("trusted", isVouched: true)
+                defer { volunteer.signal(SIGKILL) }
+                try await world.steer("/month")
+                try await world.steer("/group?name=news&exists=false")
+                try await world.run("dataset recheck people")
+                try await eventually(within: .seconds(120), "the missing group is named") {
+                    let dataset = try await desk.dataset()
+                    return dataset["waiting"] == 0
+                        && dataset["waitingFor"].array.contains { $0.string?.contains(titles[1]) == true }
+                }
+                var rows = try await world.run("dataset export people --json").rows
+                #expect(rows.count { $0.flags.contains("left") } == 0)
+                #expect(rows.count { $0["groups"].string?.contains(titles[1]) == true } == sizes[1])
+
+                try await world.steer("/group?name=news&exists=true")
+                try await world.run("dataset recheck people")
+                rows = try await desk.finishedTable()
+                #expect(try await Set(cells(rows.filter { $0["groups"].string ?? "" != "" })) == Set(truth()))
+                #expect(rows.contains { $0.flags.contains("left") })
+                try await desk.cluster.checkReplicas()
+            }
+        }
+
         @Test("each recheck reads the group again, and notes stay with their accounts, also in a backup")
         func months() async throws {
             try await Desk.with(seed: 12) { desk in

@@ -1,0 +1,212 @@
+import ShardMessages
+import Testing
+
+@Suite("A dataset follows several groups as one list")
+struct SeveralSourcesTests {
+    private static let climate = AccountGroup.Kind.pack(owner: "did:plc:me", key: "climate")
+    private static let likes = AccountGroup.Kind.likes(owner: "did:plc:zoe", key: "news")
+    private static let energy = AccountGroup.Kind.list(owner: "did:plc:me", key: "energy")
+    private static let followers = AccountGroup.Kind.followers(of: "did:plc:me")
+    private static let titles = [
+        climate: "Climate", likes: "likes of zoe.example/news", energy: "Energy", followers: "followers of me.example",
+    ]
+
+    /// The file has amy in the first group, ben in the first two, and cleo in the last.
+    private func world(_ kinds: [AccountGroup.Kind] = [climate, energy], from: [String]? = nil, title: String = "")
+        throws -> ReachWorld
+    {
+        let world = try ReachWorld(["amy": .init(), "ben": .init(), "cleo": .init()])
+        let titles = kinds.compactMap { Self.titles[$0] }
+        try world.add(from: from, title: title, groups: DatasetGroup(kinds: kinds, titles: titles), filedTitles: titles)
+        try world.work()
+        world.accounts["dan"] = .init()
+        return world
+    }
+
+    /// Each row as its account, its flag of membership, and its cell `groups`.
+    private func table(_ world: ReachWorld) throws -> [String] {
+        let terms = try #require(try world.record.terms)
+        let column = GroupColumn(of: terms.group)
+        let filed = ["amy": [0], "ben": [0, 1], "cleo": [(terms.group?.filedTitles.count ?? 0) - 1]]
+        return try world.shards.table(world.id).compactMap { row in
+            guard let answer = row.answer else { return nil }
+            let account = String(answer.user.screenName.folded.prefix { $0 != "." })
+            let cell = column?.cell(
+                listed: row.facts.groups, filed: filed[account] ?? [], ties: row.facts.ties, senders: terms.senders)
+            return [account, answer.flags.intersection(AnswerFlag.membership).text, cell ?? ""].filter { !$0.isEmpty }
+                .joined(separator: " ")
+        }
+    }
+
+    /// Rechecks the dataset, reads its groups, and returns its table.
+    @discardableResult
+    private func month(
+        _ world: ReachWorld, _ members: [[String]], endings: [DatasetGroup.Ending?]? = nil, titles: [String]? = nil
+    ) throws -> [String] {
+        try world.recheck()
+        let reader = world.trusted
+        var lease = try #require(try world.lease(reader, allGroups: true))
+        if lease.kind == .senders {
+            try world.report(world.findings(for: lease), on: lease, by: reader)
+            lease = try #require(try world.lease(reader, allGroups: true))
+        }
+        var end = PrivateReport()
+        for (position, members) in members.enumerated() {
+            let answer = try world.perform(.continueReading(lease.id, reader.id, newRows: members.count))
+            for (number, member) in zip(answer.firstRow..., members) {
+                let user = try UserReference(screenName: name("\(member).example"), accountID: ReachWorld.id(member))
+                try world.perform(
+                    .addMembers(
+                        world.id, reader.id, reading: answer.reading,
+                        [DatasetRow(number: number, user: user, cells: [])],
+                        uids: [0], group: answer.groupKeys[position]), at: world.shards.shard(of: user.screenName))
+            }
+            let kind = lease.groups[position]
+            let ending = (endings ?? lease.groups.map { _ in .whole })[position]
+            let title = titles?[position] ?? Self.titles[kind] ?? ""
+            end.groups.append(
+                ending == .refused ? .init(ending: ending) : .init(kind: kind, title: title, ending: ending))
+        }
+        world.shards.advance(seconds: 1)
+        try world.report(end, on: lease, by: reader)
+        try world.work()
+        return try table(world)
+    }
+
+    @Test("a member of any group is a member, and each reading renews the column")
+    func renewal() throws {
+        let world = try world()
+        #expect(try table(world) == ["amy Climate", "ben Climate; Energy", "cleo Energy"])
+        #expect(
+            try month(world, [["dan", "cleo"], ["ben", "dan"]])
+                == ["amy left", "ben Energy", "cleo Climate", "dan new Climate; Energy"])
+        #expect(try month(world, [["dan"], ["amy"]]) == ["amy Energy", "ben left", "cleo left", "dan Climate"])
+    }
+
+    @Test(
+        "while a group is cut short or missing, nobody leaves it or the list, and the others are read",
+        arguments: [DatasetGroup.Ending.cutShort, .refused])
+    func notWhole(ending: DatasetGroup.Ending) throws {
+        let world = try world()
+        #expect(
+            try month(world, [["dan"], []], endings: [.whole, ending])
+                == ["amy", "ben Energy", "cleo Energy", "dan new Climate"])
+        #expect(try world.record.terms?.group?.sources.map(\.ending) == [.whole, ending])
+        try month(world, [["dan"], ["amy"]])
+        #expect(
+            try month(world, [["ben"], []], endings: [.whole, ending]) == [
+                "amy Energy", "ben Climate", "cleo left", "dan",
+            ])
+    }
+
+    @Test("a report that lacks the ending of one group decides nothing")
+    func partialReport() throws {
+        let world = try world()
+        try month(world, [["amy"], ["ben", "cleo"]])
+        #expect(
+            try month(world, [["amy"], []], endings: [.whole, nil]) == ["amy Climate", "ben Energy", "cleo Energy"])
+    }
+
+    @Test("a renamed group has only its new title")
+    func renamed() throws {
+        let table = try month(world(), [["amy", "ben"], []], endings: [.whole, .refused], titles: ["Sun; wind", ""])
+        #expect(table == ["amy Sun, wind", "ben Sun, wind; Energy", "cleo Energy"])
+    }
+
+    @Test("a sender's follower that no list has stays in that group while its ties agree")
+    func ties() throws {
+        let world = try world([Self.climate, Self.followers], from: ["me"])
+        world.accounts["cleo"]?.followsSender = false
+        #expect(
+            try month(world, [["amy"], []])
+                == ["amy Climate; followers of me.example", "ben followers of me.example", "cleo left"])
+    }
+
+    @Test("an older volunteer gets neither several groups nor a post", arguments: [[climate, energy], [likes]])
+    func olderVolunteer(kinds: [AccountGroup.Kind]) throws {
+        let world = try world(kinds)
+        try world.recheck()
+        #expect(try world.lease(world.trusted) == nil)
+        #expect(try world.lease(world.trusted, allGroups: true)?.groups == kinds)
+    }
+
+    @Test("a cluster with old nodes takes neither", arguments: [[climate, energy], [likes]])
+    func oldNodes(kinds: [AccountGroup.Kind]) throws {
+        let world = try ReachWorld(["amy": .init()], stateVersion: StateVersion.reach)
+        try world.add(from: nil, group: Self.climate)
+        var change = DatasetChange()
+        change.group = DatasetGroup(kinds: kinds)
+        #expect(throws: CheckRefusal.notConfigured) { try world.change(change) }
+    }
+
+    @Test("titles that the upload lacks are found once, and two addresses of one group become one")
+    func finding() throws {
+        let world = try ReachWorld(["amy": .init(), "ben": .init(), "cleo": .init()])
+        let kinds = [Self.climate, Self.energy, .list(owner: "me.example", key: "energy")]
+        try world.add(from: nil, groups: DatasetGroup(kinds: kinds), filedTitles: ["Climate", "Energy"])
+        let filed = ["amy Climate", "ben Climate; Energy", "cleo Energy"]
+        #expect(try table(world) == filed)
+        let lease = try #require(try world.lease(world.trusted, allGroups: true))
+        #expect(lease.kind == .source)
+        var report = PrivateReport()
+        report.groups = [Self.climate, Self.energy, Self.energy].map { .init(kind: $0, title: Self.titles[$0] ?? "") }
+        try world.report(report, on: lease, by: world.trusted)
+        #expect(try world.record.terms?.group?.titles.all == ["Climate", "Energy"])
+        #expect(try table(world) == filed)
+        #expect(try world.lease(world.trusted, allGroups: true) == nil)
+    }
+
+    @Test("a revert brings back the groups of the reading before, or those of the file")
+    func reverted() throws {
+        let world = try world()
+        let filed = try table(world)
+        let first = try month(world, [["amy", "cleo"], ["ben"]])
+        let start = world.shards.now.adding(seconds: 1)
+        try month(world, [["dan"], ["amy"]])
+        try world.revert(world.trusted, from: start)
+        #expect(try table(world) == first)
+        try world.revert(world.trusted)
+        #expect(try table(world) == filed)
+        #expect(try world.rows(in: "group_listings") == 0)
+    }
+
+    @Test("a group keeps its members when the sources change, and in a corrected file")
+    func changes() throws {
+        let world = try world()
+        let before = try month(world, [["amy", "cleo"], ["ben", "cleo", "dan"]])
+        try world.add(from: nil, keepingGroup: true)
+        try world.checkVerdicts()
+        #expect(try table(world) == before)
+        var change = DatasetChange()
+        change.group = DatasetGroup(kinds: [Self.likes, Self.energy])
+        try world.change(change)
+        #expect(try table(world) == ["amy", "ben Energy", "cleo Energy", "dan Energy"])
+    }
+
+    @Test("I5: deleting an owner erases its group and its name, and ends the reading")
+    func deletedOwner() throws {
+        let world = try world(
+            [Self.likes, Self.climate, Self.energy], title: "likes of zoe.example/news and 2 more groups")
+        try world.recheck()
+        let lease = try #require(try world.lease(world.trusted, allGroups: true))
+        try world.delete("zoe")
+        #expect(try world.record.terms?.group?.kinds == [Self.climate, Self.energy])
+        #expect(try world.record.title == "likes of a deleted account and 2 more groups")
+        #expect(try !"\(world.record)".contains("zoe"))
+        #expect(try table(world) == ["amy", "ben Climate", "cleo Energy"])
+        #expect(throws: CheckRefusal.leaseGone) {
+            try world.perform(.continueReading(lease.id, world.trusted.id, newRows: 0))
+        }
+    }
+
+    @Test("I5: an account's groups are erased with it, and with the dataset")
+    func deletedMember() throws {
+        let world = try world()
+        try month(world, [["amy", "ben"], ["ben", "cleo"]])
+        try world.delete("ben")
+        #expect(try world.rows(in: "group_listings") == 2)
+        try world.shards.step(.remove(world.record.name))
+        try world.settle()
+        #expect(try world.rows(in: "group_listings") == 0)
+    }
+}
