@@ -34,24 +34,13 @@ package struct GroupMembership: Hashable, Sendable {
         /// Whether the row's earlier ties already showed that the account was no member.
         package let wasStranger: Bool
 
-        package init(
-            listing: Listing, presence: Presence, ownerTies: OwnerTies, isTypedIn: Bool, wasStranger: Bool = false
-        ) {
-            self.wasStranger = wasStranger
-            self.listing = listing
-            self.presence = presence
-            self.ownerTies = ownerTies
-            self.isTypedIn = isTypedIn
-        }
-
         /// A member of any group is a member. An account is missing only if every group was read whole and lacks it.
         package init(in groups: [Standing], presence: Presence, isTypedIn: Bool) {
-            self.init(
-                listing: [.listed, .notReached].first(where: groups.map(\.listing).contains) ?? .missing,
-                presence: presence,
-                ownerTies: [.member, .notRead, .stranger].first(where: groups.map(\.ownerTies).contains)
-                    ?? .unavailable,
-                isTypedIn: isTypedIn, wasStranger: groups.allSatisfy(\.wasStranger))
+            listing = [.listed, .notReached].first(where: groups.map(\.listing).contains) ?? .missing
+            ownerTies = [.member, .notRead, .stranger].first(where: groups.map(\.ownerTies).contains) ?? .unavailable
+            wasStranger = groups.allSatisfy(\.wasStranger)
+            self.presence = presence
+            self.isTypedIn = isTypedIn
         }
 
         package var showsMember: Bool { listing == .listed || ownerTies == .member }

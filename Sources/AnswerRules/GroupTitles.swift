@@ -10,7 +10,7 @@ package struct GroupTitles: Hashable, Sendable {
 
     package let all: [String]
     /// Every title by which an earlier table may name a group, because it was read with other groups then.
-    private let positions: [String: Int]
+    private let byTitle: [String: Int]
 
     /// - Parameter groups: each with the title that the platform gave. An empty title is replaced by the group's label.
     package init(_ groups: [(kind: AccountGroup.Kind, title: String)]) {
@@ -26,7 +26,7 @@ package struct GroupTitles: Hashable, Sendable {
             titles.append(unique)
         }
         all = titles
-        positions = Dictionary([titles, keyed, plain].flatMap { zip($0, $0.indices) }) { first, _ in first }
+        byTitle = Dictionary([titles, keyed, plain].flatMap { zip($0, $0.indices) }) { first, _ in first }
     }
 
     /// The cell of an account in the groups at these positions.
@@ -42,8 +42,11 @@ package struct GroupTitles: Hashable, Sendable {
     /// `nil` if the title is that of no group here.
     package func position(of title: String) -> Int? {
         // A table has an apostrophe before a text that looks like a formula, and a spreadsheet may keep it.
-        positions[title] ?? (title.hasPrefix("'") ? positions[String(title.dropFirst())] : nil)
+        byTitle[title] ?? (title.hasPrefix("'") ? byTitle[String(title.dropFirst())] : nil)
     }
+
+    /// The groups that a cell names.
+    package func positions(in cell: String) -> Set<Int> { Set(Self.titles(in: cell).compactMap(position)) }
 
     /// `nil` if nothing visible remains.
     private static func cleaned(_ title: String) -> String? {

@@ -52,7 +52,9 @@ extension ColumnChoice {
 
     func twoColumns(_ first: Column, _ second: Column) -> TableError {
         let labels: [String] = [first, second].sorted { $0.index < $1.index }.map(label)
-        return unclear("two columns hold accounts, \(labels[0]) and \(labels[1])")
+        var error: TableError = unclear("two columns hold accounts, \(labels[0]) and \(labels[1])")
+        error.rivalColumns = [first.index + 1, second.index + 1]
+        return error
     }
 
     /// - Parameter option: the option whose value caused the error, if the user gave one.

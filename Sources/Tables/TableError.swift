@@ -11,6 +11,11 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
     package var isTooLarge: Bool
     /// Whether the cause is a problem of this machine, such as a full disk, and not of the file.
     package var isLocal: Bool = false
+    /// If two columns hold accounts, their numbers from 1.
+    package internal(set) var rivalColumns: [Int] = []
+
+    /// The cause alone, for a file to which no option applies.
+    package var withoutOptions: String { cause.contains("--") ? String(cause.prefix { $0 != ";" }) : cause }
 
     package init(_ cause: String, field: String = "screenName", isTooLarge: Bool = false, remedy: Remedy? = nil) {
         self.cause = cause

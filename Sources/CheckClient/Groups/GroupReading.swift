@@ -35,7 +35,7 @@ package struct GroupProgress: Codable, Hashable, Sendable {
 }
 
 /// Reads a group page by page. It waits out rate limits and failures, names each member once, and keeps within a limit.
-package struct GroupReading {
+package struct GroupReading: Sendable {
     /// The new members of a page, and the checksums of all its new entries.
     package typealias Step = (members: [GroupMember], checksums: [UInt64])
 

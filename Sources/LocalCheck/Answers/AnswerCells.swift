@@ -6,9 +6,9 @@ import Tables
 
 /// One row's answers for one column of accounts, as they are written.
 struct AnswerCells {
-    /// What `--only` decides about an answer. Of a row's answers, the highest counts.
+    /// What `--only` and `--except` decide about an answer. Of a row's answers, the highest counts.
     enum Choice: Int, Comparable, Codable {
-        case unwanted, doubtful, wanted
+        case unwanted, doubtful, wanted, excepted
 
         static func < (lhs: Choice, rhs: Choice) -> Bool { lhs.rawValue < rhs.rawValue }
     }
@@ -16,7 +16,7 @@ struct AnswerCells {
     /// `nil` keeps the cell that the file has.
     let cells: [Cell?]
     /// The choice if the account were not marked.
-    let choice: Choice
+    var choice: Choice
     /// Whether `--only` must leave the row out, whatever its answers are.
     let isMarked: Bool
 }

@@ -5,11 +5,13 @@ import Foundation
 import ShardMessages
 import Tables
 
+import struct CheckClient.GroupReading
+
 /// The rows of a check, for one column of accounts: those of a file, the members of a group, or both in an update.
 struct CheckInput: Sendable {
     let layout: TableLayout
     let options: ReadingOptions
-    /// SHA-256 of the file, or of a group's saved pages.
+    /// SHA-256 of the file, or of the groups' saved pages.
     let digest: [UInt8]
     /// A private copy of the file, which cannot change between passes; `nil` for a group.
     private(set) var file: ScratchFile?
@@ -21,9 +23,14 @@ struct CheckInput: Sendable {
     private(set) var hasMarks: Bool = false
     /// The number of rows that an update adds.
     private(set) var newRows: Int = 0
-    /// In an update: identifies this download of the group, so that work saved for another download is not resumed.
+    /// Identifies the download of an update, and the rows that are left out, so that work for other rows is not resumed.
     private(set) var reading: String?
     private(set) var departures: Departures?
+    /// Set if the answers have the column `groups`.
+    private(set) var titles: GroupTitles?
+    /// The rows that `--except` leaves out before any look-up.
+    private(set) var excepted: Int = 0
+    private var exceptedLines: Set<Int> = []
     private var roster: GroupRoster?
     /// The number of the file's rows with an account on each platform.
     private var byPlatform: [Platform: Int] = [:]
@@ -90,24 +97,49 @@ struct CheckInput: Sendable {
 
     /// The members of a group as a new table; `nil` if the source is no group.
     init?(ofGroup group: SourceFile) async throws {
-        guard group.roster != nil else { return nil }
+        guard let roster = group.roster else { return nil }
         var layout = TableLayout(headings: Member.headings(withTexts: !group.source.details), accountColumn: 0)
         layout.notes.idColumn = group.source.choices.idColumn
         layout.notes.encoding = "UTF-8"
         self.layout = layout
         options = ReadingOptions(purpose: .dataset, scratchFolder: try KeptWork.parent())
-        digest = try await Self.digest(ofFile: group.source.file)
-        roster = group.roster
-        rows = group.group?.members ?? 0
+        digest = try await Self.digest(ofFiles: group.pages)
+        self.roster = roster
+        rows = await roster.withoutRow
+        titles = group.source.origin.groups?.areSeveral == true ? group.group?.titles : nil
+        let left: Set<UInt64> = await roster.excepted
+        excepted = left.count
+        reading = left.isEmpty ? nil : "except \(left.reduce(0, ^))"
+    }
+
+    /// Leaves out the rows of a file that have an excluded account in any column.
+    ///
+    /// - Parameter inputs: the same file, read for each column of accounts.
+    static func leaveOut(_ exclusions: Exclusions, of inputs: inout [CheckInput]) async throws {
+        var lines: Set<Int> = []
+        for input in inputs {
+            try await input.forEachBatch { lines.formUnion($0.map(\.table).filter(exclusions.cover).map(\.line)) }
+        }
+        guard !lines.isEmpty else { return }
+        let hash: UInt64 = lines.reduce(0) { $0 ^ GroupReading.hash(ofID: String($1)) }
+        for column in inputs.indices {
+            inputs[column].exceptedLines = lines
+            inputs[column].excepted = lines.count
+            inputs[column].rows -= lines.count
+            inputs[column].reading = "except \(hash)"
+        }
     }
 
     /// The file's rows with a new reading of their group.
-    func joined(with roster: GroupRoster, newcomers: Int, reading: [UInt8], departures: Departures?) -> CheckInput {
+    func joined(
+        with roster: GroupRoster, newcomers: Int, reading: [UInt8], departures: Departures?, titles: GroupTitles?
+    ) -> CheckInput {
         var input: CheckInput = self
         input.roster = roster
         input.newRows = newcomers
         input.reading = reading.map(String.init).joined(separator: " ")
         input.departures = departures
+        input.titles = titles
         return input
     }
 
@@ -146,10 +178,24 @@ struct CheckInput: Sendable {
         }
     }
 
+    /// The row's cell in the column `groups`; `nil` if there is no such column.
+    ///
+    /// - Parameter ties: the account's ties with the senders.
+    func groups(of row: InputRow, ties: Ties? = nil, showsProfile: Bool = true) -> String? {
+        titles.map { titles in
+            departures?.groups(of: row, ties: ties, showsProfile: showsProfile)
+                ?? titles.cell { row.member?.isListed(in: $0) == true }
+        }
+    }
+
     /// Reads all rows again, in order.
-    func forEachBatch(_ body: ([InputRow]) async throws -> Void) async throws {
+    ///
+    /// - Parameter withExcepted: also gives the file's rows that `--except` leaves out.
+    func forEachBatch(withExcepted: Bool = false, _ body: ([InputRow]) async throws -> Void) async throws {
         if let file {
-            _ = try await TableReader.read(FileChunks(rewinding: file.number), options) { _, rows in
+            _ = try await TableReader.read(FileChunks(rewinding: file.number), options) { _, all in
+                let rows: [TableRow] =
+                    withExcepted || excepted == 0 ? all : all.filter { !exceptedLines.contains($0.line) }
                 let members: [Member?] = try await roster?.members(of: rows) ?? rows.map { _ in nil }
                 try await body(
                     zip(rows, members).map { row, member in
@@ -190,10 +236,10 @@ struct CheckInput: Sendable {
                 + "heading of a column of names, and move any text below the list elsewhere")
     }
 
-    /// SHA-256 of a file.
-    static func digest(ofFile path: String) async throws -> [UInt8] {
+    /// SHA-256 of the files, one after the other.
+    static func digest(ofFiles paths: [String]) async throws -> [UInt8] {
         var hash = SHA256()
-        for try await chunk in try FileChunks(at: path) { hash.update(chunk) }
+        for path in paths { for try await chunk in try FileChunks(at: path) { hash.update(chunk) } }
         return hash.finalize()
     }
 }

@@ -14,6 +14,8 @@ struct CheckOutput: Sendable {
     struct Omissions {
         /// Rows with a wanted answer that `--only` has dropped.
         var doubtful: Int = 0, marked: Int = 0
+        /// Rows that only their look-up has shown to be excluded.
+        var excepted: Int = 0
         /// Newcomers whose name or bio the file's code page cannot represent.
         var texts: Int = 0
     }
@@ -24,6 +26,7 @@ struct CheckOutput: Sendable {
     private let plan: CheckPlan
     /// The file, as it was read for each column of accounts.
     private let inputs: [CheckInput]
+    private let exclusions: Exclusions
     private let sets: [AnswerHeadings]
     /// The columns of the first input that a new table keeps: all but the earlier answers of the other inputs.
     private let keptColumns: [Int]
@@ -37,13 +40,16 @@ struct CheckOutput: Sendable {
     private var input: CheckInput { inputs[0] }
 
     /// - Throws: if a copy of the file is wanted, and would lose something.
-    init(_ plan: CheckPlan, _ inputs: [CheckInput], of origin: RowSource) async throws {
+    init(_ plan: CheckPlan, _ inputs: [CheckInput], of origin: RowSource, without exclusions: Exclusions = Exclusions())
+        async throws
+    {
         let layout: TableLayout = inputs[0].layout
         let replaced = Set(inputs.flatMap(\.layout.answerPositions))
         let keptColumns: [Int] = layout.filePositions.enumerated().filter { !replaced.contains($1) }.map(\.offset)
         isForReading = origin.isNames && plan.output == nil && !plan.json && isatty(STDOUT_FILENO) == 1
         self.plan = plan
         self.inputs = inputs
+        self.exclusions = exclusions
         self.keptColumns = keptColumns
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, plan)
         format = plan.isLikeInput ? nil : plan.tableFormat
@@ -100,8 +106,15 @@ struct CheckOutput: Sendable {
             let table = AnswerTable(
                 ownHeadings: own.map { $0.heading(after: prefix) }, questions: plan.source.questions,
                 hasDetails: plan.source.details, hasSenders: plan.source.hasSenders,
-                hasGroup: plan.update != nil || layout.hasGroupColumns)
-            return AnswerHeadings(table.addedHeadings, prefix: prefix, replacing: replaces ? layout.shape : nil)
+                hasGroup: plan.update != nil || layout.hasGroupColumns,
+                hasSeveralGroups: plan.source.origin.groups?.areSeveral == true
+                    || layout.shape.answerColumns.contains(.groups))
+            var added: [(column: AnswerColumn, heading: String)] = table.addedHeadings
+            // The column `groups` follows `bio`, which without details is the last of a group's own columns.
+            if own.last == AnswerColumn.bio.rawValue, !plan.source.details {
+                added = added.filter { $0.column == .groups } + added.filter { $0.column != .groups }
+            }
+            return AnswerHeadings(added, prefix: prefix, replacing: replaces ? layout.shape : nil)
         }
     }
 
@@ -164,8 +177,10 @@ struct CheckOutput: Sendable {
             try await input.forEachBatch { rows in
                 for row in rows { answers.append(try await answer(0, row)) }
             }
-            try await write(Array(ReadableAnswers(to: plan.source).text(of: answers.filter(plan.filter.keeps)).utf8))
-            return Omissions(doubtful: answers.count(where: plan.filter.dropsAsDoubtful))
+            let shown: [AnswerRow] = answers.filter { !exclusions.cover($0.answer) }
+            try await write(Array(ReadableAnswers(to: plan.source).text(of: shown.filter(plan.filter.keeps)).utf8))
+            return Omissions(
+                doubtful: shown.count(where: plan.filter.dropsAsDoubtful), excepted: answers.count - shown.count)
         }
         if let format { return try await writeNewTable(format, answer: answer, to: write) }
         return try await writeCopy(answer: answer, to: write)
@@ -220,9 +235,10 @@ struct CheckOutput: Sendable {
             var looks: [RowLook?] = []
             for (given, answers) in rows {
                 var row: TableRow = given.table
-                if plan.filter.only != nil { row.mergedValues.fill(&row.cells, &row.look) }
+                if plan.filter.only != nil || !exclusions.isEmpty { row.mergedValues.fill(&row.cells, &row.look) }
                 let choice: AnswerCells.Choice? = answers.map(\.choice).max()
                 if choice == .doubtful { omissions.doubtful += 1 }
+                if choice == .excepted { omissions.excepted += 1 }
                 guard choice == .wanted else { continue }
                 guard !answers.contains(where: \.isMarked) else {
                     omissions.marked += 1
@@ -258,9 +274,11 @@ struct CheckOutput: Sendable {
         let columns: [[AnswerColumn]] = sets.map(\.answerColumns)
         let keepsPlaces: [Bool] = sets.map { format == nil && !$0.hasOtherQuestions }
         func cells(_ column: Int, _ row: InputRow) async throws -> AnswerCells {
-            AnswerCells(
-                try await answer(column, row), to: row, in: columns[column], keepsPlaces: keepsPlaces[column],
-                filter: plan.filter)
+            let answered: AnswerRow = try await answer(column, row)
+            var cells = AnswerCells(
+                answered, to: row, in: columns[column], keepsPlaces: keepsPlaces[column], filter: plan.filter)
+            if exclusions.cover(answered.answer) { cells.choice = .excepted }
+            return cells
         }
         var queues: [AnswerQueue] = []
         for (column, other) in inputs.enumerated().dropFirst() {

@@ -62,6 +62,8 @@ struct CheckSummary: Encodable, Sendable {
     var doubtfulLeftOut: Int = 0
     /// The same for rows that are marked `doNotContact`.
     var doNotContactLeftOut: Int = 0
+    /// The rows that `--except` has left out; `nil` without that option. The other counts do not include them.
+    var exceptLeftOut: Int?
     /// The rows that keep a rounded id, and how many of them have a name that is now another account's.
     private var roundedIDs: Int = 0, namesTaken: Int = 0
     /// With `--column` for several platforms, the summaries of the columns after the first.
@@ -75,7 +77,7 @@ struct CheckSummary: Encodable, Sendable {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
         case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, otherColumns
-        case doNotContactLeftOut, roundedIDs, notes
+        case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes
     }
 
     init(_ plan: CheckPlan, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
@@ -266,7 +268,7 @@ extension CheckSummary {
     }
 
     private var sourceFacts: [Fact] {
-        var parts: [String?] = group.map { [$0.title] + $0.omissions } ?? []
+        var parts: [String?] = group.map { [$0.summaryTitle] + $0.omissions } ?? []
         if isOfFile {
             parts += [
                 "column \(columnNumber) \(TableError.quoted(column))",
@@ -281,6 +283,7 @@ extension CheckSummary {
     private var fileFacts: [Fact] {
         let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
         let leftOut: [String] = [
+            exceptLeftOut.map { "\(Wording.count($0, "row")) by --except" },
             doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) marked doNotContact" : nil,
             doubtfulLeftOut > 0
                 ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,

@@ -18,7 +18,7 @@ struct ContactMarks: Sendable {
         repeat {
             before = lines.count
             for input in inputs {
-                try await input.forEachBatch { rows in
+                try await input.forEachBatch(withExcepted: true) { rows in
                     for row in rows where !row.isNewcomer && cover(row, as: nil) { add(row) }
                 }
             }

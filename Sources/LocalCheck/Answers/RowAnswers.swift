@@ -11,12 +11,13 @@ struct RowAnswers {
     private let ending: CheckCrew.Ending
     private let senders: Senders?
     private let marks: ContactMarks
+    private let exclusions: Exclusions
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
 
     init(
         _ plan: CheckPlan, for input: CheckInput, from datasets: CheckDatasets, keeping answers: KeptAnswers,
-        senders: Senders?, marks: ContactMarks, after ending: CheckCrew.Ending
+        senders: Senders?, marks: ContactMarks, exclusions: Exclusions, after ending: CheckCrew.Ending
     ) {
         self.plan = plan
         self.input = input
@@ -24,6 +25,7 @@ struct RowAnswers {
         self.ending = ending
         self.senders = senders
         self.marks = marks
+        self.exclusions = exclusions
         stored = CheckDatasets.Rows(of: datasets)
     }
 
@@ -63,7 +65,8 @@ struct RowAnswers {
             addReach(from: senders, to: &answered, of: row, ties: ties, stored: lookedUp ?? tiesOnly)
         }
         answered.answer = answered.answer.map { withFlags(of: row, $0) }
-        guard !row.table.isBesideList else { return answered }
+        answered.groups = input.groups(of: row, ties: ties, showsProfile: answered.answer?.showsProfile == true) ?? ""
+        guard !row.table.isBesideList, !exclusions.cover(answered.answer) else { return answered }
         if row.roundedID != nil, answered.answer?.user.accountID == nil {
             summary.countRoundedID(isNameTaken: isNameTaken)
         }

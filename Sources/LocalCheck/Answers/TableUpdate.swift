@@ -5,12 +5,14 @@ import Foundation
 import ShardMessages
 import Tables
 
-import struct Values.AccountGroup
+import struct Values.GroupList
 
-/// `check --update`: the earlier answer table that a new reading of its group is merged into.
+/// `check --update`: the earlier answer table that a new reading of its groups is merged into.
 struct TableUpdate {
     /// The most accounts of the column `via` that are remembered, which is more than a table has senders.
     private static let mostSenders: Int = 30
+    /// The same for the titles in the column `groups`.
+    private static let mostTitles: Int = 10 * GroupList.mostGroups
     /// The most sheets that are searched for the answers.
     private static let mostSheets: Int = 50
     /// At least one in this many of the table's accounts must be in the group.
@@ -18,29 +20,37 @@ struct TableUpdate {
 
     /// The plan that checks the table in place.
     private(set) var plan: CheckPlan
-    private let group: AccountGroup
+    private let groups: GroupList
     private let input: CheckInput
     /// The accounts that the column `via` names.
     private let earlierSenders: [ScreenName]
+    /// The titles that the column `groups` has.
+    private let earlierTitles: [String]
 
     /// Reads the table. Its errors must be reported before the group is read, which can take long and cost money.
     init(of path: String, by update: CheckPlan) async throws {
-        guard case .group(let group) = update.source.origin else { preconditionFailure("--update is only for groups") }
-        self.group = group
+        guard let groups = update.source.origin.groups else { preconditionFailure("--update is only for groups") }
+        self.groups = groups
         plan = update
         plan.source.file = path
         plan.source.choices.areAnswersOwn = true
+        plan.source.choices.renewsGroups = true
         plan.output = path
         if plan.source.choices.sheet == nil { plan.source.choices.sheet = try await Self.sheetWithAnswers(plan.source) }
         var senders: Set<ScreenName> = []
         var seen: Set<String> = []
+        var titles: Set<String> = []
         input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent()) { rows in
+            for row in rows where row.user != nil && titles.count < Self.mostTitles {
+                titles.formUnion(GroupTitles.titles(in: row.lasting.groups))
+            }
             for case let via? in rows.map(\.earlierVia)
             where senders.count < Self.mostSenders && seen.insert(via).inserted {
                 senders.formUnion(via.split(separator: " ").compactMap { AccountCell.account(in: String($0)) })
             }
         }
         earlierSenders = senders.sorted()
+        earlierTitles = titles.sorted()
         let columns: Set<AnswerColumn> = input.layout.shape.answerColumns
         guard !columns.isEmpty else {
             throw WrongUsage(
@@ -61,12 +71,12 @@ struct TableUpdate {
         }
         _ = try await CheckOutput(plan, [input], of: .file(path))
         try input.requireDates(for: plan)
-        let onPlatform: Int = input.accounts(on: group.platform)
+        let onPlatform: Int = input.accounts(on: groups.platform)
         guard plan.force || onPlatform * Self.accountsPerMember >= input.accounts else {
             throw otherTable(
-                "\(onPlatform) of its \(input.accounts) accounts are on \(group.platform.definition.title)")
+                "\(onPlatform) of its \(input.accounts) accounts are on \(groups.platform.definition.title)")
         }
-        if group.platform.definition.terms.centsPerUser > 0 { try await rehearse() }
+        if groups.platform.definition.terms.centsPerUser > 0 { try await rehearse() }
     }
 
     /// The sheet of a workbook that has the answers; `nil` if that is the usual one, or if there is none.
@@ -99,9 +109,9 @@ struct TableUpdate {
     /// refused before anything is paid.
     private func rehearse() async throws {
         let roster = try GroupRoster(in: input.options.scratchFolder)
-        try await roster.add(Member.example(on: group.platform).map { [$0] } ?? [])
+        try await roster.add(Member.example(on: groups.platform).map { [$0] } ?? [], of: 0)
         let joined: CheckInput = await input.joined(
-            with: roster, newcomers: roster.withoutRow, reading: [], departures: nil)
+            with: roster, newcomers: roster.withoutRow, reading: [], departures: nil, titles: nil)
         _ = try await CheckOutput(plan, [joined], of: .file(plan.source.file)).write { _, row in
             var answered = AnswerRow(
                 ownCells: row.table.cells,
@@ -126,32 +136,69 @@ struct TableUpdate {
         )
     }
 
+    /// Whether the table has a column `groups` that is dmcheck's. One that names none of the groups may be the owner's.
+    ///
+    /// - Throws: if that column names a group that was not given, or the file cannot hold a title.
+    func renewsGroups(_ titles: GroupTitles) throws -> Bool {
+        let others: [String] = earlierTitles.filter { titles.position(of: $0) == nil }
+        let isRenewed: Bool =
+            input.layout.shape.answerColumns.contains(.groups)
+            && (others.count < earlierTitles.count || input.layout.hasGroupsInPlace
+                || earlierTitles.isEmpty && groups.areSeveral)
+        if isRenewed || groups.areSeveral, let title = titles.all.first(where: { !input.layout.canHold($0) }) {
+            throw CommandFailure(
+                "\(plan.source.name) is unchanged, because its code page cannot hold the title \(TableError.quoted(title)); "
+                    + "save it as UTF-8 or .xlsx")
+        }
+        guard isRenewed, !others.isEmpty, !plan.force else { return isRenewed }
+        throw CommandFailure(
+            "\(plan.source.name) is unchanged, because its column groups names groups that were not given: "
+                + "\(others.prefix(GroupList.mostGroups).map(TableError.quoted).joined(separator: ", ")). Give their "
+                + "addresses too. If they were renamed or are no longer wanted, --force updates it, and those who are "
+                + "in none of the given groups have left")
+    }
+
     /// The table's rows with their members, followed by the members that have no row.
     ///
-    /// - Throws: if the table is probably that of another group.
+    /// - Throws: if the table is probably that of other groups.
     func merge(_ file: SourceFile, senders: Senders?) async throws -> CheckInput {
-        guard let roster = file.roster, let report = file.group else { preconditionFailure("the group has been read") }
-        var members: Int = input.accounts
-        var missing: [AccountID] = []
+        guard let roster = file.roster, let report = file.group else {
+            preconditionFailure("the groups have been read")
+        }
+        var input: CheckInput = input
+        let renewsGroups: Bool = try renewsGroups(report.titles)
+        if !renewsGroups, input.layout.shape.answerColumns.contains(.groups) {
+            var source: SourceOptions = plan.source
+            source.choices.renewsGroups = false
+            input = try await CheckInput(source, sharing: input, scratchFolder: input.options.scratchFolder)
+        }
+        var members: Int = 0
+        var missing: [[AccountID]] = report.parts.map { _ in [] }
         try await input.forEachBatch { rows in
-            let others: [TableRow] = try await roster.markRows(rows.map(\.table))
-            members -= others.count
-            missing += others.compactMap(\.user?.accountID).filter { $0.platform == .bluesky }
+            for (row, listed) in zip(rows, try await roster.markRows(rows.map(\.table))) {
+                if listed != 0 { members += 1 }
+                guard let id = row.table.user?.accountID, id.platform == .bluesky else { continue }
+                let before: Set<Int> =
+                    listed == 0 ? Set(missing.indices) : report.titles.positions(in: row.table.lasting.groups)
+                for group in before where listed >> group & 1 == 0 { missing[group].append(id) }
+            }
         }
         members += try await roster.findRenamedMembers()
         let newcomers: Int = await roster.withoutRow
         guard plan.force || members * Self.accountsPerMember >= input.accounts && newcomers <= input.rows else {
             throw otherTable(
                 "\(members) of its \(input.accounts) accounts are in this one, and \(newcomers) would be added",
-                isPaid: group.platform.definition.terms.centsPerUser > 0)
+                isPaid: groups.platform.definition.terms.centsPerUser > 0)
         }
         let departures = try await Departures(
-            from: report.address.flatMap(AccountGroup.init(address:)) ?? group, isWhole: report.fault == nil,
+            after: report, on: groups.platform,
             isGroupTable: input.layout.isOfGroup || !input.layout.idNotations.isEmpty,
             readAt: Timestamp(Date()), missing: missing, senders: senders,
             asking: CheckSenders(of: plan.source, isQuiet: plan.json))
-        let reading: [UInt8] = report.members == 0 ? [] : try await CheckInput.digest(ofFile: file.source.file)
-        return input.joined(with: roster, newcomers: newcomers, reading: reading, departures: departures)
+        let reading: [UInt8] = report.members == 0 ? [] : try await CheckInput.digest(ofFiles: file.pages)
+        return input.joined(
+            with: roster, newcomers: newcomers, reading: reading, departures: departures,
+            titles: renewsGroups || groups.areSeveral ? report.titles : nil)
     }
 
     private func otherTable(_ evidence: String, isPaid: Bool = false) -> CommandFailure {

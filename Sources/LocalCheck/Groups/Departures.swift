@@ -3,39 +3,45 @@ import Tables
 
 import struct Values.AccountGroup
 
-/// What a reading of a group says about the rows of its earlier answer table that it lacks.
+/// What a reading of groups says about the rows of their earlier answer table.
 struct Departures: Sendable {
-    private let group: AccountGroup
-    private let isWhole: Bool
+    private struct Group: Sendable {
+        let kind: AccountGroup.Kind
+        let isWhole: Bool
+        /// The owner's position among the senders. The check then reads these ties anyway.
+        let sender: Int?
+        /// For another owner: the missing accounts that are members by their ties, or whose ties could not be read.
+        var unconfirmed: [AccountID: GroupMembership.OwnerTies] = [:]
+    }
+
+    private let platform: Platform
+    private var groups: [Group] = []
+    private let titles: GroupTitles
     /// Whether the table was made from a group, and not from a list that may always have had others.
     private let isGroupTable: Bool
-    /// The owner's position among the senders. The check then reads these ties anyway.
-    private let sender: Int?
-    /// For another owner: the missing accounts that are members by their ties, or whose ties could not be read.
-    private var unconfirmed: [AccountID: GroupMembership.OwnerTies] = [:]
-    private var hasReadTies: Bool = false
     let readAt: Timestamp
 
-    /// - Parameter missing: the accounts on Bluesky that the reading lacks.
+    /// - Parameter missing: for each group, the accounts on Bluesky that may have left it.
     init(
-        from group: AccountGroup, isWhole: Bool, isGroupTable: Bool, readAt: Timestamp, missing: [AccountID],
-        senders: Senders?,
-        asking platform: CheckSenders
+        after report: GroupReport, on platform: Platform, isGroupTable: Bool, readAt: Timestamp, missing: [[AccountID]],
+        senders: Senders?, asking asked: CheckSenders
     ) async throws {
-        self.group = group
-        self.isWhole = isWhole
+        self.platform = platform
         self.isGroupTable = isGroupTable
         self.readAt = readAt
-        sender = senders?.position(ofOwnerOf: group.kind, on: group.platform)
-        guard isWhole, sender == nil, group.platform == .bluesky, let owner = group.kind.ownerOfFollows,
-            !missing.isEmpty
-        else { return }
-        var unconfirmed = Dictionary(missing.map { ($0, GroupMembership.OwnerTies.notRead) }) { first, _ in first }
-        try await platform.readTies(of: missing, with: owner) { account, ties in
-            unconfirmed[account] = ties.isMember(of: group.kind, ownerAt: 0) ? .member : nil
+        titles = report.titles
+        for (part, missing) in zip(report.parts, missing) {
+            let kind: AccountGroup.Kind = part.kind
+            var group = Group(
+                kind: kind, isWhole: part.fault == nil, sender: senders?.position(ofOwnerOf: kind, on: platform))
+            if group.isWhole, group.sender == nil, let owner = kind.ownerOfFollows, !missing.isEmpty {
+                group.unconfirmed = Dictionary(missing.map { ($0, .notRead) }) { first, _ in first }
+                try await asked.readTies(of: missing, with: owner) { account, ties in
+                    group.unconfirmed[account] = ties.isMember(of: kind, ownerAt: 0) ? .member : nil
+                }
+            }
+            groups.append(group)
         }
-        self.unconfirmed = unconfirmed
-        hasReadTies = true
     }
 
     /// Whether only a check can decide the row's membership.
@@ -56,19 +62,36 @@ struct Departures: Sendable {
         evidence(about: row, presence: .notChecked, ties: ties).showsMember
     }
 
+    /// The row's cell in the column `groups`.
+    ///
+    /// - Parameter showsProfile: ties count only then. They outlast an account, and must not tell of one that has opted out.
+    func groups(of row: InputRow, ties: Ties?, showsProfile: Bool) -> String {
+        let named: Set<Int> = titles.positions(in: row.table.lasting.groups)
+        let standings: [GroupMembership.Standing] = standings(of: row, ties: ties, countsTies: showsProfile)
+        return titles.cell { standings[$0].isNamed(wasNamed: named.contains($0)) }
+    }
+
     private func evidence(about row: InputRow, presence: GroupMembership.Presence, ties: Ties?)
         -> GroupMembership.Evidence
     {
-        let ownerTies: GroupMembership.OwnerTies =
-            sender.map { GroupMembership.OwnerTies(ties, of: group.kind, ownerAt: $0) }
-            ?? row.table.user?.accountID.flatMap { unconfirmed[$0] } ?? (hasReadTies ? .stranger : .unavailable)
-        let isOnPlatform: Bool = row.table.user?.screenName.platform == group.platform
-        let tie: AnswerColumn = if case .followers = group.kind { .followsYou } else { .youFollow }
+        let isOnPlatform: Bool = row.table.user?.screenName.platform == platform
         return GroupMembership.Evidence(
-            listing: row.member != nil ? .listed : isWhole ? .missing : .notReached, presence: presence,
-            ownerTies: isOnPlatform ? ownerTies : .unavailable,
-            isTypedIn: row.table.isTypedIn || !row.table.wasFound || !isOnPlatform,
-            wasStranger: sender != nil
-                && row.table.earlierCell(tie).map { $0 == Reach.word(for: false) } ?? !isGroupTable)
+            in: standings(of: row, ties: ties), presence: presence,
+            isTypedIn: row.table.isTypedIn || !row.table.wasFound || !isOnPlatform)
+    }
+
+    private func standings(of row: InputRow, ties: Ties?, countsTies: Bool = true) -> [GroupMembership.Standing] {
+        let countsTies: Bool = countsTies && row.table.user?.screenName.platform == platform
+        return groups.enumerated().map { position, group in
+            let ownerTies: GroupMembership.OwnerTies? =
+                group.sender.map { GroupMembership.OwnerTies(ties, of: group.kind, ownerAt: $0) }
+                ?? row.table.user?.accountID.flatMap { group.unconfirmed[$0] }
+            let tie: AnswerColumn = if case .followers = group.kind { .followsYou } else { .youFollow }
+            return GroupMembership.Standing(
+                listing: row.member?.isListed(in: position) == true ? .listed : group.isWhole ? .missing : .notReached,
+                ownerTies: countsTies ? ownerTies ?? .unavailable : .unavailable,
+                wasStranger: group.sender != nil
+                    && row.table.earlierCell(tie).map { $0 == Reach.word(for: false) } ?? !isGroupTable)
+        }
     }
 }

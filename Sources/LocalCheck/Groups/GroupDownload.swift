@@ -8,77 +8,88 @@ import Synchronization
 import Tables
 
 import enum Values.Platform
-import enum Values.Verdict
 
-/// Reads a group from its platform. After an interruption it goes on with the next page.
+/// Reads groups from one platform. After an interruption it goes on with the next page of each.
 ///
-/// The pages are saved as an answer table. That is what a dataset is made from, and what an interrupted check reads again.
-struct GroupDownload: Sendable {
-    /// The time between progress lines, if the output is not a terminal.
-    private static let logInterval: Duration = .seconds(10)
-
-    let group: AccountGroup
-    let source: SourceOptions
-    let purpose: SourceFile.Purpose
-    let kept: KeptWork
-    let path: String
-    /// Takes the members of a check.
-    let roster: GroupRoster?
-    let senders: Senders?
-    let isQuiet: Bool
-
-    private var withAnswers: Bool { purpose != .dataset }
-    /// Whether the pages say whom the sender can write to. Only X's pages do.
-    private var pagesTellTies: Bool { platform == .x && senders?.on(.x).isEmpty == false }
-    private var platform: Platform { group.platform }
-
-    /// X also charges for reading the token's own account: once for the verdicts, and once to confirm a sender.
-    private var ownAccountReads: Int { (withAnswers ? 1 : 0) + (pagesTellTies ? 1 : 0) }
-
-    /// - Returns: also what is left of `--limit`, if there is one and the platform charges.
-    /// - Throws: if no member was read, or the platform has failed before any answer was paid for.
-    func run() async throws -> (report: GroupReport, limit: Int?) {
-        let pages = try SavedPages<GroupProgress>(at: path)
-        if pages.wasDamaged { tell("the saved pages in \(path) are damaged, so the group is read from its beginning") }
-        let groups: any GroupSource = try connect(having: pages)
-        let ties: MemberTies? = try memberTies(from: groups)
-        defer { Terminal.endProgress() }
-        var reading = GroupReading(
-            from: groups, terms: platform.definition.terms, limit: source.limit.map { $0 - ownAccountReads }
-        ) { seconds in
-            let time: String = Wording.duration(seconds: seconds)
-            tell("\(platform.definition.title): the rate limit is used up; going on in \(time)")
-        }
-        do {
-            let report: GroupReport = try await self.report(of: &reading, into: pages, ties: ties)
-            if report.members == 0 {
-                if report.isAtLimit {
-                    throw CommandFailure("--limit is reached before the first member; give a higher one")
-                }
-                if let fault = report.fault { throw GroupRefusal(fault) }
-                guard purpose == .update else { throw GroupRefusal(report.reasonForNoRows) }
-            }
-            await groups.close()
-            return (report, source.limit == nil ? nil : reading.allowance.map { max(0, $0) })
-        } catch {
-            await ties?.cancel()
-            await groups.close()
-            if error is GroupRefusal || pages.progress == nil { kept.remove() }
-            switch error {
-            case let refusal as GroupRefusal: throw CommandFailure("\(group.label): \(refusal)")
-            case let failure as PlatformFailure:
-                throw CommandFailure("\(group.label): \(failure); the same command goes on where it stopped")
-            default: throw error
-            }
-        }
+/// All groups are found before any is read, so that a missing one stops the run early, and the price of all is known.
+/// Then come the groups of `--except`, and then those that give the rows.
+final class GroupDownload {
+    /// The failure of a request for a group.
+    private struct Failure: Error {
+        let part: GroupPart
+        let cause: any Error
     }
 
-    private func connect(having pages: SavedPages<GroupProgress>) throws -> any GroupSource {
+    private let platform: Platform
+    private let source: SourceOptions
+    private let purpose: SourceFile.Purpose
+    private let kept: KeptWork
+    private let senders: Senders?
+    private let progress: PageProgress
+    private let excepted: [GroupPart]
+    /// The groups that give the rows. Once they are found, two addresses of the same group are one part.
+    private var parts: [GroupPart]
+    private var reading: GroupReading
+    private let connection: any GroupSource
+    private let form: PageForm
+
+    let roster: GroupRoster
+    private(set) var exclusions: Exclusions
+
+    /// What is left of `--limit`, if there is one and the platform charges.
+    var limit: Int? { source.limit == nil ? nil : reading.allowance.map { max(0, $0) } }
+    /// The files of the saved pages, in the order of the groups.
+    var paths: [String] { parts.map(\.path) }
+
+    private var isPaid: Bool { platform.definition.terms.centsPerUser > 0 }
+
+    /// - Parameters:
+    ///   - excepted: the groups whose members are added to `exclusions`. Either they or `groups` may be none.
+    init(
+        _ groups: [AccountGroup], except excepted: [AccountGroup], and exclusions: Exclusions, source: SourceOptions,
+        for purpose: SourceFile.Purpose, senders: Senders?, in kept: KeptWork, isQuiet: Bool
+    ) async throws {
+        let platform: Platform = (groups + excepted)[0].platform
+        let progress = PageProgress(isQuiet: isQuiet)
+        let parts: [GroupPart] = try groups.enumerated().map { position, group in
+            try GroupPart(group, at: "\(kept.path)/rows\(position == 0 ? "" : "-\(position + 1)").ndjson")
+        }
+        let exceptedParts: [GroupPart] = try excepted.map { group in
+            try GroupPart(group, at: "\(kept.path)/except-\(GroupReading.hash(ofID: group.key)).ndjson")
+        }
+        let form = PageForm(
+            withAnswers: purpose != .dataset, withDetails: purpose != .dataset && source.details,
+            senders: platform == .x && senders?.on(.x).isEmpty == false ? senders : nil)
+        do {
+            connection = try Self.connect(to: platform, source, tellsTies: form.senders != nil)
+        } catch {
+            await Self.remove(kept, unlessSaved: parts + exceptedParts)
+            throw error
+        }
+        reading = GroupReading(
+            from: connection, terms: platform.definition.terms, limit: source.limit.map { $0 - form.ownAccountReads }
+        ) { seconds in
+            let time: String = Wording.duration(seconds: seconds)
+            progress.tell("\(platform.definition.title): the rate limit is used up; going on in \(time)")
+        }
+        roster = try GroupRoster(in: kept.path)
+        self.platform = platform
+        self.source = source
+        self.purpose = purpose
+        self.kept = kept
+        self.senders = senders
+        self.progress = progress
+        self.parts = parts
+        self.excepted = exceptedParts
+        self.exclusions = exclusions
+        self.form = form
+    }
+
+    private static func connect(to platform: Platform, _ source: SourceOptions, tellsTies: Bool) throws
+        -> any GroupSource
+    {
         if platform.definition.terms.needsToken {
-            guard let file = source.checkerTokenFile else {
-                if pages.progress == nil { kept.remove() }
-                throw CommandFailure(platform.tokenAdvice)
-            }
+            guard let file = source.checkerTokenFile else { throw CommandFailure(platform.tokenAdvice) }
             _ = try XTokenFile(path: file).read()
             SecretFile.warnIfExposed(file)
         }
@@ -86,122 +97,290 @@ struct GroupDownload: Sendable {
         let rate: Int? = try addresses.rate(of: platform)
         return try platform.groupSource(
             api: PlatformConnection(base: addresses[platform], proxies: addresses.proxies),
-            tokenFile: source.checkerTokenFile, requestsPerSecond: rate, tellsTies: pagesTellTies,
+            tokenFile: source.checkerTokenFile, requestsPerSecond: rate, tellsTies: tellsTies,
             links: addresses.connectToLinks)
     }
 
+    private static func remove(_ kept: KeptWork, unlessSaved parts: [GroupPart]) async {
+        for part in parts where await part.hasPages { return }
+        kept.remove()
+    }
+
+    /// - Parameter accept: sees the titles before any member is read, and may refuse them.
+    /// - Returns: `nil` if there are only groups of `--except`.
+    /// - Throws: if no member was read, or the platform has failed before any answer was paid for.
+    func run(accept: (GroupTitles) throws -> Void) async throws -> GroupReport? {
+        for part in excepted + parts where part.wasDamaged {
+            progress.tell("the saved pages in \(part.path) are damaged, so the group is read from its beginning")
+        }
+        let ties: MemberTies? = try memberTies()
+        defer { Terminal.endProgress() }
+        do {
+            var interruption: PlatformFailure?
+            do { try await read(ties: ties, accept: accept) } catch let failure as Failure {
+                // Answers that were paid for are written, also if the credit ends before the groups do.
+                guard let cause = failure.cause as? PlatformFailure, form.withAnswers, isPaid,
+                    await Self.progress(of: parts).contains(where: { $0.members > 0 })
+                else { throw failure }
+                interruption = cause
+                await mergeRepeatedParts()
+                try await takeExceptedMembers(interruptedBy: cause)
+                try await takeSavedMembers()
+            }
+            let report: GroupReport? = parts.isEmpty ? nil : try await report(interruptedBy: interruption)
+            await connection.close()
+            return report
+        } catch {
+            await ties?.cancel()
+            await connection.close()
+            let failure: Failure? = error as? Failure
+            if let failure, failure.cause is GroupRefusal {
+                // The other groups' pages are kept only if they have cost money.
+                for part in isPaid ? [failure.part] : excepted + parts { try await part.discard() }
+            }
+            await Self.remove(kept, unlessSaved: excepted + parts)
+            guard let failure else { throw error }
+            let option: String = excepted.contains { $0 === failure.part } ? "--except " : ""
+            let advice: String = failure.cause is GroupRefusal ? "" : "; the same command goes on where it stopped"
+            throw CommandFailure("\(option)\(failure.part.group.label): \(failure.cause)\(advice)")
+        }
+    }
+
     /// `nil` if the ties are not needed, or if the check's node reads them with the look-ups of an update.
-    private func memberTies(from groups: any GroupSource) throws -> MemberTies? {
-        guard let senders, !senders.on(.bluesky).isEmpty, let bluesky = groups as? BlueskyGroups,
-            purpose == .check || source.questions == [.dm] && !source.details
+    private func memberTies() throws -> MemberTies? {
+        guard let senders, !senders.on(.bluesky).isEmpty, let bluesky = connection as? BlueskyGroups,
+            let first = parts.first, purpose == .check || source.questions == [.dm] && !source.details
         else { return nil }
-        return try MemberTies(with: senders, from: bluesky, besidePages: path)
+        return try MemberTies(with: senders, from: bluesky, besidePages: first.path)
     }
 
-    private func report(of reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
-        async throws -> GroupReport
-    {
-        do { return GroupReport(try await read(&reading, into: pages, ties: ties)) } catch let failure
-            as PlatformFailure
-        {
-            // Answers that were paid for are written, also if the credit ends before the group does.
-            guard withAnswers, platform.definition.terms.centsPerUser > 0, let paid = pages.progress, paid.members > 0
-            else { throw failure }
-            // The failure may have come before the saved pages were read.
-            try await readSavedMembers()
-            return GroupReport(paid, interruptedBy: failure)
-        }
-    }
+    // MARK: Reading
 
-    private func read(_ reading: inout GroupReading, into pages: SavedPages<GroupProgress>, ties: MemberTies?)
-        async throws -> GroupProgress
-    {
-        // Look the group up even if pages are saved, since it may have been deleted or made private.
-        let beginning: GroupProgress = try await reading.begin(group.kind)
-        if pages.progress?.group.source != beginning.group.source { try pages.discard() }
-        let start: GroupProgress = pages.progress ?? beginning
-        if start.members > 0 {
-            tell("going on: \(start.members) members are read already")
-            try await readSavedMembers()
-        }
-        if start.ending == nil, let agreed = try confirmCost(of: start, in: beginning.group) {
-            reading.allowance = agreed
-        }
-        reading.seen = Set(try pages.numbers())
-        var progress: GroupProgress = start
-        let logged = Mutex<ContinuousClock.Instant>(.now)
-        @Sendable func show(_ line: String) {
-            Terminal.progress(line)
-            guard !Terminal.showsProgress, logged.withLock({ .now - $0 > Self.logInterval }) else { return }
-            logged.withLock { $0 = .now }
-            tell(line)
-        }
+    private func read(ties: MemberTies?, accept: (GroupTitles) throws -> Void) async throws {
+        let owners: Int = (excepted + parts).count { $0.group.kind.ownerOfFollows != nil }
+        guard !isPaid || source.limit ?? .max >= owners else { throw Self.lowLimit }
+        try await sideBySide(excepted + parts) { _, part, reading in try await part.find(with: &reading) }
+        await mergeRepeatedParts()
+        try accept(await titles())
+        let start: [GroupProgress] = await Self.progress(of: excepted + parts)
+        let saved: Int = start.map(\.members).reduce(0, +)
+        if saved > 0 { progress.tell("going on: \(saved) members are read already") }
+        if let agreed = try await confirmCost() { reading.allowance = agreed }
+        progress.begin(at: start)
+
         let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
         defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
-        await ties?.begin(beginning.group, isFirstPage: pages.progress == nil)
-        while let (entries, checksums) = try await reading.next(&progress, withVerdicts: withAnswers) {
-            let now = Timestamp(Date())
-            let members: [Member] = entries.compactMap { Member($0, readAt: now, withVerdict: withAnswers) }
-            try pages.add(lines(of: members), checksums, reaching: progress)
-            try await roster?.add(members)
-            try await ties?.add(members)
-            show("\(progress.members + progress.hidden)\(progress.group.size.map { " of \($0)" } ?? "") members read")
+        try await sideBySide(excepted) { [progress] _, part, reading in
+            try await part.read(with: &reading, as: PageForm()) { _, entries in progress.add(entries) }
         }
-        guard let ties, let roster else { return progress }
-        let count: Int = progress.members
-        await roster.take(try ties.finish(roster) { show("follows and blocks of \($0) of \(count) members read") })
-        return progress
+        try await takeExceptedMembers(interruptedBy: nil)
+        try await takeSavedMembers()
+        for (position, part) in parts.enumerated() {
+            guard let found = await part.found else { continue }
+            if await ties?.begin(found, at: position, isFirstPage: !part.hasPages) == true { break }
+        }
+        try await sideBySide(parts) { [progress, form, roster] position, part, reading in
+            try await part.read(with: &reading, as: form) { members, entries in
+                let firstSeen: [Member] = try await roster.add(members, of: position)
+                try await ties?.add(firstSeen)
+                progress.add(entries)
+            }
+        }
+        guard let ties else { return }
+        let count: Int = await roster.withoutRow
+        let known: KnownTies = try await ties.finish(roster) { [progress] in
+            progress.show("follows and blocks of \($0) of \(count) members read")
+        }
+        await roster.take(known)
     }
 
-    private func readSavedMembers() async throws {
-        guard let roster else { return }
-        let choices = ReadingChoices(column: SourceFile.accountHeading, idColumn: AnswerColumn.accountID.rawValue)
-        let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: kept.path)
-        _ = try await TableReader.read(FileChunks(at: path), options) { _, rows in
-            try await roster.add(rows.compactMap(Member.init(saved:)))
+    /// Does some work for every group. The connection keeps the platform's pace. A platform that charges takes one
+    /// request at a time, so there the groups take turns, and share what is left of the limit.
+    private func sideBySide(
+        _ parts: [GroupPart], _ work: @escaping @Sendable (Int, GroupPart, inout GroupReading) async throws -> Void
+    ) async throws {
+        @Sendable func attempt(_ position: Int, _ reading: inout GroupReading) async throws {
+            do { try await work(position, parts[position], &reading) } catch let cause
+                where cause is GroupRefusal || cause is PlatformFailure
+            {
+                throw Failure(part: parts[position], cause: cause)
+            }
+        }
+        guard !isPaid else {
+            for position in parts.indices { try await attempt(position, &reading) }
+            return
+        }
+        try await withThrowingDiscardingTaskGroup { [reading] tasks in
+            for position in parts.indices {
+                tasks.addTask {
+                    var own: GroupReading = reading
+                    try await attempt(position, &own)
+                }
+            }
         }
     }
 
-    private func tell(_ line: String) {
-        Terminal.endProgress()
-        if !isQuiet { Terminal.printError(line) }
+    /// A group may have been given by its owner's name and by its id, or as a pack and as the pack's list.
+    private func mergeRepeatedParts() async {
+        var sources: Set<FoundGroup.Source> = []
+        var distinct: [GroupPart] = []
+        for part in parts {
+            let source: FoundGroup.Source? = await part.progress?.group.source
+            if source.map({ sources.insert($0).inserted }) ?? true { distinct.append(part) }
+        }
+        parts = distinct
     }
 
-    /// States the cost. Without `--limit` it asks, and returns the number of members that the user has agreed to pay for.
-    private func confirmCost(of progress: GroupProgress, in group: FoundGroup) throws -> Int? {
-        guard platform.definition.terms.centsPerUser > 0 else { return nil }
-        // A group can have more members than the platform's count says.
-        let left: Int? = group.size.map { $0 > progress.members ? $0 - progress.members : group.pageSize }
-        let needed: Int? = left.map { $0 + group.lookups + ownAccountReads }
-        let reads: Int? = [source.limit, needed].compactMap(\.self).min()
-        guard let reads else {
+    private func takeExceptedMembers(interruptedBy failure: PlatformFailure?) async throws {
+        for part in excepted {
+            let report = GroupReport(part.group, await part.progress, title: "", interruptedBy: failure)
+            if let fault = report.fault {
+                let refusal = GroupRefusal("nothing is written, because \(fault)")
+                if report.isCutShort { throw Failure(part: part, cause: refusal) }
+                throw CommandFailure("--except \(part.group.label): \(refusal)")
+            }
+            var members: Exclusions = exchange(&exclusions, with: Exclusions())
+            try await part.readSavedMembers { for member in $0 { members.add(member.answer.user) } }
+            exclusions = members
+            // With old pages, the next run would offer people who have been added to the group since.
+            if !isPaid { try await part.discard() }
+        }
+        await roster.leaveOut(exclusions)
+    }
+
+    private func takeSavedMembers() async throws {
+        for (position, part) in parts.enumerated() {
+            try await part.readSavedMembers { [roster] in try await roster.add($0, of: position) }
+        }
+    }
+
+    private static func progress(of parts: [GroupPart]) async -> [GroupProgress] {
+        var all: [GroupProgress] = []
+        for part in parts { if let progress = await part.progress { all.append(progress) } }
+        return all
+    }
+
+    // MARK: Reporting
+
+    private static var lowLimit: CommandFailure {
+        CommandFailure("--limit is reached before the first member; give a higher one")
+    }
+
+    private func titles() async -> GroupTitles {
+        var groups: [(kind: AccountGroup.Kind, title: String)] = []
+        for part in parts {
+            let (found, saved): (FoundGroup?, FoundGroup?) = await (part.found, part.progress?.group)
+            groups.append((part.group.kind, (found ?? saved)?.title ?? ""))
+        }
+        return GroupTitles(groups)
+    }
+
+    private func report(interruptedBy failure: PlatformFailure?) async throws -> GroupReport {
+        let titles: GroupTitles = await titles()
+        var reports: [GroupReport] = []
+        var entries: Set<UInt64> = []
+        for (part, title) in zip(parts, titles.all) {
+            let progress: GroupProgress? = await part.progress
+            let shown: String = parts.count > 1 ? title : progress?.group.title ?? title
+            reports.append(GroupReport(part.group, progress, title: shown, interruptedBy: failure))
+            if parts.count > 1 { entries.formUnion(try await part.hashes()) }
+        }
+        let members: Int = await roster.withoutRow + roster.excepted.count
+        let report = GroupReport(of: reports, titles: titles, members: members, entries: entries.count)
+        guard report.members == 0 else { return report }
+        if report.isAtLimit { throw Self.lowLimit }
+        guard let reason = report.fault ?? (purpose == .update ? nil : report.reasonForNoRows) else { return report }
+        if parts.count == 1 { throw Failure(part: parts[0], cause: GroupRefusal(reason)) }
+        kept.remove()
+        throw CommandFailure(reason)
+    }
+
+    /// States the cost of all groups. Without `--limit` it asks, and returns the number of members that the user has
+    /// agreed to pay for.
+    private func confirmCost() async throws -> Int? {
+        guard isPaid else { return nil }
+        var overhead: Int = form.ownAccountReads
+        var unread: [(size: Int?, left: Int?, mayBeOwn: Bool)] = []
+        for part in excepted + parts {
+            guard let group = await part.found, let progress = await part.progress else { continue }
+            overhead += group.lookups
+            guard progress.ending == nil else { continue }
+            let kind: AccountGroup.Kind = part.group.kind
+            let mayBeOwn: Bool =
+                kind.ownerOfFollows != nil
+                && (form.senders == nil || senders?.position(ofOwnerOf: kind, on: platform) != nil)
+            // A group can have more members than the platform's count says.
+            let left: Int? = group.size.map { $0 > progress.members ? $0 - progress.members : group.pageSize }
+            unread.append((group.size, left, mayBeOwn))
+        }
+        guard !unread.isEmpty else { return nil }
+        let left: Int? = unread.map(\.left).sum
+        guard let reads = [source.limit, left.map { $0 + overhead }].compactMap(\.self).min() else {
             throw CommandFailure("\(platform.definition.title) does not tell the size of the group; give --limit N")
         }
-        let mayBeOwn: Bool =
-            self.group.kind.ownerOfFollows != nil
-            && (!pagesTellTies || senders?.position(ofOwnerOf: self.group.kind, on: platform) != nil)
+        let size: String? = unread.map(\.size).sum.map { " of \($0)" + (unread.count > 1 ? " members" : "") }
         let cost = Cost(
-            of: "reading the group\(group.size.map { " of \($0)" } ?? "")", reads: reads, on: platform,
-            inOwnList: mayBeOwn ? reads - group.lookups - ownAccountReads : 0)
+            of: "reading the \(unread.count > 1 ? "\(unread.count) groups" : "group")\(size ?? "")", reads: reads,
+            on: platform, inOwnList: min(reads - overhead, unread.filter(\.mayBeOwn).map(\.left).sum ?? .max))
         guard source.limit == nil else {
-            tell(cost.text)
+            progress.tell(cost.text)
             return nil
         }
         try cost.confirm(canAsk: true)
         return left
     }
+}
 
-    private func lines(of members: [Member]) -> [UInt8] {
-        let own: [String] = Member.headings(withTexts: withAnswers && !source.details)
-        let table = AnswerTable(
-            ownHeadings: own, questions: [.dm], hasDetails: withAnswers && source.details, hasSenders: pagesTellTies)
-        let layout = TableLayout(headings: own, accountColumn: 0)
-        return members.flatMap { member in
-            var row = AnswerRow(
-                ownCells: member.cells(in: layout), answer: member.answer, profile: member.profile)
-            if let senders, let ties = member.ties { row.reach = Reach(of: member.answer, ties: ties, from: senders) }
-            return TableWriter.jsonObject(keys: table.headings, cells: table.cells(of: row)) + "\n".utf8
+extension PageForm {
+    /// X also charges for reading the token's own account: once for the verdicts, and once to confirm a sender.
+    fileprivate var ownAccountReads: Int { (withAnswers ? 1 : 0) + (senders != nil ? 1 : 0) }
+}
+
+extension AccountGroup {
+    /// Names the group's kept work. Released programs have written it in this form.
+    var key: String { "group(\(String(reflecting: self)))" }
+}
+
+extension [Int?] {
+    /// `nil` if any number is unknown.
+    fileprivate var sum: Int? { contains(nil) ? nil : compactMap(\.self).reduce(0, +) }
+}
+
+/// Tells the user how many members of all groups are read.
+private final class PageProgress: Sendable {
+    /// The time between progress lines, if the output is not a terminal.
+    private static let logInterval: Duration = .seconds(10)
+
+    private let isQuiet: Bool
+    private let state: Mutex<(read: Int, size: Int?, logged: ContinuousClock.Instant)> = Mutex((0, nil, .now))
+
+    init(isQuiet: Bool) { self.isQuiet = isQuiet }
+
+    func begin(at groups: [GroupProgress]) {
+        let read: Int = groups.map { $0.members + $0.hidden }.reduce(0, +)
+        state.withLock { $0 = (read, groups.map(\.group.size).sum, .now) }
+    }
+
+    func add(_ entries: Int) {
+        let line: String = state.withLock { state in
+            state.read += entries
+            return "\(state.read)\(state.size.map { " of \($0)" } ?? "") members read"
         }
+        show(line)
+    }
+
+    func show(_ line: String) {
+        state.withLock { state in
+            Terminal.progress(line)
+            guard !Terminal.showsProgress, .now - state.logged > Self.logInterval else { return }
+            state.logged = .now
+            tell(line)
+        }
+    }
+
+    func tell(_ line: String) {
+        Terminal.endProgress()
+        if !isQuiet { Terminal.printError(line) }
     }
 }
 

@@ -1,41 +1,79 @@
 import CheckClient
+import CommandIO
+import ShardMessages
 
-/// How much of a group was read.
+/// How much of a group was read, or of several groups together.
 package struct GroupReport: Encodable, Sendable {
-    package let title: String
-    package let members: Int
+    package private(set) var title: String
+    /// Each account counts once.
+    package private(set) var members: Int
     /// Members that are left out because they have opted out.
-    package let hidden: Int
+    package private(set) var hidden: Int
     /// The platform's count, which includes accounts that are gone.
-    package let expected: Int?
-    let isCutShort: Bool
+    package private(set) var expected: Int?
+    private(set) var isCutShort: Bool
     /// Whether `--limit`, or the cost that was agreed to, has stopped the reading.
-    let isAtLimit: Bool
+    private(set) var isAtLimit: Bool
     /// Why the platform has given no further page.
     private var refusal: String?
     /// The failure that has stopped the reading, such as used-up credit. The next run continues from there.
-    let interruption: String?
-    /// On Bluesky, the group's address with the id of its owner.
+    private(set) var interruption: String?
+    /// On Bluesky, the (first) group's address with the id of its owner.
     package let address: String?
+    /// The (first) group, on Bluesky with the id of its owner.
+    let kind: AccountGroup.Kind
+    /// `nil` for one group.
+    private var groups: [GroupReport]?
+    private(set) var titles = GroupTitles([])
 
-    init(_ progress: GroupProgress, interruptedBy failure: PlatformFailure? = nil) {
-        title = String(progress.group.title.unicodeScalars.prefix(Self.titleLength))
-        expected = progress.group.size
-        address = progress.group.address
-        members = progress.members
-        hidden = progress.hidden
-        isCutShort = progress.isCutShort
-        isAtLimit = progress.ending == nil && failure == nil
-        interruption = progress.ending == nil ? failure?.description : nil
-        if case .refused(let reason) = progress.ending { refusal = reason }
+    private enum CodingKeys: CodingKey {
+        case title, members, hidden, expected, isCutShort, isAtLimit, refusal, interruption, address, groups
     }
 
     /// In code points. Even at four bytes each, the title fits into a dataset's title.
     private static let titleLength: Int = 50
 
-    package var facts: [(name: String, value: String)] {
-        [("group", title), ("members", (["\(members) read"] + omissions).joined(separator: ", "))]
+    /// - Parameter progress: `nil` if the group was not even found.
+    init(_ group: AccountGroup, _ progress: GroupProgress?, title: String, interruptedBy failure: PlatformFailure?) {
+        kind = (progress?.group.address.flatMap(AccountGroup.init(address:)) ?? group).kind
+        self.title = title
+        expected = progress?.group.size
+        address = progress?.group.address
+        members = progress?.members ?? 0
+        hidden = progress?.hidden ?? 0
+        isCutShort = progress?.isCutShort ?? false
+        isAtLimit = progress?.ending == nil && failure == nil
+        interruption = progress?.ending == nil ? failure?.description : nil
+        if case .refused(let reason) = progress?.ending { refusal = reason }
     }
+
+    /// - Parameter entries: the different accounts in all groups, also those that have opted out.
+    init(of parts: [GroupReport], titles: GroupTitles, members: Int, entries: Int) {
+        self = parts[0]
+        self.titles = titles
+        let more: String = parts.count > 1 ? " and \(Wording.count(parts.count - 1, "more group"))" : ""
+        title = String(title.unicodeScalars.prefix(Self.titleLength - more.count)) + more
+        guard parts.count > 1 else { return }
+        groups = parts
+        self.members = members
+        hidden = max(0, entries - members)
+        expected = nil
+        refusal = nil
+        isCutShort = parts.contains(where: \.isCutShort)
+        isAtLimit = parts.contains(where: \.isAtLimit)
+        interruption = parts.compactMap(\.interruption).first
+    }
+
+    /// The report of each group, in order.
+    package var parts: [GroupReport] { groups ?? [self] }
+
+    package var facts: [(name: String, value: String)] {
+        let read: String = (["\(members) read"] + omissions).joined(separator: ", ")
+        return [("group", summaryTitle), ("members", read)]
+    }
+
+    /// The title, or that of each group with its members.
+    var summaryTitle: String { groups?.map { "\($0.title) (\($0.members))" }.joined(separator: "; ") ?? title }
 
     /// The members that have no row.
     var omissions: [String] {
@@ -47,25 +85,32 @@ package struct GroupReport: Encodable, Sendable {
         return notes.compactMap(\.self)
     }
 
-    /// Why the table lacks members, and what to do; `nil` if the group is complete.
+    /// Why the table lacks members, and what to do; `nil` if every group is complete.
     package var fault: String? {
-        let read: String = "\(members + hidden)\(expected.map { " of about \($0)" } ?? "") members"
-        if let interruption {
-            return "the group is not whole after \(read): \(interruption); the same command reads the next ones"
-        }
-        if isAtLimit {
-            return "the group is not whole: --limit is reached after \(read); the same command reads the next ones"
-        }
-        if let refusal { return "the group is cut short after \(read): \(refusal)" }
-        guard isCutShort else { return nil }
-        return
-            "the group is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
+        guard let groups else { return fault(of: "the group") }
+        let faults: [String] = groups.compactMap { $0.fault(of: "the group \"\($0.title)\"") }
+        return faults.isEmpty ? nil : faults.joined(separator: "; ")
     }
 
-    /// Why a complete group gives no rows.
+    private func fault(of group: String) -> String? {
+        let read: String = "\(members + hidden)\(expected.map { " of about \($0)" } ?? "") members"
+        if let interruption {
+            return "\(group) is not whole after \(read): \(interruption); the same command reads the next ones"
+        }
+        if isAtLimit {
+            return "\(group) is not whole: --limit is reached after \(read); the same command reads the next ones"
+        }
+        if let refusal { return "\(group) is cut short after \(read): \(refusal)" }
+        guard isCutShort else { return nil }
+        return
+            "\(group) is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
+    }
+
+    /// Why complete groups give no rows.
     var reasonForNoRows: String {
-        hidden > 0
-            ? "the group has no member that can be shown: all its \(hidden) members have opted out"
-            : "the group has no members"
+        let (have, their): (String, String) = groups == nil ? ("the group has", "its") : ("the groups have", "their")
+        return hidden > 0
+            ? "\(have) no member that can be shown: all \(their) \(hidden) members have opted out"
+            : "\(have) no members"
     }
 }

@@ -18,6 +18,10 @@ struct Member: Sendable, PackedRecord {
     var profile: AccountProfile?
     /// Its ties with the senders; `nil` unless all are known.
     var ties: Ties?
+    /// One bit for each group that lists it. The roster sets it.
+    var groups: Int = 0
+
+    func isListed(in group: Int) -> Bool { groups >> group & 1 == 1 }
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
@@ -98,11 +102,20 @@ extension AccountProfile: PackedRecord {
     }
 }
 
-/// The members of a group in their order, in a temporary database, so that a large group takes little memory.
+/// The members of all groups, in a temporary database, so that a large group takes little memory.
+///
+/// Pages of several groups arrive in any order. So a member's number is its first group, followed by its place there.
 actor GroupRoster {
     private static let pageSize: Int = 500
 
+    private static let placeBits: Int = 40
+
     private let sql: StatementCache
+    /// For each group, the place of its last member.
+    private var places: [Int: Int] = [:]
+    private var exclusions = Exclusions()
+    /// The hashes of the members that `--except` has left out.
+    private(set) var excepted: Set<UInt64> = []
     private var knownTies: KnownTies?
     /// The rows whose rounded id is nearly exact, and whose name is no fitting member's.
     private var unmatched: [(line: Int, name: ScreenName, id: RoundedID)] = []
@@ -115,36 +128,53 @@ actor GroupRoster {
         sql = try .scratch(
             in: folder,
             tables: """
-                CREATE TABLE members(number INTEGER PRIMARY KEY, id TEXT UNIQUE, name TEXT, member BLOB);
+                CREATE TABLE members(number INTEGER PRIMARY KEY, id TEXT UNIQUE, name TEXT, member BLOB, groups INTEGER);
                 CREATE INDEX names ON members(name);
                 CREATE TABLE found(number INTEGER PRIMARY KEY);
                 """)
     }
 
-    func add(_ members: [Member]) throws {
-        for member in members {
+    /// Call it before members are added.
+    func leaveOut(_ exclusions: Exclusions) { self.exclusions = exclusions }
+
+    /// Adds the next members of the group at this position. Returns those that no group had listed yet.
+    @discardableResult
+    func add(_ members: [Member], of group: Int) throws -> [Member] {
+        try members.filter { member in
             let name: ScreenName = member.answer.user.screenName
-            withoutRow += try sql.run(
-                "INSERT OR IGNORE INTO members(id, name, member) VALUES(?, ?, ?)",
-                member.answer.user.accountID?.text ?? name.folded, name.isID ? "" : name.folded, member.encoded())
+            let key: String = member.answer.user.accountID?.text ?? name.folded
+            guard !exclusions.cover(member.answer.user) else {
+                excepted.insert(GroupReading.hash(ofID: key))
+                return false
+            }
+            places[group, default: 0] += 1
+            let number: Int = group << Self.placeBits + places[group, default: 0]
+            let added: Int = try sql.run(
+                "INSERT OR IGNORE INTO members VALUES(?, ?, ?, ?, ?)", number, key, name.isID ? "" : name.folded,
+                member.encoded(), 1 << group)
+            withoutRow += added
+            guard added == 0 else { return true }
+            _ = try sql.run(
+                "UPDATE members SET number = min(number, ?), groups = groups | ? WHERE id = ?", number, 1 << group, key)
+            return false
         }
     }
 
     /// Gives the members their ties on Bluesky.
     func take(_ ties: KnownTies) { knownTies = ties }
 
-    /// Notes that the table has these rows. Returns those whose accounts are not members.
-    func markRows(_ rows: [TableRow]) throws -> [TableRow] {
-        try rows.filter { row in
-            guard let user = row.user else { return false }
-            if let number = try find(row, read: { try $0[0] as Int }) {
+    /// Notes that the table has these rows. Returns for each row the bits of the groups that list its account.
+    func markRows(_ rows: [TableRow]) throws -> [Int] {
+        try rows.map { row in
+            guard let user = row.user else { return 0 }
+            if let (number, groups) = try find(row, read: { (try $0[0] as Int, try $0[2] as Int) }) {
                 withoutRow -= try sql.run("INSERT OR IGNORE INTO found VALUES(?)", number)
-                return false
+                return groups
             }
             if user.accountID == nil, let id = row.earlier?.roundedID, id.isNearlyExact {
                 unmatched.append((row.line, user.screenName, id))
             }
-            return true
+            return 0
         }
     }
 
@@ -172,10 +202,10 @@ actor GroupRoster {
 
     func members(of rows: [TableRow]) throws -> [Member?] { try rows.map { try find($0, read: member) } }
 
-    /// The next members without a row, in the group's order, and the place of the last one; `nil` at the end.
+    /// The next members without a row, in the groups' order, and the place of the last one; `nil` at the end.
     func newcomers(after place: Int) throws -> (members: [Member], end: Int)? {
         let page: [(place: Int, member: Member)] = try sql.all(
-            "SELECT number, member FROM members WHERE number > ? AND number NOT IN found ORDER BY number LIMIT ?",
+            "SELECT number, member, groups FROM members WHERE number > ? AND number NOT IN found ORDER BY number LIMIT ?",
             place, Self.pageSize
         ) { (try $0[0], try member(in: $0)) }
         return page.last.map { (page.map(\.member), $0.place) }
@@ -185,21 +215,22 @@ actor GroupRoster {
     private func find<Value>(_ row: TableRow, read: (StoredRow) throws -> Value) throws -> Value? {
         guard let account = row.user else { return nil }
         if let id = account.accountID ?? renamed[row.line] {
-            return try sql.first("SELECT number, member FROM members WHERE id = ?", id.text, read: read)
+            return try sql.first("SELECT number, member, groups FROM members WHERE id = ?", id.text, read: read)
         }
         let name: String = account.screenName.withoutVariant.folded
         guard let ids = row.earlier?.roundedID?.range else {
-            return try sql.first("SELECT number, member FROM members WHERE name = ?", name, read: read)
+            return try sql.first("SELECT number, member, groups FROM members WHERE name = ?", name, read: read)
         }
         return try sql.first(
-            "SELECT number, member FROM members INDEXED BY names WHERE name = ? AND CAST(id AS INTEGER) BETWEEN ? AND ?",
+            "SELECT number, member, groups FROM members INDEXED BY names WHERE name = ? AND CAST(id AS INTEGER) BETWEEN ? AND ?",
             name,
             Int(clamping: ids.lowerBound), Int(clamping: ids.upperBound), read: read)
     }
 
     private func member(in row: StoredRow) throws -> Member {
         var member = try Member(encoded: row[1] as [UInt8])
-        if let knownTies, let id = member.answer.user.accountID { member.ties = knownTies.complete(for: id.text) }
+        member.groups = try row[2]
+        if let knownTies { member.ties = knownTies.complete(for: member) }
         return member
     }
 }

@@ -14,27 +14,28 @@ struct KnownTies: Sendable {
 
     let senders: Int
     fileprivate var read: [UInt64: UInt64] = [:]
-    /// The sender whose followers the members are, and the accounts that this sender follows.
-    fileprivate var owner: (position: Int, follows: Set<UInt64>)?
+    /// The sender whose followers are one of the groups, that group, and the accounts that this sender follows.
+    fileprivate var owner: (position: Int, group: Int, follows: Set<UInt64>)?
 
     /// `nil` unless the member's ties with all senders are known.
-    func complete(for id: String) -> Ties? {
-        let bits: UInt64 = bits(of: id)
+    func complete(for member: Member) -> Ties? {
+        let bits: UInt64 = bits(of: member)
         func field(_ number: Int) -> Int { Int(bits >> (number * Self.width)) & (1 << Self.width - 1) }
         guard field(0).nonzeroBitCount == senders else { return nil }
         return Ties(followsSenders: field(1), followedBySenders: field(2), blocks: field(3))
     }
 
-    fileprivate func lacks(_ sender: Int, for id: String) -> Bool { bits(of: id) >> sender & 1 == 0 }
+    fileprivate func lacks(_ sender: Int, for member: Member) -> Bool { bits(of: member) >> sender & 1 == 0 }
 
     fileprivate static func bits(at sender: Int, follows: Bool, isFollowed: Bool, isBlocked: Bool) -> UInt64 {
         [true, follows, isFollowed, isBlocked].enumerated().reduce(0) { $1.1 ? $0 | 1 << ($1.0 * width + sender) : $0 }
     }
 
-    private func bits(of id: String) -> UInt64 {
-        let hash: UInt64 = GroupReading.hash(ofID: id)
+    private func bits(of member: Member) -> UInt64 {
+        guard let id = member.answer.user.accountID else { return 0 }
+        let hash: UInt64 = GroupReading.hash(ofID: id.text)
         let bits: UInt64 = read[hash] ?? 0
-        guard let owner, bits >> owner.position & 1 == 0 else { return bits }
+        guard let owner, member.isListed(in: owner.group), bits >> owner.position & 1 == 0 else { return bits }
         // An account on a page of followers follows their owner, and no block stands between the two.
         return bits
             | Self.bits(at: owner.position, follows: true, isFollowed: owner.follows.contains(hash), isBlocked: false)
@@ -61,7 +62,7 @@ actor MemberTies {
     /// For each sender, the members that do not fill a request yet.
     private var waiting: [[String]]
     private var requests: ArraySlice<Task<Void, any Error>> = []
-    private var follows: (owner: Int, reading: Task<Set<UInt64>?, any Error>)?
+    private var follows: (owner: Int, group: Int, reading: Task<Set<UInt64>?, any Error>)?
     private var hasFailed: Bool = false
 
     /// - Parameter pages: the path of the group's saved pages. What is read here is saved beside them.
@@ -90,23 +91,29 @@ actor MemberTies {
     /// If the group is a sender's followers, begins to read that sender's follows, where that takes fewer requests than ties.
     ///
     /// - Parameter isFirstPage: whether no page is saved. Saved pages count only if their run was interrupted.
-    func begin(_ group: FoundGroup, isFirstPage: Bool) {
+    /// - Returns: whether it is a sender's followers. Call it for no further group then.
+    func begin(_ group: FoundGroup, at position: Int, isFirstPage: Bool) -> Bool {
+        guard case .followers(let id) = group.source, let owner = senders.firstIndex(where: { $0.actor == id }) else {
+            return false
+        }
         let mark: String = path + ".begun"
         if isFirstPage { _ = FileManager.default.createFile(atPath: mark, contents: nil) }
         // About a quarter of the counted followers are gone or have opted out, and need no ties.
         let tieRequests: Int = (group.size ?? 0) * 3 / 4 / CommonLimits.tiesPerRequest
-        guard case .followers(let id) = group.source, let owner = senders.firstIndex(where: { $0.actor == id }),
-            let count = group.ownerFollows, count / group.pageSize < tieRequests,
+        guard let count = group.ownerFollows, count / group.pageSize < tieRequests,
             FileManager.default.fileExists(atPath: mark)
-        else { return }
+        else { return true }
         let list = FoundGroup(source: .followings(id: id), title: "", size: count, lookups: 0, pageSize: group.pageSize)
-        follows = (owner, Task { [groups, path] in try await Self.read(list, from: groups, into: path + ".follows") })
+        let reading = Task { [groups, path] in try await Self.read(list, from: groups, into: path + ".follows") }
+        follows = (owner, position, reading)
+        return true
     }
 
     /// Starts the requests that these members fill. It waits only while too many are under way.
     func add(_ members: [Member]) async throws {
-        for case let id? in members.map(\.answer.user.accountID?.text) where !hasFailed {
-            for sender in senders.indices where sender != follows?.owner && known.lacks(sender, for: id) {
+        for member in members where !hasFailed {
+            guard let id = member.answer.user.accountID?.text else { continue }
+            for sender in senders.indices where sender != follows?.owner && known.lacks(sender, for: member) {
                 waiting[sender].append(id)
                 if waiting[sender].count == CommonLimits.tiesPerRequest { try await sendWaiting(for: sender) }
             }
@@ -118,13 +125,15 @@ actor MemberTies {
     /// - Parameter progress: is told how many members have been passed.
     func finish(_ roster: GroupRoster, progress: @Sendable (Int) -> Void) async throws -> KnownTies {
         try await drain()
-        if let (owner, reading) = follows { known.owner = try await reading.value.map { (owner, $0) } }
+        if let (owner, group, reading) = follows { known.owner = try await reading.value.map { (owner, group, $0) } }
         follows = nil
         var place: Int = 0
+        var passed: Int = 0
         while let page = try await roster.newcomers(after: place) {
             try await add(page.members)
             place = page.end
-            progress(place)
+            passed += page.members.count
+            progress(passed)
         }
         try await drain()
         return known

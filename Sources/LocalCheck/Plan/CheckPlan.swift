@@ -20,6 +20,8 @@ package struct SourceOptions: Sendable {
     package var checkerTokenFile: String?
     /// The most accounts that may be paid for.
     package var limit: Int?
+    /// The accounts of these are left out.
+    package var exceptions: [RowSource] = []
 
     package init(_ origin: RowSource, file: String, choices: ReadingChoices) {
         self.origin = origin
@@ -33,6 +35,11 @@ package struct SourceOptions: Sendable {
     var readsTokenOwner: Bool { checkerTokenFile != nil && questions.contains(.dm) && limit ?? .max > 1 }
     /// The part of the limit that is left for the rows.
     var limitForRows: Int? { limit.map { readsTokenOwner ? $0 - 1 : $0 } }
+
+    /// Each is there once.
+    package var exceptedGroups: [AccountGroup] {
+        exceptions.flatMap { $0.groups?.all ?? [] }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+    }
 
     func hasSender(on platform: Platform) -> Bool { senders?.on(platform).isEmpty == false }
 }
@@ -79,7 +86,8 @@ package struct CheckPlan: Sendable {
         let senders: Senders? = source.origin.isFile ? nil : try await platforms.find()
         try await table?.requireOwn(senders)
         let file = try await SourceFile(
-            source, for: table == nil ? .check : .update, senders: senders, isFresh: fresh, isQuiet: json)
+            source, for: table == nil ? .check : .update, senders: senders, isFresh: fresh, isQuiet: json
+        ) { _ = try table?.renewsGroups($0) }
         var summary: CheckSummary?
         var input: CheckInput?
         defer {

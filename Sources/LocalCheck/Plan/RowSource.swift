@@ -12,7 +12,7 @@ package enum RowSource: Hashable, Sendable {
     case file(String)
     /// Accounts as they were typed: `@name`, or the address of a profile.
     case names([String])
-    case group(AccountGroup)
+    case groups(GroupList)
 
     /// If a file has the first argument's name, the argument means that file.
     package init(_ first: String, _ others: [String]) throws(WrongUsage) {
@@ -22,21 +22,22 @@ package enum RowSource: Hashable, Sendable {
             self = .names([first] + others)
             return
         }
-        if !isFile, let group = AccountGroup(address: first) {
-            self = .group(group)
-        } else if !isFile, Self.isAddress(first) {
-            let forms: [String] = Platform.allCases.flatMap { $0.definition.groupForms }
-            throw WrongUsage(
-                "'\(first)' is not a group that dmcheck can read. It reads followers, follows, lists and starter packs "
-                    + "(\(forms.joined(separator: ", "))). Likes, reposts and searches are not. For one account, write @NAME."
-                    + (Remedy(forLink: first).map { " " + $0.text } ?? "")
-            )
-        } else {
+        guard !isFile, Self.isAddress(first) else {
+            if let odd = others.first { throw Self.unexpected(odd) }
             self = .file(first)
+            return
         }
-        if let odd = others.first { throw Self.unexpected(odd) }
+        if let odd = others.first(where: { !Self.isAddress($0) }) { throw Self.unexpected(odd) }
+        let text: String = ([first] + others).joined(separator: " ")
+        do { self = .groups(try GroupList(text)) } catch {
+            let odd: String? = text.split(separator: " ").map(String.init).first { AccountGroup(address: $0) == nil }
+            let advice: String? = odd.map { Remedy(forLink: $0)?.text ?? "For one account, write @NAME." }
+            let sentence: String = error.description.prefix(1).uppercased() + error.description.dropFirst()
+            throw WrongUsage("\(sentence).\(advice.map { " " + $0 } ?? "")")
+        }
     }
 
+    package var groups: GroupList? { if case .groups(let list) = self { list } else { nil } }
     package var isFile: Bool { if case .file = self { true } else { false } }
     package var isNames: Bool { if case .names = self { true } else { false } }
 
@@ -64,17 +65,12 @@ package enum RowSource: Hashable, Sendable {
 
     private static func isAddress(_ text: String) -> Bool {
         text.contains("://") || text.hasPrefix("go.bsky.app/") || WrittenName.isOnPlatform(text)
-            || Remedy(forLink: text) != nil
+            || AccountGroup(address: text) != nil || Remedy(forLink: text) != nil
     }
 
     private static func unexpected(_ argument: String) -> WrongUsage {
-        guard TableFormat(path: argument) != nil else {
-            return WrongUsage(
-                "Unexpected argument '\(argument)'; give one file, one address, or names with @ before each.")
-        }
-        // Advising `-o` with this name would overwrite the file, if it is a second list.
-        return WrongUsage(
-            "Unexpected argument '\(argument)'; one file is read at a time, so give each its own run. The option -o "
-                + "names a new file for the answers of check.")
+        WrongUsage(
+            "Unexpected argument '\(argument)'; only addresses of groups can be combined. Give one file, up to "
+                + "\(GroupList.mostGroups) addresses, or names with @ before each.")
     }
 }

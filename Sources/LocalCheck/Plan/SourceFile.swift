@@ -6,7 +6,7 @@ import Tables
 import Values
 
 /// The file that holds a source's rows. Typed names and groups are first written into a file. A check takes the members
-/// of a group from its roster instead.
+/// of groups from their roster instead.
 package struct SourceFile: Sendable {
     package enum Purpose: Sendable {
         /// Needs only the accounts of a group.
@@ -22,58 +22,96 @@ package struct SourceFile: Sendable {
     package private(set) var source: SourceOptions
     package private(set) var group: GroupReport?
     private(set) var roster: GroupRoster?
+    /// The files with the saved pages of each group.
+    private(set) var pages: [String] = []
+    private(set) var exclusions: Exclusions
     private var kept: KeptWork?
+    /// The pages of `--except`, if the rows come from no group.
+    private var keptExceptions: [KeptWork] = []
 
-    /// - Parameter isFresh: forgets what earlier runs have read.
+    /// - Parameters:
+    ///   - isFresh: forgets what earlier runs have read.
+    ///   - accept: sees the titles of the groups before any member is read, and may refuse them.
     package init(
-        _ source: SourceOptions, for purpose: Purpose, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool
-    )
-        async throws
-    {
+        _ source: SourceOptions, for purpose: Purpose, senders: Senders? = nil, isFresh: Bool = false, isQuiet: Bool,
+        accept: (GroupTitles) throws -> Void = { _ in }
+    ) async throws {
         self.source = source
         // Confirming a sender on X has cost one look-up.
         if source.hasSender(on: .x) { self.source.limit = source.limit.map { $0 - 1 } }
-        let origin: RowSource = source.origin
-        if let failure = origin.missingAtSign { throw failure }
-        guard !origin.isFile else { return }
-        let terms: [String] =
-            [purpose == .update ? "update" : "rows", "\(purpose != .dataset)", "\(source.details)"]
-            + (senders?.on(.x).map(\.actor) ?? [])
-        let kept = try KeptWork(
-            in: KeptWork.parent(), contents: Array("\(origin)".utf8), terms: terms, isFresh: isFresh)
-        self.kept = kept
-        let path: String = "\(kept.path)/rows.ndjson"
-        switch origin {
-        case .file: break
-        case .names(let names):
-            let rows: [[UInt8]] = AccountCell.column(naming: names).map {
-                TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell($0)])
-                    + "\n".utf8
-            }
-            guard names.contains(where: { AccountCell.account(in: $0) != nil }) else {
-                kept.remove()
-                throw CommandFailure("\(names[0]) is not an account; write \(ScreenName.writtenFormat)")
-            }
-            try await OutputFile(path, isPrivate: true).write { try await $0(rows.flatMap(\.self)) }
-        case .group(let group):
-            roster = purpose == .dataset ? nil : try GroupRoster(in: kept.path)
-            let download = GroupDownload(
-                group: group, source: source, purpose: purpose, kept: kept, path: path, roster: roster,
-                senders: senders,
-                isQuiet: isQuiet)
-            let (report, limit): (GroupReport, Int?) = try await download.run()
-            self.group = report
-            if let limit { self.source.limit = limit }
+        if let failure = source.origin.missingAtSign { throw failure }
+        exclusions = try await Exclusions(filesOf: source)
+        func keep(_ key: String) throws -> KeptWork {
+            let terms: [String] =
+                [purpose == .update ? "update" : "rows", "\(purpose != .dataset)", "\(source.details)"]
+                + (senders?.on(.x).map(\.actor) ?? [])
+            return try KeptWork(in: KeptWork.parent(), contents: Array(key.utf8), terms: terms, isFresh: isFresh)
         }
-        self.source.file = path
-        self.source.columns = [Self.accountHeading]
-        self.source.choices = ReadingChoices(
-            column: Self.accountHeading, idColumn: group == nil ? nil : AnswerColumn.accountID.rawValue)
+        guard let groups = source.origin.groups?.all else {
+            for platform in Platform.allCases {
+                let excepted: [AccountGroup] = source.exceptedGroups.filter { $0.platform == platform }
+                guard !excepted.isEmpty else { continue }
+                let kept: KeptWork = try keep("except " + excepted.map(\.key).joined(separator: " "))
+                let download = try await GroupDownload(
+                    [], except: excepted, and: exclusions, source: self.source, for: .dataset, senders: nil, in: kept,
+                    isQuiet: isQuiet)
+                _ = try await download.run { _ in }
+                take(download)
+                if platform.definition.terms.centsPerUser > 0 { keptExceptions.append(kept) } else { kept.remove() }
+            }
+            if case .names(let names) = source.origin { try await write(names, in: keep("\(source.origin)")) }
+            return
+        }
+        let kept: KeptWork = try keep(groups.map(\.key).joined(separator: " "))
+        let download = try await GroupDownload(
+            groups, except: source.exceptedGroups, and: exclusions, source: source, for: purpose, senders: senders,
+            in: kept, isQuiet: isQuiet)
+        group = try await download.run(accept: accept)
+        take(download)
+        roster = download.roster
+        pages = download.paths
+        use(in: kept, named: "members", idColumn: AnswerColumn.accountID.rawValue)
+        if purpose == .dataset { try await write(download.roster) }
+    }
+
+    private mutating func take(_ download: GroupDownload) {
+        exclusions = download.exclusions
+        if let limit = download.limit { source.limit = limit }
+    }
+
+    private mutating func use(in kept: KeptWork, named name: String, idColumn: String?) {
+        self.kept = kept
+        source.file = "\(kept.path)/\(name).ndjson"
+        source.columns = [Self.accountHeading]
+        source.choices = ReadingChoices(column: Self.accountHeading, idColumn: idColumn)
+    }
+
+    private mutating func write(_ names: [String], in kept: KeptWork) async throws {
+        let rows: [[UInt8]] = AccountCell.column(naming: names).map {
+            TableWriter.jsonObject(keys: [Self.accountHeading], cells: [Cell($0)]) + "\n".utf8
+        }
+        guard names.contains(where: { AccountCell.account(in: $0) != nil }) else {
+            kept.remove()
+            throw CommandFailure("\(names[0]) is not an account; write \(ScreenName.writtenFormat)")
+        }
+        use(in: kept, named: "rows", idColumn: nil)
+        try await OutputFile(source.file, isPrivate: true).write { try await $0(rows.flatMap(\.self)) }
+    }
+
+    private func write(_ roster: GroupRoster) async throws {
+        let form = PageForm(titles: group?.parts.count ?? 0 > 1 ? group?.titles : nil)
+        try await OutputFile(source.file, isPrivate: true).write { write in
+            var place: Int = 0
+            while let (members, end) = try await roster.newcomers(after: place) {
+                place = end
+                try await write(form.lines(of: members))
+            }
+        }
     }
 
     /// Call it when a run has ended without an interruption, because the next one must read all ties again.
     func forgetTies() {
-        if group != nil { MemberTies.forget(besidePages: source.file) }
+        if let first = pages.first { MemberTies.forget(besidePages: first) }
     }
 
     /// Removes the file, unless a repeated run of the same command needs it.
@@ -81,5 +119,6 @@ package struct SourceFile: Sendable {
     /// - Parameter isUsed: whether the command has finished its work on the rows.
     package func close(isUsed: Bool) {
         if group == nil || isUsed && group?.isAtLimit == false { kept?.remove() }
+        for kept in keptExceptions where isUsed { kept.remove() }
     }
 }

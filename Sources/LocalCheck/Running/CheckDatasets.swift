@@ -22,6 +22,17 @@ struct CheckDatasets: Sendable {
     ) async throws {
         // The graph is made from these rows.
         let marked: [Int] = input.layout.columnsWithMarks
+        var layout: TableLayout = input.layout
+        if input.titles != nil {
+            layout.headings.append(AnswerTable.heading(AnswerColumn.groups.rawValue, beside: layout.headings))
+        }
+        func stored(_ given: InputRow) -> TableRow {
+            var row: TableRow = given.table.withoutMarks(in: marked)
+            guard let groups = input.groups(of: given, ties: given.member?.ties) else { return row }
+            row.cells +=
+                repeatElement(Cell(""), count: max(0, layout.headings.count - 1 - row.cells.count)) + [Cell(groups)]
+            return row
+        }
         let earlier: [DatasetRecord] = try await access.allRecords()
         func dataset(_ upload: DatasetUpload, senders: Senders?, takes: (Int, InputRow) -> Bool) async throws
             -> DatasetRecord
@@ -33,10 +44,10 @@ struct CheckDatasets: Sendable {
                     var count: Int = 0
                     try await input.forEachBatch { rows in
                         try await store(
-                            zip(count..., rows).map { takes($0, $1) ? $1.table.withoutMarks(in: marked) : nil })
+                            zip(count..., rows).map { takes($0, $1) ? stored($1) : nil })
                         count += rows.count
                     }
-                    return input.layout
+                    return layout
                 }
             } else if let senders {
                 // This updates the senders' names, and retries the ties that failed.

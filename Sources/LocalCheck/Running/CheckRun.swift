@@ -43,8 +43,8 @@ struct CheckRun: Sendable {
         self.file = file
         table = try OutputFile(plan.output)
         graph = try plan.graph.map { try OutputFile($0) }
-        columns = try await Self.readColumns(for: plan, groupInput: groupInput)
-        output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin)
+        columns = try await Self.readColumns(for: plan, groupInput: groupInput, without: file.exclusions)
+        output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin, without: file.exclusions)
         self.senders = try await senders()
     }
 
@@ -69,33 +69,36 @@ struct CheckRun: Sendable {
         if !hasAnswers || (try? result.get())?.isAnswered == true {
             kept.remove()
         } else if case .success(let summary) = result, plan.writesOverInput, summary.output == plan.output {
-            kept.pass(to: try await CheckInput.digest(ofFile: source.file))
+            kept.pass(to: try await CheckInput.digest(ofFiles: [source.file]))
         }
         return try result.get()
     }
 
-    private static func readColumns(for plan: CheckPlan, groupInput: CheckInput?) async throws -> [Column] {
+    private static func readColumns(for plan: CheckPlan, groupInput: CheckInput?, without exclusions: Exclusions)
+        async throws -> [Column]
+    {
         let (source, scratchFolder): (SourceOptions, String) = (plan.source, try KeptWork.parent())
-        var columns: [Column] = []
-        for number in 0..<max(1, source.columns.count) {
+        let none = KeptAnswers(plan, departures: groupInput?.departures, now: Timestamp(Date()))
+        var inputs: [CheckInput] = groupInput.map { [$0] } ?? []
+        var answers: [KeptAnswers] = Array(repeating: none, count: max(1, source.columns.count))
+        // Without exclusions, the first pass over a file can count its rows too.
+        let countsAtOnce: Bool = groupInput == nil && exclusions.isEmpty
+        for number in answers.indices where groupInput == nil {
             var one: SourceOptions = source
             one.choices.column = source.columns.dropFirst(number).first
-            var answers = KeptAnswers(plan, departures: groupInput?.departures, now: Timestamp(Date()))
-            let input: CheckInput
-            if let groupInput {
-                input = groupInput
-                try await input.forEachBatch { answers.count($0) }
-            } else {
-                input = try await CheckInput(one, sharing: columns.first?.input, scratchFolder: scratchFolder) { rows in
-                    answers.count(rows.map { InputRow(table: $0) })
-                }
-                try input.requireDates(for: plan)
+            let input = try await CheckInput(one, sharing: inputs.first, scratchFolder: scratchFolder) { rows in
+                if countsAtOnce { answers[number].count(rows.map { InputRow(table: $0) }) }
             }
-            answers.finish()
-            for other in columns { try input.requireCompatible(with: other.input) }
-            columns.append(Column(input: input, answers: answers))
+            try input.requireDates(for: plan)
+            for other in inputs { try input.requireCompatible(with: other) }
+            inputs.append(input)
         }
-        return columns
+        if groupInput == nil, !countsAtOnce { try await CheckInput.leaveOut(exclusions, of: &inputs) }
+        for (number, input) in inputs.enumerated() {
+            if !countsAtOnce { try await input.forEachBatch { answers[number].count($0) } }
+            answers[number].finish()
+        }
+        return zip(inputs, answers).map { Column(input: $0, answers: $1) }
     }
 
     /// The options that invalidate saved work.
@@ -210,6 +213,7 @@ struct CheckRun: Sendable {
             answers.append(
                 RowAnswers(
                     plan, for: column.input, from: stored, keeping: column.answers, senders: senders, marks: marks,
+                    exclusions: file.exclusions,
                     after: ending))
         }
         // Write the graph first: the table may replace the input, and saved work is found by the input's contents.
@@ -228,7 +232,9 @@ struct CheckRun: Sendable {
             try await output.write(
                 answer: { column, row in
                     let answered: AnswerRow = try await answers[column].answer(to: row, counting: &summaries[column])
-                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first, plan.filter.keeps(answered) {
+                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first, plan.filter.keeps(answered),
+                        !file.exclusions.cover(answered.answer)
+                    {
                         shown.append(answered)
                     }
                     return answered
@@ -238,8 +244,9 @@ struct CheckRun: Sendable {
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
         summary.doubtfulLeftOut = omissions.doubtful
         summary.doNotContactLeftOut = omissions.marked
-        summary.notes = output.repairs + notes(on: place, omissions)
-        summary.isBrief = output.isForReading
+        summary.exceptLeftOut = source.exceptions.isEmpty ? nil : input.excepted + omissions.excepted
+        summary.notes = output.repairs + file.exclusions.notes + notes(on: place, omissions)
+        summary.isBrief = output.isForReading && source.exceptions.isEmpty
         summary.remarks = ending.remarks
         summary.unreadLists += ending.unreadLists
         summary.advice = output.advice
@@ -283,7 +290,7 @@ struct CheckRun: Sendable {
 
     /// Where the table goes. If the input was edited during the check, it is not overwritten.
     private func place(for input: CheckInput) async throws -> OutputFile {
-        guard plan.writesOverInput, let now = try? await CheckInput.digest(ofFile: source.file), now != input.digest
+        guard plan.writesOverInput, let now = try? await CheckInput.digest(ofFiles: [source.file]), now != input.digest
         else { return table }
         let url = URL(filePath: source.file)
         let stem: String = "\(url.deletingPathExtension().relativePath)-answers"
@@ -300,7 +307,6 @@ struct CheckRun: Sendable {
 extension SourceFile {
     /// Whether reading its rows has cost money. They are then written even if no further look-up succeeds.
     fileprivate var isPaidFor: Bool {
-        guard case .group(let group) = source.origin else { return false }
-        return group.platform.definition.terms.centsPerUser > 0
+        source.origin.groups?.platform.definition.terms.centsPerUser ?? 0 > 0
     }
 }

@@ -69,8 +69,10 @@ struct ColumnChoice {
         if checked.count == 1 { return checked[0] }
         do { return try byEvidence().index } catch {
             let checked: [Int] = sets.checkedColumns
+            // The title of a group may look like an account.
             let hasOther: Bool = columns.contains {
                 !checked.contains($0.index) && (isHeadedAsAccounts($0) || $0.isCertain)
+                    && !AnswerColumn.groups.isNamed(by: $0.text)
             }
             guard let first = checked.first, choices.areAnswersOwn || !hasOther else { throw error }
             return first

@@ -106,6 +106,13 @@ extension TableLayout {
     /// The positions in the file of the earlier answers for the column of accounts.
     package var answerPositions: Set<Int> { Set(shape.added.values) }
 
+    /// Whether the column `groups` has dmcheck's prefix, or stands where the check of groups has put it.
+    package var hasGroupsInPlace: Bool {
+        guard let position = shape.added[.groups] else { return false }
+        return shape.keys[position].foldedHeading.hasSuffix(AnswerColumn.prefix + AnswerColumn.groups.rawValue)
+            || headings[accountColumn] == "account" && shape.keys[...position].suffix(2) == ["bio", "groups"]
+    }
+
     /// Names a cell of the earlier answers, for a message.
     package func place(of column: AnswerColumn, line: Int) -> String {
         guard let position = shape.added[column] else { return "row \(line)" }

@@ -17,6 +17,7 @@ struct CheckCommand: AsyncParsableCommand {
             dmcheck check people.xlsx --ask dm,followings -o all.xlsx --graph net.graphml
             dmcheck check https://bsky.app/starter-pack/NAME/KEY -o people.xlsx
             dmcheck check https://bsky.app/profile/NAME/followers --only dm
+            dmcheck check go.bsky.app/CODE bsky.app/profile/NAME/follows --except asked.csv
             dmcheck check @eff.org @nature.com --details
 
             The verdict is the answer for a stranger: dm if anybody can write to the account, and non_dm if not. With \
@@ -49,6 +50,12 @@ struct CheckCommand: AsyncParsableCommand {
             completion: .file())
         var output: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "Leave out the accounts of this file or group. It may be repeated.", valueName: "file|link"),
+            completion: .file())
+        var except: [String] = []
+
         @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
         var likeInput: Bool = false
 
@@ -59,11 +66,11 @@ struct CheckCommand: AsyncParsableCommand {
     struct Repeating: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "Read the group again into its earlier answer table, and flag who is new and who has left.",
+                "Read the groups again into their earlier answer table, and flag who is new and who has left.",
                 valueName: "file"), completion: .file())
         var update: String?
 
-        @Flag(help: "Update the table even if it seems to belong to another group or sender.")
+        @Flag(help: "Update the table even if it seems to belong to other groups or senders.")
         var force: Bool = false
 
         @Option(help: ArgumentHelp("Keep earlier answers that are younger than this: 12h, 30d.", valueName: "age"))
@@ -97,6 +104,11 @@ struct CheckCommand: AsyncParsableCommand {
 
     private func plan() throws -> CheckPlan {
         var plan = CheckPlan(try source.options())
+        do {
+            plan.source.exceptions = try writing.except.map { text throws(WrongUsage) in try RowSource(text, []) }
+        } catch {
+            throw ValidationError("--except: \(error.message)")
+        }
         plan.output = writing.output
         plan.likeInput = writing.likeInput
         plan.update = again.update
@@ -118,7 +130,8 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        let writesOverInput: Bool = try plan().writesOverInput
+        let plan: CheckPlan = try plan()
+        let writesOverInput: Bool = plan.writesOverInput
         if again.update == nil { try source.requireFileForChoices() }
         let rows: RowSource = try source.rows
         let isUpdate: Bool = again.update != nil
@@ -140,6 +153,21 @@ struct CheckCommand: AsyncParsableCommand {
             (
                 source.columns.count > 1 && (isUpdate || follows.graph != nil || source.idColumn != nil),
                 "--update, --graph and --id-column work with one --column only. Check each column in a run of its own."
+            ),
+            (
+                !writing.except.isEmpty && (isUpdate || plan.isLikeInput),
+                "--except leaves rows out, and --update, --like-input and an -o that names the input keep them all; "
+                    + "write a new table with -o."
+            ),
+            (
+                writing.except.contains { path in
+                    path != "-" && [writing.output, follows.graph].contains { OutputFile.isSameFile(path, $0 ?? "-") }
+                }, "A file of --except would be overwritten; give -o and --graph other files."
+            ),
+            (([source.file] + writing.except).count { $0 == "-" } > 1, "Standard input can be read only once."),
+            (
+                plan.source.exceptedGroups.contains { $0.platform != rows.groups?.platform ?? $0.platform },
+                "--except names a group on another platform, which has none of these accounts."
             ),
             (again.force && !isUpdate, "--force is for --update."),
             (follows.graph != nil && !asksForLists, "--graph needs followings or followers in --ask."),

@@ -9,12 +9,12 @@ import Tables
 struct DatasetSource: ParsableArguments {
     @Argument(
         help: """
-            CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input. Or the address of \
-            followers, follows, a list or a starter pack. Or @name. Default: the followers of --from.
+            CSV, TSV, NDJSON, JSON, .xlsx or a plain list, also gzipped; - for standard input. Or the addresses of \
+            up to \(GroupList.mostGroups) groups: followers, follows, lists, starter packs, a post's /liked-by or /reposted-by. Or @name. Default: the followers of --from.
             """, completion: .file())
     var file: String = ""
 
-    @Argument(help: ArgumentHelp("Further accounts.", valueName: "@name"))
+    @Argument(help: ArgumentHelp("Further groups or accounts.", valueName: "link|@name"))
     var others: [String] = []
 
     @OptionGroup(title: Asking.title) private var asking: Asking

@@ -21,15 +21,19 @@ from urllib.parse import parse_qs, urlsplit
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).parent.parent / "StandIns"))
-from world import World  # noqa: E402
+from world import CURATELIST, AccountList, World  # noqa: E402
 
 ROUND_TRIP, PACE, PAGE, BATCH, TIES = 0.3, 10, 100, 25, 30
 # A job may take so many times its limit, and so many seconds more.
 GOAL, START = 1.3, 5
 # With a sender, the start is part of the goal.
 GOAL_WITH_SENDER = 1.2
+# The same holds for groups that are read side by side.
+GOAL_FOR_GROUPS = 1.2
 # A job on a group may take so many times its fewest requests.
 GOAL_FOR_GROUP_REQUESTS = 1.15
+# In MB: how much the memory of equal runs differs.
+MEMORY_NOISE = 2
 LATE, LOSS, PATIENCE = 10, 90, 600
 UNITS = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 
@@ -253,6 +257,43 @@ def list_with_sender(name):
         return job.figures(["https://bsky.app/profile/me.example/lists/members", "-o", "answers.csv"], members, in_turn, beside)
 
 
+def lists_as_one(name, count, size):
+    """Lists of this size, each with a tenth of the members of the one before. Returns the figures and the most memory."""
+    with Job(name, GroupSky()) as job:
+        sky, step = job.sky, size - size // 10
+        people = sky.add_people(size + step * (count - 1))
+        lists = [AccountList(sky.me, f"list{n}", CURATELIST, set(people[n * step :][:size])) for n in range(count)]
+        sky.world.other_lists = lists
+        addresses = [f"https://bsky.app/profile/me.example/lists/{one.key}" for one in lists]
+        began = time.monotonic()
+        _, status, usage = os.wait4(job.start("check", *addresses, "-o", "answers.csv").pid, 0)
+        took = time.monotonic() - began
+        if status:
+            sys.exit(f"{name}: dmcheck check has failed")
+        with open(job.folder / "answers.csv", encoding="utf-8") as file:
+            found = [(row["accountID"], row["verdict"], row.get("groups", "list0")) for row in csv.DictReader(file)]
+        shown = [one for one in people if not one.is_hidden]
+        if found != [(one.did, sky.world.verdict(one), "; ".join(g.key for g in lists if one in g.members)) for one in shown]:
+            sys.exit(f"the table of {name} differs from the truth")
+        # The owner and each list are looked up.
+        pages = math.ceil(size / PAGE)
+        fewest = 1 + count * (1 + pages)
+        limit = max(fewest / PACE, (2 + pages) * ROUND_TRIP)
+        figures = [
+            (f"{name}: time", took, "s", None),
+            (f"{name}: time to the limit", took / limit, "times", GOAL_FOR_GROUPS),
+            (f"{name}: requests to the fewest", sky.requests() / fewest, "times", GOAL_FOR_GROUP_REQUESTS),
+        ]
+        return figures, usage.ru_maxrss / 1024
+
+
+def five_groups(name):
+    """Five lists of 2,000 may take no more memory than one of 10,000."""
+    one = lists_as_one(f"{name}-one", 1, 10_000)[1]
+    figures, five = lists_as_one(name, 5, 2000)
+    return [*figures, (f"{name}: memory of one group", one, "MB", None), (f"{name}: memory", five, "MB", one + MEMORY_NOISE)]
+
+
 def check(name, count, has_lists, has_sender=False):
     with FileJob(name, count, has_lists, has_sender) as job:
         began = time.monotonic()
@@ -296,6 +337,7 @@ JOBS = {
     "own-followers": own_followers,
     "own-update": lambda name: own_followers(name, is_update=True),
     "list-sender": list_with_sender,
+    "five-groups": five_groups,
     "crew-1": lambda name: crew(name, 1),
     "crew-4": lambda name: crew(name, 4),
     "crew-20": lambda name: crew(name, 20),

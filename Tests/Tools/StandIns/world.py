@@ -103,7 +103,7 @@ class World:
         ]
         self.members = AccountList(self.me, "members", CURATELIST, set())
         self.post = Post(f"at://{self.me.did}/app.bsky.feed.post/news")
-        self.people, self.list_ends = [], {}
+        self.people, self.other_lists, self.list_ends = [], [], {}
         for _ in range(count):
             self.add_person()
 
@@ -326,7 +326,7 @@ class World:
         if method.startswith("feed."):
             return self.about_post(method, query)
         if method == "graph.getList":
-            lists = [*self.block_lists, *self.lists_of_senders, self.members]
+            lists = [*self.block_lists, *self.lists_of_senders, self.members, *self.other_lists]
             named = next((one for one in lists if one.uri == query["list"][0] and one.is_shown), None)
             if named is None:
                 raise RefusalError("List not found")

@@ -42,11 +42,38 @@ struct GroupMembershipTests {
 
     @Test(arguments: cases)
     func afterAReading(row: Case) {
-        let evidence = GroupMembership.Evidence(
-            listing: row.listing, presence: row.presence, ownerTies: row.ties, isTypedIn: row.isTypedIn,
-            wasStranger: row.wasStranger)
+        let standing = GroupMembership.Standing(listing: row.listing, ownerTies: row.ties, wasStranger: row.wasStranger)
+        let evidence = GroupMembership.Evidence(in: [standing], presence: row.presence, isTypedIn: row.isTypedIn)
         let after = GroupMembership(flags: row.before).after(evidence)
         #expect((after.map { $0.flag(showsProfile: true)?.rawValue ?? "none" } ?? "undecided") == row.then)
+    }
+
+    typealias Standing = GroupMembership.Standing
+
+    @Test(
+        "beside a group that lacks the account, the other group decides",
+        arguments: [
+            (Standing(listing: .listed, ownerTies: .unavailable), false),
+            (Standing(listing: .notReached, ownerTies: .unavailable), false),
+            (Standing(listing: .missing, ownerTies: .member), false),
+            (Standing(listing: .missing, ownerTies: .notRead), nil),
+            (Standing(listing: .missing, ownerTies: .unavailable), true),
+            (Standing(listing: .missing, ownerTies: .stranger, wasStranger: true), true),
+        ])
+    func severalGroups(other: Standing, hasLeft: Bool?) {
+        let lacking = Standing(listing: .missing, ownerTies: .stranger)
+        for groups in [[lacking, other], [other, lacking]] {
+            let evidence = GroupMembership.Evidence(in: groups, presence: .shown, isTypedIn: false)
+            #expect(GroupMembership().after(evidence)?.hasLeft == hasLeft)
+        }
+    }
+
+    @Test("a reading renews a row's groups, except one that is cut short", arguments: [true, false])
+    func named(wasNamed: Bool) {
+        #expect(Standing(listing: .listed, ownerTies: .stranger).isNamed(wasNamed: wasNamed))
+        #expect(Standing(listing: .missing, ownerTies: .member).isNamed(wasNamed: wasNamed))
+        #expect(!Standing(listing: .missing, ownerTies: .notRead).isNamed(wasNamed: wasNamed))
+        #expect(Standing(listing: .notReached, ownerTies: .stranger).isNamed(wasNamed: wasNamed) == wasNamed)
     }
 
     @Test("an account that is gone or has opted out is not said to have left")

@@ -153,6 +153,46 @@ extension RealNodes {
             }
         }
 
+        @Test("on X the cost of all groups comes first, and they share the limit")
+        func payingForSeveral() async throws {
+            try await Desk.with { desk in
+                let line =
+                    "check x.com/i/lists/20 x.com/i/lists/50 --except x.com/i/lists/10 --checker-token-file ~/new --json"
+                #expect(try await desk.run(line, status: 2).said.contains("0.81 USD"))
+                #expect(desk.charged == 0)
+                #expect(try await desk.run(line + " --limit 40", status: 1).said.contains("--limit is reached"))
+                #expect(desk.charged <= 40)
+                let rows = try await desk.run(line + " --limit 50").rows
+                #expect(rows.map { $0["accountID"].string } == Self.members(50, onX: true)[9...].map { "\(1000 + $0)" })
+                #expect(Set(rows.map { $0["groups"] }) == ["Writers (20); Writers (50)", "Writers (50)"])
+                // Each entry is paid for once, and each run reads the token's own account.
+                #expect(desk.charged == 9 + 18 + 45 + 2)
+            }
+        }
+
+        @Test("on X a row that is left out is not looked up")
+        func exceptOnX() async throws {
+            try await Desk.with { desk in
+                try Data("user_id\n1001\n1020\n".utf8).write(to: URL(filePath: desk.path("people.csv")))
+                let rows = try await desk.run(
+                    "check ~/people.csv --except x.com/i/lists/10 --checker-token-file ~/new --limit 20 --json"
+                ).rows
+                #expect(rows.map { $0["accountID"] } == ["1020"])
+                #expect(!desk.asked.contains { $0.contains("1001") })
+            }
+        }
+
+        @Test("a group's pages are kept in the folder that released programs use")
+        func keptByRelease() async throws {
+            try await Desk.with { desk in
+                try await desk.run("check x.com/i/lists/250 --limit 5 --checker-token-file ~/new --json", status: 1)
+                #expect(desk.keptWork == ["check-c9bcd86127f2f72e9cef06fe"])
+                #expect(
+                    FileManager.default.fileExists(
+                        atPath: desk.path("state/dmcheck/check-c9bcd86127f2f72e9cef06fe/rows.ndjson.mark")))
+            }
+        }
+
         @Test("when the credit ends, what was paid for is written, and is not paid for again")
         func creditEnds() async throws {
             try await Desk.with { desk in

@@ -9,21 +9,37 @@ extension RealNodes {
     /// `DMCHECK_WORLDS` is the number of seeds for each kind of group, and `DMCHECK_FIRST_SEED` is the first of them.
     @Suite("check --update and a dataset agree with each other and with the truth, month after month")
     struct MonthsTests {
-        enum Group: CaseIterable {
-            case ownFollowers, othersFollowers, list
+        struct Part {
+            static let list = Part(path: "me.example/lists/members", title: "members", query: "", key: "items")
+            static let likes = Part(
+                path: "me.example/post/news/liked-by", title: "likes of me.example/news", query: "group=likes",
+                key: "likes")
 
-            /// The account whose followers it is.
-            var owner: String? {
+            let path: String, title: String
+            /// What names it in the stand-in's calls `/members` and `/end`.
+            let query: String, key: String
+
+            static func followers(of owner: String) -> Part {
+                Part(path: "\(owner)/followers", title: "followers of \(owner)", query: "of=\(owner)", key: "followers")
+            }
+        }
+
+        enum Group: CaseIterable {
+            case ownFollowers, othersFollowers, list, several
+
+            /// The platform may end the first one early.
+            var parts: [Part] {
                 switch self {
-                case .ownFollowers: "me.example"
-                case .othersFollowers: "friend.example"
-                case .list: nil
+                case .ownFollowers: [.followers(of: "me.example")]
+                case .othersFollowers: [.followers(of: "friend.example")]
+                case .list: [.list]
+                case .several: [.followers(of: "me.example"), .list, .likes]
                 }
             }
 
-            var address: String {
-                "https://bsky.app/profile/" + (owner.map { "\($0)/followers" } ?? "me.example/lists/members")
-            }
+            var addresses: [String] { parts.map { "https://bsky.app/profile/\($0.path)" } }
+            /// Whether the check reads the ties with the first part's owner anyway.
+            var isOfSender: Bool { self == .ownFollowers || self == .several }
 
             var senders: String { self == .list ? "did:plc:friend,did:plc:me" : "did:plc:me" }
         }
@@ -49,18 +65,34 @@ extension RealNodes {
             let ending: Ending
             let truth: [JSON: JSON]
             let members: Set<JSON>
-            /// The members that the pages give and that may be shown, in the group's order.
+            /// The members that the pages give and that may be shown, in the groups' order.
             let listed: [JSON]
+            /// The title of each group, with its members that may be shown, whether the pages give them or not.
+            private let parts: [(title: String, members: [JSON])]
 
             init(of group: Group, in world: RandomWorld, ending: Ending) async throws {
-                let all = try await world.members(of: group.owner)
+                var all = try await MonthsTests.members(of: group, in: world)
                 let truth = try await world.truth(from: group.senders)
-                let length = ending.length(of: all.count)
-                try await world.steer("/end?after=\(length)&only=\(group == .list ? "items" : "followers")")
+                let length = ending.length(of: all[0].count)
+                try await world.steer("/end?after=\(length)&only=\(group.parts[0].key)")
                 self.ending = ending
                 self.truth = truth
-                members = Set(all)
-                listed = all.prefix(length).filter { truth[$0]?["isShown"] == true }
+                members = Set(all.joined())
+                parts = zip(group.parts, all).map { ($0.title, $1.filter { truth[$0]?["isShown"] == true }) }
+                all[0] = Array(all[0].prefix(length))
+                var seen: Set<JSON> = []
+                listed = all.joined().filter { truth[$0]?["isShown"] == true && seen.insert($0).inserted }
+            }
+
+            /// The rows whose column `groups` is wrong. The first group is the sender's, so ties show all its members.
+            func wrongGroups(in rows: [JSON], after before: [JSON]) -> [String] {
+                rows.enumerated().compactMap { place, row in
+                    let earlier = before.dropFirst(place).first?["groups"].string ?? ""
+                    let isKept = ending == .cutShort && earlier.hasPrefix(parts[0].title)
+                    let right = parts.enumerated().filter { $1.members.contains(row["accountID"]) || $0 == 0 && isKept }
+                        .map(\.element.title).joined(separator: "; ")
+                    return row["groups"].string == right ? nil : "\(row) should have the groups '\(right)'"
+                }
             }
 
             /// The flag that a row must get, or an empty text for none.
@@ -90,12 +122,12 @@ extension RealNodes {
         @Test(arguments: Group.allCases, seeds)
         func months(group: Group, seed: Int) async throws {
             try await Self.withNode(seed: seed) { world, node in
-                let check = "check \(group.address) --from \(group.senders)"
+                let check = "check \(group.addresses.joined(separator: " ")) --from \(group.senders)"
                 try await world.run("\(check) -o ~/people.ndjson")
                 try await world.steer("/month")
                 try await Self.typeRows(for: group, in: world)
                 try await world.run("dataset add ~/people.ndjson --from \(group.senders)")
-                try await world.run("dataset set people --source \(group.address)")
+                try await world.run("dataset set people --source \(group.addresses.joined(separator: "\t"))")
 
                 var table = world.rows(of: "people.ndjson")
                 var dataset = table
@@ -119,14 +151,18 @@ extension RealNodes {
                     // These unfollowed in a month that was cut short. A table cannot tell them from strangers.
                     let unfollowed = before.table.filter { $0["followsYou"] == "no" && !Self.hasLeft($0) }
                     let strangers = Set(group == .ownFollowers ? unfollowed.map { $0["accountID"] } : [])
-                    let confirms = group == .ownFollowers || group == .othersFollowers && ending != .cutShort
+                    let confirms = group.isOfSender || group == .othersFollowers && ending != .cutShort
                     let wrongInTable = Self.faults(
                         in: table, after: before.table, month, readsOwnerTies: confirms, strangers: strangers)
                     let wrongInDataset = Self.faults(
-                        in: dataset, after: before.dataset, month, readsOwnerTies: group == .ownFollowers,
+                        in: dataset, after: before.dataset, month, readsOwnerTies: group.isOfSender,
                         excusing: forgotten)
                     #expect(wrongInTable == [], place)
                     #expect(wrongInDataset == [], place)
+                    if group == .several {
+                        #expect(month.wrongGroups(in: table, after: before.table) == [], place)
+                        #expect(month.wrongGroups(in: dataset, after: before.dataset) == [], place)
+                    }
                     #expect(try await world.wrongRows(table, from: group.senders) == [], place)
 
                     // Only `check` reads ties with an owner who is no sender, and so sees through a list that ends early.
@@ -161,9 +197,16 @@ extension RealNodes {
             }
         }
 
+        /// The ids in each whole part, in its order.
+        private static func members(of group: Group, in world: RandomWorld) async throws -> [[JSON]] {
+            var all: [[JSON]] = []
+            for part in group.parts { all.append(try await world.steer("/members?\(part.query)")) }
+            return all
+        }
+
         /// Appends rows that have only a name: some members that have no row yet, and some others.
         private static func typeRows(for group: Group, in world: RandomWorld) async throws {
-            let members = Set(try await world.members(of: group.owner))
+            let members = Set(try await Self.members(of: group, in: world).joined())
             let had = Set(world.rows(of: "people.ndjson").map { $0["accountID"] })
             let others = try await world.steer("/truth?from=\(group.senders)").filter {
                 $0["isShown"] == true && !had.contains($0["accountID"])
