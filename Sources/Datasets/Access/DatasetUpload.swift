@@ -155,6 +155,13 @@ package struct DatasetUpload: Sendable {
         if old?.hasFiledContacts == true {
             notes.hints.append("rows that had no id yet keep only the ticks, notes and marks that this file has")
         }
+        if let group = terms?.group,
+            let other = group.filedTitles.first(where: { group.titles.position(of: $0) == nil })
+        {
+            notes.hints.append(
+                "each reading renews the column groups, which has \(TableError.quoted(other)); if that column is your "
+                    + "own, give it another heading and add the file again")
+        }
         return (replaced != nil, notes)
     }
 }

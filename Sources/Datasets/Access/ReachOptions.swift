@@ -50,10 +50,7 @@ extension DatasetGroup {
         }
         let groups: GroupList
         do { groups = try GroupList(links) } catch {
-            throw InvalidReachOption(
-                description:
-                    "takes none, or addresses of groups on Bluesky (\(BlueskyPlatform.groupForms.joined(separator: ", "))): \(error)"
-            )
+            throw InvalidReachOption(description: "takes none, or addresses of groups on Bluesky: \(error)")
         }
         guard groups.platform == .bluesky else {
             throw InvalidReachOption(description: "cannot be a group on X, because each reading costs money")

@@ -217,6 +217,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         group.previousReading = try coder.field(8, \.previousReading)
         group.optedOut = try coder.field(9, \.optedOut)
         let several: [Source] = try coder.repeated(10) { $0.areSeveral ? $0.sources : [] }
+        try coder.require(several.count != 1, "sources")
         group.sources = several.isEmpty ? group.kinds.map { Source(kind: $0, ending: ending, fault: fault) } : several
         group.filedTitles = try coder.repeated(11, \.filedTitles)
         return group
