@@ -10,7 +10,7 @@ import { canWriteWords, counted, verdictWords } from "./words.js";
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
  * @typedef {import("./rows.js").Table & { matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
- *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string }} View
+ *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string, groupTitles?: string[] }} View
  */
 
 const unsettledFlags = ["unconfirmed", "disputed", "conditional", "demo"];
@@ -18,7 +18,7 @@ const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
 const manyRows = 20_000;
-const filters = ["only", "flags", "changed", "q", "cells", "worklist", "via", "leftSince"];
+const filters = ["only", "flags", "changed", "q", "cells", "worklist", "via", "leftSince", "group"];
 // Between two counts for a colleague's ticks, the page rests so many times as long as the last one took.
 const restFactor = 10;
 const leftOutWords = { contacted: "contacted", contactedElsewhere: "contacted in other datasets", doNotContact: "with “do not contact”" };
@@ -207,7 +207,7 @@ class AnswerTable {
     part("later").ariaDisabled = String(first + pageRows >= view.matching && !this.#showsTicked);
     this.say(this.#summary(view, first, isFiltered));
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
-    const usual = view.added.why ?? fewest;
+    const usual = view.added.groups ?? view.added.why ?? fewest;
     if (by || !usual || !view.added.verdict) return;
     this.#usualGroups = usual;
     await this.#read(keepsRows);
@@ -242,7 +242,7 @@ class AnswerTable {
   }
 
   /** A filter for each own column with few values, and for each that the address names. @param {View} view @returns {void} */
-  #showChoices({ flags, choices, headings, added, accountColumn }) {
+  #showChoices({ flags, choices, headings, added, accountColumn, groupTitles = [] }) {
     const [flag, cells] = [this.#address.get("flags") ?? "", this.#cells];
     const present = [...new Set([...Object.keys(flags), flag])].filter(Boolean).sort();
     if (this.#isNew("flags", present)) {
@@ -251,6 +251,12 @@ class AnswerTable {
     select("flag").value = flag;
     if (this.#isNew("senders", senders())) select("via").replaceChildren(new Option("Any", ""), ...senders().map(name => new Option(name)));
     select("via").value = this.#address.get("via") ?? "";
+    const group = this.#address.get("group") ?? "";
+    const titles = [...new Set([...groupTitles, group])].filter(Boolean);
+    if (this.#isNew("titles", titles))
+      select("in-group").replaceChildren(new Option("Any", ""), ...titles.map(title => new Option(title, title)));
+    select("in-group").value = group;
+    part("group-filter").hidden = titles.length === 0;
 
     for (const kind of Object.keys(senderColumns)) {
       select(kind).value = cells.has(added[kind]) ? `=${cells.get(added[kind])}` : "";
@@ -274,6 +280,7 @@ class AnswerTable {
 
     const own = headings.filter(heading => heading && heading !== accountColumn && !Object.values(added).includes(heading));
     const groupings = [
+      ...(added.groups ? [["Group", added.groups]] : []),
       ...Object.entries(senderColumns).flatMap(([kind, { label }]) => (added[kind] ? [[label, added[kind]]] : [])),
       ...own.map(heading => [heading, heading]),
     ];
@@ -303,16 +310,25 @@ class AnswerTable {
     };
     const answers = Object.keys(words).filter((answer, place) => place === 0 || groups.some(group => countOf(group, answer) > 0));
     const column = Object.entries(senderColumns).find(([kind]) => added[kind] === by)?.[1];
-    const heads = [column?.label ?? by, "Rows", ...answers.map(answer => words[answer])].map(text => element("th", { scope: "col" }, text));
+    const isByGroup = by === added.groups;
+    part("overlap").hidden = !isByGroup;
+    const heads = [isByGroup ? "Group" : (column?.label ?? by), "Rows", ...answers.map(answer => words[answer])].map(text =>
+      element("th", { scope: "col" }, text),
+    );
     const body = groups.map(group => {
       const onclick = () => {
-        this.#filterBy(by, group.value);
+        if (isByGroup && group.value) this.change({ group: group.value });
+        else this.#filterBy(by, group.value);
         part("answers").scrollIntoView();
       };
       const name =
         group.value === undefined
           ? "All others"
-          : element("button", { type: "button", className: "plain", onclick }, column?.words[group.value] ?? (group.value || "(empty)"));
+          : element(
+              "button",
+              { type: "button", className: "plain", onclick },
+              column?.words[group.value] ?? (group.value || (isByGroup ? "(in no group)" : "(empty)")),
+            );
       const cells = answers.map(answer => {
         const count = countOf(group, answer);
         return element("td", {}, number(count), element("small", {}, count > 0 ? ` (${Math.round((100 * count) / group.rows)}%)` : ""));
@@ -337,7 +353,7 @@ export function enableAnswers(section) {
     clearTimeout(timer);
     timer = setTimeout(() => table.change({ q: input("search").value.trim() }), typingSeconds * 1000);
   });
-  for (const [id, name] of Object.entries({ only: "only", flag: "flags", via: "via", by: "by" })) {
+  for (const [id, name] of Object.entries({ only: "only", flag: "flags", via: "via", "in-group": "group", by: "by" })) {
     select(id).addEventListener("change", () => table.change({ [name]: select(id).value }));
   }
   for (const [kind, { words }] of Object.entries(senderColumns)) {

@@ -3,7 +3,7 @@
 import { ask, call } from "./api.js";
 import { counted } from "./words.js";
 
-/** @typedef {{ name: string, title: string, source?: string, from?: string[], fromIDs?: string[], contacted?: number }} Dataset */
+/** @typedef {{ name: string, title: string, source?: string, sources?: string[], from?: string[], fromIDs?: string[], contacted?: number }} Dataset */
 
 /** @returns {Promise<Dataset[]>} */
 export async function allDatasets() {
@@ -17,7 +17,7 @@ export async function allDatasets() {
 }
 
 /**
- * Begins a new check of the dataset that has these followers, and their owner as a sender. It gets the other senders too.
+ * Begins a new check of the dataset whose only group is these followers, and that has their owner as a sender. It gets the other senders too.
  * @param {string} address Of the followers, with their owner's DID.
  * @param {string[]} senders Handles or DIDs. The first is the owner.
  * @returns {Promise<string | undefined>} The dataset's name; undefined if there is none.
@@ -28,7 +28,7 @@ export async function checkFollowersAgain(address, [owner, ...others]) {
   const did = address.split("/").at(-2) ?? "";
   // Of several, the one that has all these senders comes first, and then the one with the most ticks.
   const [dataset] = (await allDatasets())
-    .filter(one => one.source === address && (has(one, did) || has(one, owner)))
+    .filter(one => (one.sources ?? [one.source]).join(" ") === address && (has(one, did) || has(one, owner)))
     .sort((one, other) => lacking(one).length - lacking(other).length || (other.contacted ?? 0) - (one.contacted ?? 0));
   if (!dataset) return undefined;
   const path = `/v1/datasets/${dataset.name}`;

@@ -1,19 +1,24 @@
-// Reads a group from Bluesky, and turns what was pasted into a file. A group is read by this page, never by the node.
+// Reads groups from Bluesky, and turns what was pasted into a file. A group is read by this page, never by the node.
 
 import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 import { fetchJSON, number } from "./common.js";
 import { counted } from "./words.js";
 
 /**
- * @typedef {{ file: File, title: string, remarks: string[], group?: string, optedOut?: number, isCutShort?: boolean }} Source
- * `group` is an address with its owner's DID. `optedOut` counts its members that the file lacks.
+ * @typedef {{ file: File, title: string, remarks: string[], groups?: Group[], optedOut?: number, isCutShort?: boolean }} Source
+ * `optedOut` counts the members of the groups that the file lacks.
  * @typedef {{ method: string, query: Record<string, string>, members: (page: any) => any[] | undefined, title: string, size?: number,
- *   address: string }} Group
+ *   address: string, key?: string }} Group
+ * `address` has its owner's DID, and `key` tells the group from the owner's others. A list's `title` can be any text, or empty.
  * @typedef {{ accountID: string, currentName?: string }} Member
+ * @typedef {{ seen: number, optedOut: Set<string>, shortfall?: string }} Outcome
+ * `shortfall` says why the group is cut short, if it is.
  * @typedef {{ bluesky: string, shortLinks: string, signal: AbortSignal, say: (text: string) => void }} Setting
  */
 
-const workingKinds = "These links work: a Bluesky profile's followers or follows, a list, and a starter pack.";
+const workingKinds = "These links work: a Bluesky profile's followers or follows, a list, a starter pack, and a post's likes or reposts.";
+// `GroupList` and `GroupTitles` have the same limits.
+const [mostGroups, longestTitle] = [20, 100];
 // After this many pages in a row without a new member, the list goes in a circle or has no end.
 const fruitlessPages = 100;
 
@@ -31,26 +36,45 @@ function partsOf(text) {
     : undefined;
 }
 
-/** X charges for every member, so the page reads none. @param {string[]} path @returns {string | undefined} */
-function refusalOfX(path) {
-  const isList = path[0] === "i" && path[1] === "lists" && /^\d+$/.test(path[2]);
-  const isFollows = /^\w+$/.test(path[0]) && ["followers", "following"].includes(path[1]);
-  if (isList || isFollows) {
-    const link = `https://x.com/${path.slice(0, isList ? 3 : 2).join("/")}`;
-    return (
-      "X charges 0.01 USD for each member, so this page reads no group there. This command reads at most 500, for at most 5.00 USD: " +
-      `dmcheck check ${link} --checker-token-file x.token --limit 500 -o members.csv`
-    );
+/**
+ * What a pasted word links to: a group on Bluesky, another page there that is no profile, or something like a group on X.
+ * @param {string} word @returns {"group" | "page" | "x" | undefined}
+ */
+function kindOf(word) {
+  const { host = "", path = [] } = partsOf(word) ?? {};
+  if (["x.com", "twitter.com"].includes(host)) {
+    const isAudience = path.length > 2 && ["likes", "retweets", "reposts", "quotes"].includes(path.at(-1) ?? "");
+    return addressOnX(word) || isAudience || path[0] === "search" ? "x" : undefined;
   }
-  if (["verified_followers", "followers_you_follow"].includes(path[1])) {
-    return `Only all followers can be read. ${refusalOfX([path[0], "followers"]) ?? ""}`;
-  }
-  const isGroup = path[0] === "search" || (path.length > 2 && ["likes", "retweets", "reposts", "quotes"].includes(path.at(-1) ?? ""));
-  return isGroup ? `Likes, reposts and searches cannot be read. ${workingKinds}` : undefined;
+  if (host !== "bsky.app") return host === "go.bsky.app" ? "group" : undefined;
+  if (path[0] === "profile" && path.length === 2) return undefined;
+  return /^(start|profile\/[^/]+\/(followers|follows|lists\/|post\/[^/]+\/(liked|reposted)-by))/.test(path.join("/")) ? "group" : "page";
+}
+
+/** The address by which `check` reads this group on X, if it can. @param {string} link @returns {string | undefined} */
+function addressOnX(link) {
+  const [first, second, third] = partsOf(link)?.path ?? [];
+  if (first === "i" && second === "lists" && /^\d+$/.test(third)) return `https://x.com/i/lists/${third}`;
+  const tab = ["verified_followers", "followers_you_follow"].includes(second) ? "followers" : second;
+  return /^\w+$/.test(first) && ["followers", "following"].includes(tab) ? `https://x.com/${first}/${tab}` : undefined;
+}
+
+/** X charges for every member, so the page reads none. @param {string[]} links @returns {string} */
+function refusalOfX(links) {
+  if (links.some(link => kindOf(link) !== "x")) return "The groups must all be on one platform, and these are on Bluesky and on X.";
+  if (!links.every(addressOnX)) return `Likes, reposts and searches on X cannot be read. ${workingKinds}`;
+  return (
+    (links.some(link => /\/(verified_followers|followers_you_follow)\b/.test(link)) ? "Only all followers can be read. " : "") +
+    "X charges 0.01 USD for each member, so this page reads no group there. This command reads at most 500, for at most 5.00 USD: " +
+    `dmcheck check ${links.map(addressOnX).join(" ")} --checker-token-file x.token --limit 500 -o members.csv`
+  );
 }
 
 /** The group cannot be read, and asking again would not change that. */
 export class GroupRefusal extends Error {}
+
+/** Bluesky fails for this group, while it answers other requests. */
+export class GroupFailure extends Error {}
 
 export class GroupReader {
   #bluesky;
@@ -67,7 +91,7 @@ export class GroupReader {
   /** @param {string} method @param {Record<string, string>} query @param {string} what @param {(body: any) => unknown} isValid @returns {Promise<any>} */
   async #get(method, query, what, isValid) {
     const body = await this.#bluesky.ask(method, query, isValid);
-    if (!body) throw new Error(`Bluesky fails to show ${what}. Please try again later.`);
+    if (!body) throw new GroupFailure(`Bluesky fails to show ${what}. Please try again later.`);
     if (body.error) throw new GroupRefusal(`Bluesky does not have ${what}, or no longer shows it.`);
     return body;
   }
@@ -83,7 +107,30 @@ export class GroupReader {
   async #list(uri, address) {
     const { list } = await this.#get("graph.getList", { list: uri, limit: "1" }, "this list", body => body.list);
     const members = (/** @type {any} */ page) => page.items?.map((/** @type {any} */ item) => item.subject);
-    return { method: "graph.getList", query: { list: uri }, members, title: list.name || "A list", size: list.listItemCount, address };
+    return {
+      method: "graph.getList",
+      query: { list: uri },
+      members,
+      title: String(list.name ?? ""),
+      size: list.listItemCount,
+      address,
+      key: address.split("/").at(-1),
+    };
+  }
+
+  /** @param {string} actor @param {string} key @param {string} tab `liked-by` or `reposted-by`. @returns {Promise<Group>} */
+  async #audience(actor, key, tab) {
+    // Bluesky gives an empty page, and no error, if the URI has a handle or the post is gone.
+    const owner = await this.#owner(actor);
+    const uri = `at://${owner.did}/app.bsky.feed.post/${key}`;
+    const [post] = (await this.#get("feed.getPosts", { uris: uri }, "this post", body => Array.isArray(body.posts))).posts;
+    if (!post) throw new GroupRefusal("Bluesky does not have this post, or no longer shows it.");
+    const [method, words, size] =
+      tab === "liked-by" ? ["feed.getLikes", "likes", post.likeCount] : ["feed.getRepostedBy", "reposts", post.repostCount];
+    const members = (/** @type {any} */ page) =>
+      tab === "liked-by" ? page.likes?.map((/** @type {any} */ like) => like.actor) : page.repostedBy;
+    const address = `https://bsky.app/profile/${owner.did}/post/${key}/${tab}`;
+    return { method, query: { uri }, members, title: `${words} of ${nameOf(owner) ?? owner.did}/${key}`, size, address, key };
   }
 
   /** @param {string} code @returns {Promise<string[]>} */
@@ -114,28 +161,37 @@ export class GroupReader {
       const { did } = await this.#owner(actor);
       return this.#list(`at://${did}/app.bsky.graph.list/${key}`, `https://bsky.app/profile/${did}/lists/${key}`);
     }
+    if (kind === "profile" && tab === "post" && key) {
+      if (["liked-by", "reposted-by"].includes(rest.join("/"))) return this.#audience(actor, key, rest[0]);
+      const post = `https://bsky.app/profile/${actor}/post/${key}`;
+      if (rest.length === 0) throw new GroupRefusal(`A post has two groups. Please paste ${post}/liked-by or ${post}/reposted-by or both.`);
+    }
     if (kind !== "profile" || !["followers", "follows"].includes(tab))
       throw new GroupRefusal(`This kind of link cannot be read. ${workingKinds}`);
     const owner = await this.#owner(actor);
-    const [method, title, size] =
-      tab === "followers"
-        ? ["graph.getFollowers", "Followers of", owner.followersCount]
-        : ["graph.getFollows", "Followed by", owner.followsCount];
+    const [method, size] = tab === "followers" ? ["graph.getFollowers", owner.followersCount] : ["graph.getFollows", owner.followsCount];
     const address = `https://bsky.app/profile/${owner.did}/${tab}`;
-    return { method, query: { actor: owner.did }, members: page => page[tab], title: `${title} ${nameOf(owner) ?? actor}`, size, address };
+    return {
+      method,
+      query: { actor: owner.did },
+      members: page => page[tab],
+      title: `${tab} of ${nameOf(owner) ?? owner.did}`,
+      size,
+      address,
+    };
   }
 
   /**
    * Passes on the members of each page: each of them once, and none that has opted out.
    * @param {Group} group
    * @param {(members: Member[], seen: number) => unknown} take The next page waits for it.
-   * @returns {Promise<{ seen: number, optedOut: number, shortfall?: string }>} `shortfall` says why the group is cut short, if it is.
+   * @returns {Promise<Outcome>}
    */
   async read({ method, query, members, size = 0 }, take) {
     const seen = new Set();
     let cursor = "";
     let fruitless = 0;
-    let optedOut = 0;
+    const optedOut = new Set();
     do {
       const pageQuery = { ...query, limit: "100", ...(cursor && { cursor }) };
       const page = await this.#get(method, pageQuery, "all of this group", body => Array.isArray(members(body))).catch(error => {
@@ -146,7 +202,7 @@ export class GroupReader {
         member => isDID(member?.did) && /^[\w.:%-]+$/.test(member.did) && seen.size < seen.add(member.did).size,
       );
       const shown = fresh.filter(member => !hasOptedOut(member)).map(member => ({ accountID: member.did, currentName: nameOf(member) }));
-      optedOut += fresh.length - shown.length;
+      for (const { did } of fresh.filter(hasOptedOut)) optedOut.add(did);
       await take(shown, seen.size);
       fruitless = fresh.length > 0 ? 0 : fruitless + 1;
       const isCircle = page.cursor && (page.cursor === cursor || fruitless === fruitlessPages);
@@ -169,29 +225,105 @@ export function groupReader({ bluesky, shortLinks, signal, say }) {
   return new GroupReader(platform, shortLinks, signal);
 }
 
-/** @param {string} link @param {Setting} setting @returns {Promise<Source>} */
-async function readGroup(link, setting) {
-  const reader = groupReader(setting);
-  const group = await reader.find(link);
-  const { title, size = 0, address } = group;
-  /** @type {string[]} */
-  const lines = [];
-  const { seen, optedOut, shortfall } = await reader.read(group, (members, count) => {
-    lines.push(...members.map(({ accountID, currentName }) => `${currentName ?? accountID},${accountID}\n`));
-    setting.say(`Reading from Bluesky: ${number(count)}${size > count ? ` of about ${number(size)}` : ""}…`);
-  });
-  if (seen === 0)
-    throw new Error(size > 0 ? `Bluesky counts ${counted(size, "member")} in this group, but shows none.` : "This group is empty.");
-  if (lines.length === 0) throw new Error("All members of this group ask not to be shown to logged-out visitors.");
-  const remarks = [
-    `${counted(lines.length, "member")} read from Bluesky.`,
-    optedOut > 0 ? `${number(optedOut)} more left out, because they ask not to be shown to logged-out visitors.` : "",
-    shortfall ? `The group seems cut short: ${shortfall}. Try again in a minute.` : "",
-    !shortfall && size > seen ? `Bluesky counts ${number(size - seen)} more, which it does not show.` : "",
-  ];
-  const file = new File([`account,did\n${lines.join("")}`], "members.csv");
-  return { file, title, remarks: remarks.filter(Boolean), group: address, optedOut, isCutShort: Boolean(shortfall) };
+/** The groups behind the links, each once. An error names every link that fails. @param {string[]} links @param {GroupReader} reader @returns {Promise<Group[]>} */
+async function findGroups(links, reader) {
+  const results = await Promise.allSettled(links.map(link => reader.find(link)));
+  const faults = results.flatMap((result, place) =>
+    result.status === "rejected" ? `${links.length > 1 ? `${links[place]}: ` : ""}${result.reason.message}` : [],
+  );
+  if (faults.length > 0) throw new Error(faults.join("\n"));
+  const groups = results.flatMap(result => (result.status === "fulfilled" ? result.value : []));
+  // A pack and its list have two addresses, but are read by the same request.
+  const requests = groups.map(({ method, query }) => JSON.stringify([method, query]));
+  return withPlainTitles(groups.filter((_, place) => requests.indexOf(requests[place]) === place));
 }
+
+/** Makes each title one line without a semicolon, and unlike the others. `GroupTitles.swift` does the same. @param {Group[]} groups @returns {Group[]} */
+function withPlainTitles(groups) {
+  const plain = groups.map(({ title, address, key }) => {
+    const line = shortened(title, longestTitle)
+      .replaceAll(";", ",")
+      .replace(/(?:(?![\u200c\u200d])[\s\p{Cc}\p{Cf}])+/gu, " ");
+    return line.replace(/^[ \p{Cf}]+|[ \p{Cf}]+$/gu, "") || `${address.includes("/lists/") ? "list" : "starter pack"} ${key}`;
+  });
+  const taken = new Set();
+  return groups.map((group, place) => {
+    let title = plain[place];
+    if (group.key && plain.indexOf(title) !== plain.lastIndexOf(title)) title += ` (${shortened(group.key, longestTitle)})`;
+    while (taken.has(title)) title += ` (${place + 1})`;
+    taken.add(title);
+    return { ...group, title };
+  });
+}
+
+/** A node refuses text with half a letter in it. @param {string} text @param {number} length In code points. @returns {string} */
+export const shortened = (text, length) => [...text.replace(/\p{Surrogate}/gu, "\uFFFD")].slice(0, length).join("");
+
+/** @param {Group} group @param {Outcome} outcome @returns {string} Empty if all members were shown. */
+function lackOf({ size = 0 }, { seen, shortfall }) {
+  if (shortfall) return `The group seems cut short: ${shortfall}. Try again in a minute.`;
+  return size > seen ? `Bluesky counts ${number(size - seen)} more, which it does not show.` : "";
+}
+
+/** Reads the groups side by side. Each account gets one row, in the order of the links. @param {string[]} links @param {Setting} setting @returns {Promise<Source>} */
+async function readGroups(links, setting) {
+  const reader = groupReader(setting);
+  const groups = await findGroups(links, reader);
+  const isOne = groups.length === 1;
+  const size = groups.reduce((sum, group) => sum + (group.size ?? 0), 0);
+  let seen = 0;
+  const read = async (/** @type {Group} */ group) => {
+    /** @type {Member[]} */
+    const members = [];
+    let before = 0;
+    const reading = reader.read(group, (page, count) => {
+      members.push(...page);
+      [seen, before] = [seen + count - before, count];
+      setting.say(`Reading from Bluesky: ${number(seen)}${size > seen ? ` of about ${number(size)}` : ""}…`);
+    });
+    const outcome = await reading.catch(error => Promise.reject(isOne ? error : new Error(`“${group.title}”: ${error.message}`)));
+    return { group, members, ...outcome };
+  };
+  const readings = await Promise.all(groups.map(read));
+
+  const [these, empty] = isOne ? ["this group", "This group is empty."] : ["these groups", "These groups are empty."];
+  if (seen === 0) throw new Error(size > 0 ? `Bluesky counts ${counted(size, "member")} in ${these}, but shows none.` : empty);
+  /** @type {Map<string, { name: string, titles: string[] }>} */
+  const rows = new Map();
+  for (const { group, members } of readings) {
+    for (const { accountID, currentName = accountID } of members) {
+      rows.set(accountID, { name: currentName, titles: [...(rows.get(accountID)?.titles ?? []), group.title] });
+    }
+  }
+  if (rows.size === 0) throw new Error(`All members of ${these} ask not to be shown to logged-out visitors.`);
+  const optedOut = new Set(readings.flatMap(reading => [...reading.optedOut])).size;
+  const shared = [...rows.values()].filter(row => row.titles.length > 1).length;
+  const remarks = [
+    `${counted(rows.size, "member")} read from Bluesky.`,
+    shared > 0 ? `${counted(shared, "of them is", "of them are")} in more than one group. Each gets one row.` : "",
+    optedOut > 0 ? `${number(optedOut)} more left out, because they ask not to be shown to logged-out visitors.` : "",
+    ...readings.map(({ group, members, ...outcome }) =>
+      `${isOne ? "" : `“${group.title}”: ${counted(members.length, "member")}.`} ${lackOf(group, outcome)}`.trim(),
+    ),
+  ];
+  // Only in an answer table is the column `groups` dmcheck's, so several groups become one without answers.
+  const headings = isOne ? "account,did" : "account,accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags,groups";
+  const lines = [...rows].map(([id, { name, titles }]) => `${name},${id}${isOne ? "" : `,,,,,,,${quoted(titles.join("; "))}`}\n`);
+  // The name of a deleted account is erased only at the beginning of a dataset's title.
+  const title = groups[0].title + (isOne ? "" : ` and ${counted(groups.length - 1, "more group")}`);
+  return {
+    file: new File([`${headings}\n${lines.join("")}`], "members.csv"),
+    // A list keeps the name that its owner gave it.
+    title: groups[0].query.list ? title : title[0].toUpperCase() + title.slice(1),
+    remarks: remarks.filter(Boolean),
+    groups,
+    optedOut,
+    isCutShort: readings.some(reading => reading.shortfall),
+  };
+}
+
+/** A cell of a CSV file. @param {string} text @returns {string} */
+const quoted = text => `"${text.replaceAll('"', '""')}"`;
 
 /** The handle or the DID in what was typed. @param {string} account A handle, a DID or a profile's link. @returns {string} */
 export function actorIn(account) {
@@ -201,20 +333,26 @@ export function actorIn(account) {
   return actor.startsWith("did:") ? actor : actor.toLowerCase();
 }
 
-/** @param {string} text A link, names, or cells that were copied from a spreadsheet. @param {Setting} setting @returns {Promise<Source>} */
+/** @param {string} text Links, names, or cells that were copied from a spreadsheet. @param {Setting} setting @returns {Promise<Source>} */
 export async function readPasted(text, setting) {
-  const { host = "", path = [] } = partsOf(text.trim()) ?? {};
-  const refusal = ["x.com", "twitter.com"].includes(host) ? refusalOfX(path) : undefined;
-  if (refusal) throw new Error(refusal);
-  const isProfile = path[0] === "profile" && (path.length === 2 || (path[2] === "post" && path.length === 4));
-  if (host === "go.bsky.app" || (host === "bsky.app" && !isProfile)) return readGroup(text.trim(), setting);
+  // A link that is pasted directly behind another is parted from it too.
+  const links = [...new Set(text.split(/\s+|[,;](?=\s|$|https?:|(?:go\.)?bsky\.app\/)|(?=https:\/\/)/).filter(Boolean))];
+  const other = links.find(word => !kindOf(word));
+  if (links.length > 0 && !other) {
+    if (links.length > mostGroups) throw new Error(`These are ${links.length} links. A dataset can have at most ${mostGroups} groups.`);
+    if (links.some(link => kindOf(link) === "x")) throw new Error(refusalOfX(links));
+    return readGroups(links, setting);
+  }
+  // Among names, a page such as a post stands for its owner. A spreadsheet may have any links in its other columns.
+  const group = links.find(word => kindOf(word) && kindOf(word) !== "page");
+  if (group && !text.trim().includes("\t")) {
+    throw new Error(`Please paste either links to groups or names. ${group} is such a link, and “${other}” is not.`);
+  }
   // “Anna Smith” must not become two accounts. Blanks part only what can be nothing but accounts.
   const cells = text.split(/[\n\r,;]+/).flatMap(cell => {
     const words = cell.trim().split(/\s+/);
     return words.every(word => /^@|\w[.:]\w/.test(word)) ? words : [cell.trim()];
   });
-  const table = text.trim().includes("\t")
-    ? text
-    : ["account", ...cells.filter(Boolean).map(cell => `"${cell.replaceAll('"', '""')}"`)].join("\n");
+  const table = text.trim().includes("\t") ? text : ["account", ...cells.filter(Boolean).map(quoted)].join("\n");
   return { file: new File([`${table}\n`], "names.csv"), title: "Pasted names", remarks: [] };
 }

@@ -2,11 +2,12 @@
 // Who wants to write to whom is private, so the page for volunteers never loads this file.
 
 import { fetchJSON, sleep } from "./common.js";
-import { GroupReader, GroupRefusal } from "./group.js";
+import { GroupFailure, GroupReader, GroupRefusal, shortened } from "./group.js";
 import { TieReader } from "./ties.js";
 
 /**
- * @typedef {import("./ties.js").TieLease & { id: string, kind: string, source?: string }} PrivateLease
+ * @typedef {import("./ties.js").TieLease & { id: string, kind: string, source?: string, sources?: string[] }} PrivateLease
+ * @typedef {{ source?: string, title?: string, ending?: string, fault?: string, optedOut?: Set<string> }} GroupReport
  * @typedef {{ onBusy: (isBusy: boolean) => void, onFailure: (text: string) => void }} Listener
  */
 
@@ -18,7 +19,9 @@ const longestPauseSeconds = 30;
 const oldNodeSeconds = 60;
 // A third of a lease's time.
 const renewalSeconds = 20;
-const faultLength = 300;
+const [faultLength, titleLength] = [300, 200];
+// After this many failed readings in a row, a group is not read again until the next recheck.
+const groupAttempts = 3;
 
 /** It runs beside a client and makes its requests through that, so both keep to one pace and stop together. */
 export class PrivateWorker {
@@ -28,6 +31,8 @@ export class PrivateWorker {
   #listener;
   /** @type {Set<string>} */
   #leases = new Set();
+  /** How often the reading of each group has failed in a row. @type {Map<string, number>} */
+  #groupFailures = new Map();
 
   /** @param {import("./client.js").Client} client @param {string} shortLinks The host of short links. @param {Listener} listener */
   constructor(client, shortLinks, listener) {
@@ -60,7 +65,7 @@ export class PrivateWorker {
     for (let pause = 0; ; await sleep(pause, this.#client.signal)) {
       const longer = Math.max(firstPauseSeconds, Math.min(2 * pause, longestPauseSeconds));
       try {
-        const { lease, retryAfterSeconds = 1 } = await this.#client.call("POST", "private-leases");
+        const { lease, retryAfterSeconds = 1 } = await this.#askForLease();
         if (lease) pause = (await this.#work(lease)) ? 0 : longer;
         else pause = Math.min(longer, retryAfterSeconds * (isFirst ? 1 : 3));
       } catch (error) {
@@ -68,6 +73,15 @@ export class PrivateWorker {
         pause = /** @type {any} */ (error).slug === "unauthenticated" ? longer : oldNodeSeconds;
       }
     }
+  }
+
+  /** @returns {Promise<{ lease?: PrivateLease, retryAfterSeconds?: number }>} */
+  #askForLease() {
+    return this.#client.call("POST", "private-leases?allGroups=true").catch(error => {
+      // During an upgrade, an older node refuses the parameter.
+      if (error.slug !== "invalid-request") throw error;
+      return this.#client.call("POST", "private-leases");
+    });
   }
 
   /** Ends the lease with whatever could be read. Returns whether that was anything. @param {PrivateLease} lease @returns {Promise<boolean>} */
@@ -93,7 +107,7 @@ export class PrivateWorker {
   async #read(lease) {
     if (lease.kind === "senders") return { senders: await this.#ties.senders(lease.senders) };
     if (lease.kind === "ties") return this.#ties.read(lease);
-    if (lease.kind === "source" || lease.kind === "members") return this.#readGroup(lease);
+    if (lease.kind === "source" || lease.kind === "members") return this.#readGroups(lease);
     throw new Error("The cluster has a kind of work that this page does not know. Please reload it.");
   }
 
@@ -102,23 +116,49 @@ export class PrivateWorker {
     return this.#client.call("POST", `private-leases/${lease.id}/results`, results);
   }
 
-  /** Reports each page as it comes. @param {PrivateLease} lease @returns {Promise<object>} */
-  async #readGroup(lease) {
+  /** Reads side by side, but reports group after group, because new rows get that order. @param {PrivateLease} lease @returns {Promise<object>} */
+  async #readGroups(lease) {
     const finished = new AbortController();
+    const hasMembers = lease.kind === "members";
     // If the lease cannot be renewed, the next report fails too.
-    if (lease.kind === "members") this.#keepRenewing(lease, AbortSignal.any([finished.signal, this.#client.signal])).catch(() => {});
-    const shortened = (/** @type {string} */ text) => [...text].slice(0, faultLength).join("");
+    if (hasMembers) this.#keepRenewing(lease, AbortSignal.any([finished.signal, this.#client.signal])).catch(() => {});
+    const links = lease.sources ?? [lease.source ?? ""];
+    /** @type {Promise<GroupReport>[]} */
+    const readings = [];
+    for (const [position, link] of links.entries()) {
+      /** @type {Promise<unknown>} */
+      let sent = readings.at(-1) ?? Promise.resolve();
+      const take = (/** @type {object[]} */ members) => {
+        finished.signal.throwIfAborted();
+        sent = sent.then(() => finished.signal.aborted || this.#report(lease, { members, group: lease.sources && position }));
+        sent.catch(error => finished.abort(error));
+      };
+      readings.push(this.#readGroup(link, hasMembers ? take : undefined).then(report => sent.then(() => report)));
+    }
+    const reports = await Promise.all(readings).finally(() => finished.abort());
+    const hidden = reports.flatMap(report => report.optedOut ?? []);
+    const optedOut = hidden.length > 0 ? new Set(hidden.flatMap(ids => [...ids])).size : undefined;
+    const groups = reports.map(report => ({ ...report, optedOut: undefined }));
+    for (const link of links) this.#groupFailures.delete(link);
+    return lease.sources ? { groups, optedOut } : { ...groups[0], title: undefined, optedOut };
+  }
+
+  /** @param {string} link @param {(members: object[]) => void} [take] Without it, the group is only found. @returns {Promise<GroupReport>} */
+  async #readGroup(link, take) {
     try {
-      const group = await this.#groups.find(lease.source ?? "");
-      if (lease.kind === "source") return { source: group.address };
-      const { shortfall, optedOut } = await this.#groups.read(group, members => this.#report(lease, { members }));
-      return { source: group.address, ending: shortfall ? "cutShort" : "whole", optedOut, fault: shortfall && shortened(shortfall) };
+      const group = await this.#groups.find(link);
+      const found = { source: group.address, title: shortened(group.title, titleLength) };
+      if (!take) return found;
+      const { shortfall, optedOut } = await this.#groups.read(group, take);
+      return { ...found, ending: shortfall ? "cutShort" : "whole", fault: shortfall, optedOut };
     } catch (error) {
-      if (!(error instanceof GroupRefusal)) throw error;
+      if (!(error instanceof GroupRefusal || error instanceof GroupFailure)) throw error;
+      // One group that keeps failing must not hold back the others.
+      const failures = (this.#groupFailures.get(link) ?? 0) + 1;
+      this.#groupFailures.set(link, failures);
+      if (error instanceof GroupFailure && failures < groupAttempts) throw error;
       // The node puts it into a sentence of its own.
-      return { ending: "refused", fault: shortened(error.message.replace(/\.$/, "")) };
-    } finally {
-      finished.abort();
+      return { ending: "refused", fault: shortened(error.message.replace(/\.( Please try again later\.)?$/, ""), faultLength) };
     }
   }
 

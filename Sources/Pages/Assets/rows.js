@@ -182,6 +182,7 @@ export function columnsOf({ headings, accountColumn, added }, rows, notes) {
       : []),
     ...unlessEmpty("remarks", "Remarks", added.flags, remarks, "remarks"),
     ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? noteColumns : []),
+    ...unlessEmpty("groups", "Groups", added.groups, row => row.added.groups ?? "", "other groups"),
     ...own.flatMap((heading, place) => unlessEmpty(`own${place}`, labelOf(heading), heading, row => row.cells.get(heading) ?? "")),
     ...Object.entries(laterColumns).flatMap(([kind, label]) =>
       unlessEmpty(kind, label, added[kind], row => inWords(kind, row.added[kind] ?? "")),

@@ -18,6 +18,8 @@ import { counted } from "./words.js";
 
 // The node chooses the column by the first megabyte.
 const sampleBytes = 2 << 20;
+// A node refuses a much longer address.
+const longestQuery = 7400;
 
 /** A workbook or a gzip file can only be read whole. @param {File} file @returns {Promise<Blob>} */
 async function beginning(file) {
@@ -117,13 +119,16 @@ class UploadForm {
     const text = find("pasted", HTMLTextAreaElement).value;
     const signal = this.forget();
     input("file").value = "";
-    if (!text.trim()) return this.#say("Please paste a link or some names first.", "waiting");
+    if (!text.trim()) return this.#say("Please paste some links or names first.", "waiting");
     this.#say("Reading…");
     try {
       const source = await readPasted(text, this.#groupSetting(signal));
       if (!signal.aborted) await this.#take(source);
     } catch (error) {
-      if (!signal.aborted && error instanceof Error) this.#say(error.message, "failed");
+      if (signal.aborted || !(error instanceof Error)) return;
+      // The other groups may still be being read.
+      this.#beginReading();
+      this.#say(error.message, "failed");
     }
   }
 
@@ -163,7 +168,7 @@ class UploadForm {
   #take(source) {
     this.#source = source;
     // A group has no columns of its own that say who its members are.
-    input("details").checked ||= Boolean(source.group) && !this.#setting.replaces;
+    input("details").checked ||= Boolean(source.groups) && !this.#setting.replaces;
     input("title").value = this.#setting.replaces ? (document.querySelector("h1")?.textContent ?? "") : source.title.slice(0, 200);
     return this.preview("");
   }
@@ -284,23 +289,26 @@ class UploadForm {
     const hasNewSenders = replaces ? input("senders").value !== input("senders").defaultValue : senders && this.#hasBluesky;
     if (hasNewSenders) options.set("from", senders || "none");
     if (this.#contacted.value) options.set("contactedColumn", this.#contacted.value);
-    const { group, optedOut } = this.#source ?? {};
-    if (group) options.set("source", group);
-    if (group) options.set("optedOut", String(optedOut));
+    const { groups, optedOut } = this.#source ?? {};
+    if (groups) options.set("source", groups.map(group => group.address).join(" "));
+    if (groups) options.set("optedOut", String(optedOut));
     this.#say("Adding the rows. Please keep this page open.", "waiting");
     try {
       if (replaces) {
         options.set("replace", "true");
         const { about, source } = await call("GET", `/v1/datasets/${replaces}`);
         options.set("about", about);
-        if (source && !group) options.set("keepSource", "true");
+        if (source && !groups) options.set("keepSource", "true");
       }
+      if (groups && groups.length > 1) options.set("sourceTitles", groups.map(group => group.title).join("; "));
+      // Without the titles, a volunteer looks them up.
+      if (queryText(options).length > longestQuery) options.delete("sourceTitles");
       const name = replaces || (await freeName(input("title").value));
       const send = () => call("PUT", `/v1/datasets/${name}?${queryText(options)}`, { body: file });
       await send().catch(error => {
         // A cluster that still has nodes of an earlier release can take the members, but cannot keep the group.
-        // Such a node itself answers 400, and a newer one 409.
-        if (![400, 409].includes(error.status) || !options.has("source")) throw error;
+        // Such a node itself answers 400, and a newer one 409. Several groups, and posts, wait for the upgrade.
+        if (![400, 409].includes(error.status) || groups?.length !== 1 || groups[0].query.uri) throw error;
         for (const name of ["source", "optedOut"]) options.delete(name);
         return send();
       });

@@ -8,6 +8,7 @@ struct DatasetPages {
     /// The query parameters that hold a table's filters and sort order. Only `answers.js` reads them.
     static let viewParameters: [QueryParameter] = [
         "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist", "via", "leftSince",
+        "group",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
 
     let visit: Visit
@@ -132,7 +133,8 @@ struct DatasetPages {
             <section id="answers" class="card" aria-label="Answers" data-own data-path="/v1/datasets/\(dataset.name)">
             <form id="filter" role="search"><div class="fields">
             <div><label for="search">Search</label><input id="search" type="search" maxlength="200" placeholder="words, or &quot;a phrase&quot;"></div>
-            \(senderFilters)\(hasSenders ? "" : verdicts)</div>
+            \(senderFilters)\(hasSenders ? "" : verdicts)
+            <div id="group-filter" hidden><label for="in-group">Group</label><select id="in-group"></select></div></div>
             <label class="check"\(asksDM ? "" : " hidden")><input id="worklist" type="checkbox">\
             Only those I can write to and have not contacted</label>
             <details id="more-filters"><summary>More filters</summary><div class="fields">
@@ -153,7 +155,8 @@ struct DatasetPages {
         """
         <section id="counts" class="card" data-own\(dataset.questions.contains("dm") ? "" : " hidden")><h2>Answers by group</h2>
         <div class="fields"><div><label for="by">Count the matching rows by</label><select id="by"></select></div></div>
-        <div id="groups" class="wide" tabindex="0"></div></section>
+        <div id="groups" class="wide" tabindex="0"></div>
+        <p id="overlap" class="note" hidden>An account is counted in each of its groups.</p></section>
         """
     }
 
@@ -161,13 +164,19 @@ struct DatasetPages {
     private static func network(_ progress: ProgressSections) -> HTML {
         let name: String = progress.dataset.name
         let path: String = "/v1/datasets/\(progress.dataset.name)"
+        func downloads(_ query: String, suffix: String = "") -> HTML {
+            """
+            <a href="\(path)/graph?format=graphml\(query)" download="\(name)\(suffix).graphml">GraphML for Gephi</a>
+            <a href="\(path)/graph?format=csv\(query)" download="\(name)-follows\(suffix).csv">CSV</a>
+            """
+        }
         let content: HTML =
             progress.dataset.questions == ["dm"]
             ? "<p>This has not been asked yet.</p>"
             : """
-            <div id="picture" data-own data-path="\(path)" data-name="\(name)"></div><p class="links">Download all follows:
-            <a href="\(path)/graph?format=graphml" download="\(name).graphml">GraphML for Gephi</a>
-            <a href="\(path)/graph?format=csv" download="\(name)-follows.csv">CSV</a>
+            <div id="picture" data-own data-path="\(path)" data-name="\(name)"></div>
+            <p id="all-follows" class="links">Download all follows: \(downloads(""))</p>
+            <p id="own-follows" class="links">Download only these accounts: \(downloads("&within=true", suffix: "-within"))
             <a href="\(path)/graph?format=html" download="\(name)-follows.html">This picture as a web page</a></p>
             <p class="note">GraphML has all your columns, and the web page those under “Colour by”.</p>
             """
@@ -199,7 +208,7 @@ struct DatasetPages {
             dataset.nextRecheckAt.map { " The next begins on \(HTML.time($0)) UTC, if dmcheck is running." } ?? ""
         return """
             <section id="changes" class="card"><h2>What changed at the last check</h2><p id="checks" class="none">\(last)\(next)</p>
-            <p class="note">\(progress.remarks)</p>\(group(of: dataset))
+            <p class="note">\(progress.remarks)</p>\(groups(of: dataset))
             <div id="changed-rows" data-own data-path="\(path)" data-name="\(dataset.name)"></div>
             <form id="schedule" class="fields" data-own data-path="\(path)"><div><label for="every">Check again by itself</label>\
             <select id="every">\(options)</select></div><div class="buttons"><button class="quiet">Save</button></div></form>
@@ -207,16 +216,35 @@ struct DatasetPages {
             """
     }
 
-    private static func group(of dataset: Dataset) -> HTML {
+    private static func groups(of dataset: Dataset) -> HTML {
         guard let source = dataset.source else { return "" }
-        let read: HTML = dataset.sourceReadAt.map { " It was last read on \(HTML.time($0)) UTC." } ?? ""
+        let groups: [Dataset.Group] = dataset.groups ?? []
+        let areSeveral: Bool = groups.count > 1
+        let read: HTML =
+            dataset.sourceReadAt.map { " \(areSeveral ? "They were" : "It was") last read on \(HTML.time($0)) UTC." }
+            ?? ""
         let stop: HTML = .button(
-            "Stop reading it", call: "PATCH /v1/datasets/\(dataset.name)", body: #"{"source":"none"}"#,
+            "Stop reading \(areSeveral ? "them" : "it")", call: "PATCH /v1/datasets/\(dataset.name)",
+            body: #"{"source":"none"}"#,
             asking: "Later checks will not look for new members, or for those who have left. All rows stay.",
-            about: "the group")
+            about: dataset.groupsInWords ?? "")
+        func link(_ text: String, to address: String) -> HTML {
+            "<a href=\"\(address)\" target=\"_blank\" rel=\"noreferrer\"><bdi>\(text)</bdi></a>"
+        }
+        let items: [HTML] = groups.map { group in
+            let state: HTML =
+                switch group.ending.flatMap(PrivateResults.Ending.init) {
+                case .refused: .pill("could not be read", "bad")
+                case .cutShort: .pill("cut short", "busy")
+                case .whole, nil: ""
+                }
+            return "<li>\(link(group.title ?? group.source, to: group.source)) \(state)</li>"
+        }
+        let subject: HTML = areSeveral ? "these \(groups.count) groups" : link("the group", to: source)
+        let list: HTML = areSeveral ? "<ol id=\"sources\">\(items)</ol>" : ""
         return """
-            <p id="group" class="none">Each check reads <a href="\(source)" target="_blank" rel="noreferrer">the group</a> again, \
-            and marks who is new and who has left.\(read) \(stop)</p>
+            <p id="group" class="none">Each check reads \(subject) again, \
+            and marks who is new and who has left.\(read)</p>\(list)<p>\(stop)</p>
             """
     }
 

@@ -206,14 +206,15 @@ struct ProgressSections {
             let fault: Substring = (wait.text ?? "").split(separator: " Name other senders").first ?? ""
             return Self.advice(
                 id, String(fault), #"<button type="button" data-changes-senders>Change who will write</button>"#)
-        case .source: return Self.advice(id, wait.text ?? "")
+        // Each of several groups can have one, so it has no id.
+        case .source: return "<div class=\"advice\"><p>\(wait.text ?? "")</p></div>"
         case nil: return ""
         }
     }
 
     private var privateWork: String {
         let parts: [String?] = [
-            dataset.from.map { _ in "who follows or blocks you" }, dataset.source.map { _ in "the group" },
+            dataset.from.map { _ in "who follows or blocks you" }, dataset.groupsInWords,
         ]
         return parts.compactMap(\.self).joined(separator: " and ")
     }
@@ -282,6 +283,9 @@ extension Dataset {
 
     /// With senders, an account is not done without its ties, which the counts by question leave out.
     fileprivate var whole: QuestionProgress { .with { ($0.done, $0.failed, $0.waiting) = (done, failed, waiting) } }
+
+    /// `nil` if the dataset has no source.
+    var groupsInWords: String? { source.map { _ in (sources?.count ?? 1) > 1 ? "the groups" : "the group" } }
 
     var shareAnswered: String {
         guard from == nil else { return HTML.percent(done, of: accounts) }

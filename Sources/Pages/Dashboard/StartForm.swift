@@ -15,7 +15,7 @@ struct StartForm {
             \(PlainWords.question(name))</label>
             """
         }
-        let group: String = replaced?.source == nil ? "" : " Each check still reads the dataset's group."
+        let group: String = replaced?.groupsInWords.map { " Each check still reads \($0)." } ?? ""
         let heading: HTML =
             replaced == nil
             ? "<h2>Which accounts do you want to check?</h2>"
@@ -29,7 +29,7 @@ struct StartForm {
             <form id="upload-form">\(Self.senders(replaced?.from ?? [], followers))<div class="sources">
             <label id="drop" for="file">Or drop a spreadsheet here, or choose one.<input id="file" type="file">
             <small>Excel (.xlsx), CSV, TSV or JSON. Only organisers see its columns.</small></label>
-            <div><label for="pasted">Or paste names, or the link to a Bluesky list, starter pack, followers or follows</label>
+            <div><label for="pasted">Or paste names, or up to 20 links to Bluesky: lists, starter packs, followers, follows, or a post's likes or reposts</label>
             <textarea id="pasted" rows="3" spellcheck="false" placeholder="@alice.bsky.social @bob.example.com"></textarea>
             <div class="buttons"><button id="read" type="button" class="quiet">Read</button></div></div></div>
             <p id="reading" role="status"></p><div class="fields">

@@ -37,7 +37,7 @@ async function paste(text, answer) {
 }
 
 step("what cannot be read is refused, and X is priced first");
-await paste(`https://bsky.app/profile/${star.name}/post/3k/liked-by`, /cannot be read\. These links work/);
+await paste(`https://bsky.app/profile/${star.name}/post/3k/quotes`, /cannot be read\. These links work/);
 await paste(`https://bsky.app/profile/${shy.name}/followers`, /asks not to be shown/);
 await paste(`https://bsky.app/profile/${star.name}/follows`, /group is empty/);
 await paste(`https://bsky.app/profile/${star.name}/lists/gone`, /does not have this list/);
