@@ -1,4 +1,5 @@
 import Coordinator
+import CrawlModel
 import HashRing
 import PlantedFaults
 import ShardMessages
@@ -25,6 +26,10 @@ package struct Scenario {
     package var hasAccounts = false
     /// Whether a liar's lists are reverted and restored, next to the other work.
     package var hasInventions = false
+    /// Whether an organiser keeps datasets with senders, groups and notes, next to the other work.
+    package var hasOutreach: Bool = false
+    /// Whether the outreach leaves abandoned private leases to expire. Otherwise it replaces their volunteers.
+    package var waitsForDeadlines: Bool = false
     /// The duration of the phase with new work and failures.
     package var length = Duration.seconds(60)
     package var failures = FailureMix()
@@ -103,6 +108,7 @@ package struct RunCounters: Hashable, Sendable {
     package var abandonedUploads = 0
     /// Datasets and uploads that the catalog has dropped.
     package var droppedDatasets = 0
+    package var outreach = OutreachRecord.Tally()
 
     init() {}
 }
@@ -287,6 +293,26 @@ extension Scenario {
     package static var inventions: Scenario {
         var scenario = Scenario.accounts
         (scenario.hasAccounts, scenario.hasInventions) = (false, true)
+        return scenario
+    }
+
+    /// Senders, groups, notes and private leases, under the same failures. They come less often, because a month of the
+    /// outreach needs every shard many times.
+    package static var outreach: Scenario {
+        var scenario = Scenario.accounts
+        (scenario.hasAccounts, scenario.hasOutreach) = (false, true)
+        scenario.length = .seconds(60)
+        scenario.failures.interval = 1_500...6_000
+        return scenario
+    }
+
+    /// The same on one node without failures, with private leases that expire.
+    package static var calmOutreach: Scenario {
+        var scenario = Scenario()
+        (scenario.hasOutreach, scenario.waitsForDeadlines) = (true, true)
+        scenario.volunteers = 1
+        scenario.users = 20
+        scenario.length = .seconds(5)
         return scenario
     }
 

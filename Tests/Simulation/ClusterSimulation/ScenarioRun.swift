@@ -20,6 +20,7 @@ final class ScenarioRun {
     private let datasets: SimulatedDatasets?
     private let accounts: SimulatedAccounts?
     private let inventions: SimulatedInventions?
+    private let outreach: SimulatedOutreach?
     private let caller: Caller
 
     init(_ scenario: Scenario, seed: UInt64) throws {
@@ -53,6 +54,10 @@ final class ScenarioRun {
         datasets = scenario.hasDatasets ? SimulatedDatasets(caller: caller, cluster: cluster) : nil
         inventions = scenario.hasInventions ? SimulatedInventions(caller: caller, cluster: cluster) : nil
         accounts = scenario.hasAccounts ? SimulatedAccounts(caller: caller, cluster: cluster, seed: seed) : nil
+        outreach =
+            scenario.hasOutreach
+            ? SimulatedOutreach(
+                caller: caller, cluster: cluster, seed: seed, waitsForDeadlines: scenario.waitsForDeadlines) : nil
         auditor.watch(cluster)
         scenario.trace?.follow(cluster)
         scenario.fingerprint?.follow(cluster)
@@ -115,6 +120,7 @@ final class ScenarioRun {
         datasets?.start()
         accounts?.start()
         try inventions?.start()
+        outreach?.start()
         if scenario.failures.flood > 0 { cluster.add(flood) }
         let clients = volunteers.map(\.id)
         let end = cluster.time + scenario.length
@@ -157,6 +163,7 @@ final class ScenarioRun {
         try datasets?.finish(within: scenario.settling)
         try inventions?.finish(within: scenario.settling)
         try accounts?.finish(within: scenario.settling)
+        try outreach?.finish(within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
             auditor.auditExpiry(at: cluster.time)

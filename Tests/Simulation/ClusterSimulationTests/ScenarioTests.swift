@@ -1,4 +1,5 @@
 import ClusterSimulation
+import CrawlModel
 import Testing
 
 @Suite("Seeded simulations of a cluster with volunteers, operators and failures")
@@ -261,6 +262,24 @@ struct ScenarioTests {
             let counters = try run(.datasets, seed: seed, atLeast: Floor(grants: 10, reports: 30)).counters
             print("datasets, seed \(seed): \(counters)")
             #expect(counters.exports >= 5 && counters.droppedDatasets + counters.abandonedUploads >= 2, "seed \(seed)")
+        }
+    }
+
+    /// The outreach itself fails unless it has compared a whole season.
+    @Test("members, canWrite, changes, notes and marks are the model's after each month, among failures")
+    func outreach() throws {
+        try Seeds.each(2, from: 14_001) { seed in
+            let counters = try run(.outreach, seed: seed, atLeast: Floor(grants: 20, reports: 0)).counters
+            print("outreach, seed \(seed): \(counters)")
+            #expect(counters.crashes > 0, "seed \(seed)")
+        }
+    }
+
+    @Test("the work of an abandoned private lease waits for its deadline, and a late report is refused")
+    func privateDeadlines() throws {
+        try Seeds.each(1, from: 14_501) { seed in
+            let result = try run(.calmOutreach, seed: seed, atLeast: Floor(grants: 20, reports: 0))
+            #expect(result.counters.outreach.lateReports == 2, "seed \(seed)")
         }
     }
 

@@ -108,6 +108,21 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case deleteOneName
     /// A revert leaves the ids that the client has found.
     case keepRevertedIDs
+
+    // Senders, groups and contacts
+
+    /// A sender that is away erases the earlier changes of `canWrite`.
+    case forgetChanges
+    /// A reading that was cut short counts as whole.
+    case trustShortReadings
+    /// A dataset's title keeps the name of a deleted sender.
+    case keepTitle
+    /// A text replaces one that its author has not seen.
+    case ignoreRevisions
+    /// Deleting a dataset erases the marks.
+    case forgetMarks
+    /// A lease on ties ends long before the deadline that its holder was told.
+    case expireTiesEarly
 }
 
 extension PlantedFault {

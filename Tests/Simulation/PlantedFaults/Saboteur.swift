@@ -43,6 +43,16 @@ struct Saboteur {
         case (.forgetNewNames, .report(let lease, let client, let secret, var rows, let release)):
             for index in rows.indices { rows[index].foundName = nil }
             return .report(lease, client, secret, rows: rows, release: release)
+        case (.trustShortReadings, .dataset(.reach(.report(let lease, let client, var report)))):
+            if report.ending == .cutShort { report.ending = .whole }
+            return .dataset(.reach(.report(lease, client, report)))
+        case (.ignoreRevisions, .dataset(.reach(.edit(let name, let account, var edit)))):
+            edit.revision = nil
+            return .dataset(.reach(.edit(name, account, edit)))
+        case (.keepTitle, .dataset(.publish(var record, let replacing))):
+            // The deletion then takes the title for the operator's own.
+            record.title = " " + record.title
+            return .dataset(.publish(record, replacing: replacing))
         case (_, .inbox(let source, let first, let events)):
             return .inbox(source: source, first: first, events: events.map(change))
         default: return command
@@ -90,6 +100,14 @@ struct Saboteur {
         case (.trustOlderLists, .report, _): try tables().execute("UPDATE leases SET proven = proven | 2")
         case (.keepRevertedIDs, .report, _), (.keepRevertedIDs, .jobStep, _), (.keepRevertedIDs, .inbox, _):
             try tables().execute("UPDATE users SET flags = flags & ~2")
+        case (.forgetMarks, .dataset(.remove), _): try tables().execute("DELETE FROM contact_marks")
+        case (.forgetChanges, .inbox(_, _, let events), _):
+            for case .datasetChanged(let id, let terms) in events where terms.senders?.unusable.isEmpty == false {
+                try tables().execute("DELETE FROM row_events WHERE dataset = \(id.rawValue) AND senders NOT NULL")
+            }
+        case (.expireTiesEarly, .dataset(.reach(.lease)), .dataset(let step)):
+            guard let lease = step.reach?.lease else { break }
+            try sql().run("UPDATE tie_tasks SET due = due - 59700 WHERE lease = ?", lease.id.number)
         case (.omitLastSlot, _, _):
             guard let home: [UInt8] = try sql().value("SELECT value FROM state WHERE key = 'home'") else { break }
             // The row begins with the last slot's number, as a varint.

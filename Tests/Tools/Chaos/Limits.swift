@@ -42,8 +42,8 @@ enum Limits {
     static let faultSeconds = 2.0...8.0
     /// A revert is requested up to this long before each fault: about the time that a small one takes.
     static let revertLeadMilliseconds: UInt64 = 80
-    /// The crawl adds work for this share of the time of faults. It finishes and reads its accounts in the rest, so that it
-    /// does not make the run longer.
+    /// The crawl and the outreach add work for this share of the time of faults. They finish and read their results in
+    /// the rest, so that they do not make the run longer.
     static let crawlShare = 0.8
     /// The longest time from a grant to the report of a volunteer that waits for the lease to expire.
     static let latestSubmitSeconds = Double(leaseSeconds + graceSeconds) + lateBy.upperBound

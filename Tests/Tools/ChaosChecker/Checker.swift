@@ -7,6 +7,7 @@ package enum Checker {
         let book = LeaseBook(history)
         let crawl: [Violation] = history.final.crawl?.violations.map { Violation($0) } ?? []
         let datasets: [Violation] = history.final.datasets?.violations ?? []
+        let outreach: [Violation] = history.final.outreach?.violations.map { Violation($0) } ?? []
         return LiveLeases.check(book, settings: history.settings)
             + AcknowledgedWrites.check(history)
             + Registrations.check(history)
@@ -23,6 +24,7 @@ package enum Checker {
             + Digests.check(history)
             + crawl
             + datasets
+            + outreach
             + IsolatedNodes.check(history)
             + InternalErrors.check(history.calls)
             + EnoughWork.check(history.calls, book)

@@ -28,6 +28,8 @@ package struct Violation: Codable, Sendable, Hashable {
         case revert
         /// An export does not have each row of its file once and in order, or an acknowledged dataset is gone.
         case datasets
+        /// Members, `canWrite`, changes, notes or marks differ from the model's, or a private lease is not exclusive.
+        case outreach
         /// A node without a majority acknowledged a write.
         case lone = "minority"
         /// A node exited unexpectedly, failed to restart, or answered with 500 or a malformed body; or nothing was
@@ -47,6 +49,14 @@ package struct Violation: Codable, Sendable, Hashable {
         switch violation.rule {
         case .exactlyOnce, .wholeLists, .bothDirections, .deletion, .discovery: self.init(.relations, "\(violation)")
         case .revert: self.init(.revert, violation.text)
+        case .run: self.init(.run, violation.text)
+        }
+    }
+
+    init(_ violation: OutreachViolation) {
+        switch violation.rule {
+        case .membership, .canWrite, .changes, .notes, .marks, .deletion, .privateLeases:
+            self.init(.outreach, "\(violation.rule.rawValue): \(violation.text)")
         case .run: self.init(.run, violation.text)
         }
     }

@@ -43,6 +43,12 @@ extension PlantedFault {
         case .forgetNewNames: "accounts, names"
         case .deleteOneName: "accounts, deletion"
         case .keepRevertedIDs: "accounts, revert"
+        case .forgetChanges: "outreach, changes"
+        case .trustShortReadings: "outreach, membership"
+        case .keepTitle: "outreach, deletion"
+        case .ignoreRevisions: "outreach, notes"
+        case .forgetMarks: "outreach, marks"
+        case .expireTiesEarly: "outreach, private leases"
         default: nil
         }
     }
@@ -64,6 +70,8 @@ extension PlantedFault {
         case .loseRows: .random("datasets", .shortened(.datasets))
         case .dropNameless, .trustOlderLists, .forgetNewNames, .deleteOneName, .keepRevertedIDs:
             .random("accounts", .shortened(.accounts))
+        case .forgetChanges, .trustShortReadings, .keepTitle, .ignoreRevisions, .forgetMarks, .expireTiesEarly:
+            .random("calmOutreach", .impatient(.calmOutreach))
         case .forgetRenewals: .random("silence", .shortened(.silence))
         case .trustOwnClock: .random("clocks", .shortened(.clocks))
         case .forgetCancel: .schedule("cancelBeforeGrant") { try $0.cancelBeforeGrant() }
@@ -79,6 +87,13 @@ extension Scenario {
         var scenario = scenario
         scenario.length = min(scenario.length, .seconds(30))
         scenario.settling = .seconds(60)
+        return scenario
+    }
+
+    /// No fault needs a private lease to expire.
+    fileprivate static func impatient(_ scenario: Scenario) -> Scenario {
+        var scenario = scenario
+        scenario.waitsForDeadlines = false
         return scenario
     }
 }

@@ -2,11 +2,26 @@ import Foundation
 
 /// The API's request and response bodies, with the fields that this client uses.
 enum Body {
+    /// A JSON object whose values have different types. Those that are `nil` are left out.
+    struct Object: Encodable {
+        private struct Value: Encodable {
+            let value: any Encodable
+            func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
+        }
+
+        private let fields: [String: Value]
+
+        init(_ fields: [String: (any Encodable)?]) { self.fields = fields.compactMapValues { $0.map(Value.init) } }
+
+        func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
+    }
+
     struct Registration: Encodable {
         struct Capability: Encodable {
             // High enough that only the cap on leases limits grants.
             var usersPerWindow = 1_000_000
             var windowSeconds = 900
+            var byID: Bool?
         }
         var screenName: String
         var secret: String

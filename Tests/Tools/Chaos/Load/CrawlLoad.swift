@@ -46,7 +46,7 @@ final class CrawlLoad: Sendable {
         ) async -> Reply {
             await operate.caller.send(
                 method, "/v1/\(path)", to: node, token: client.map { "\($0).\(Self.secret)" } ?? operate.token,
-                body: fields.map(Object.init), key: key)
+                body: fields.map { Body.Object($0) }, key: key)
         }
         switch call {
         case .register(let client):
@@ -87,11 +87,11 @@ final class CrawlLoad: Sendable {
         }
     }
 
-    private static func result(_ row: CrawlCall.Row, about user: String) -> Object {
+    private static func result(_ row: CrawlCall.Row, about user: String) -> Body.Object {
         switch row {
-        case .verdict(let verdict): Object(["screenName": user, "verdict": verdict])
+        case .verdict(let verdict): Body.Object(["screenName": user, "verdict": verdict])
         case .part(let part, let related, let isLast):
-            Object(["screenName": user, "related": related.map(Body.User.init), "part": part, "complete": isLast])
+            Body.Object(["screenName": user, "related": related.map(Body.User.init), "part": part, "complete": isLast])
         }
     }
 
@@ -125,20 +125,6 @@ final class CrawlLoad: Sendable {
             }
         }
     }
-}
-
-/// A JSON object whose values have different types.
-private struct Object: Encodable {
-    private struct Value: Encodable {
-        let value: any Encodable
-        func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
-    }
-
-    private let fields: [String: Value]
-
-    init(_ fields: [String: any Encodable]) { self.fields = fields.mapValues(Value.init) }
-
-    func encode(to encoder: any Encoder) throws { try fields.encode(to: encoder) }
 }
 
 private struct RevertBody: Decodable {

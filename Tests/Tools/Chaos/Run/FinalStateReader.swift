@@ -30,8 +30,8 @@ struct FinalStateReader {
         }
         for line in export.body.split(separator: UInt8(ascii: "\n")) {
             let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName
-            // The crawl and the datasets check their own users.
-            if !Island.contains(name), !DatasetLedger.File.names(name), !Ballast.contains(name) {
+            // The crawl, the outreach and the datasets check their own users.
+            if !Island.contains(name), !Town.contains(name), !DatasetLedger.File.names(name), !Ballast.contains(name) {
                 final.exported.insert(name)
             }
         }

@@ -88,7 +88,8 @@ extension Run {
         try await configure(operate)
         let watch = Task { await cluster.watch() }
         let crawl = CrawlLoad(operate: operate, seed: seed)
-        let load = Task { await work(operate, cluster, runRecord.recorder, board, crawl) }
+        let outreach = OutreachLoad(operate: operate, seed: seed)
+        let load = Task { await work(operate, cluster, runRecord.recorder, board, crawl, outreach) }
         let datasets = Task {
             var load = DatasetLoad(operate: operate, board: board, seed: seed)
             return await load.run()
@@ -97,36 +98,40 @@ extension Run {
             cluster: cluster, operate: operate, board: board, tools: tools, size: size, recorder: runRecord.recorder,
             journal: runRecord.faults, undoActions: undoActions)
         do {
-            try await injectFaults(injector, crawl)
+            try await injectFaults(injector, crawl, outreach)
         } catch {
             runLog.incident("the injector stopped: \(error)")
         }
         crawl.end()
+        outreach.end()
         await heal(injector)
         runRecord.faults.end("interrupted, then undone")
         board.end()
         runLog.say("the faults are over; finishing the remaining work")
-        await drain(operate, injector, crawl)
+        await drain(operate, injector) { crawl.isFinished && outreach.isFinished }
         board.stop()
         await load.value
         datasets.cancel()
         let ledger = await DatasetLoad.finish(datasets.value, operate)
         for answer in board.wrongAnswers { await cluster.incident(answer) }
         runLog.say("the work is finished; reading the final state")
-        await read(operate, runRecord, crawl.record, ledger)
+        await read(operate, runRecord, crawl.record, outreach.record, ledger)
         watch.cancel()
         await watch.value
         try await operate.caller.http.shutdown()
     }
 
-    private func read(_ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord, _ ledger: DatasetLedger) async
-    {
+    private func read(
+        _ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord, _ outreach: OutreachRecord,
+        _ ledger: DatasetLedger
+    ) async {
         let calls = runRecord.recorder.all
         let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
         let clients = Set(calls.compactMap(\.client))
         do {
             var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
             final.crawl = crawl
+            final.outreach = outreach
             final.datasets = ledger
             runRecord.setFinalState(final)
         } catch {
@@ -175,10 +180,12 @@ extension Run {
 
     /// Runs all clients until the board stops them.
     private func work(
-        _ operate: Operator, _ cluster: ChaosCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad
+        _ operate: Operator, _ cluster: ChaosCluster, _ recorder: Recorder, _ board: Board, _ crawl: CrawlLoad,
+        _ outreach: OutreachLoad
     ) async {
         await withTaskGroup(of: Void.self) { group in
             for worker in Crawl.workers { group.addTask { await crawl.run(worker: worker, board) } }
+            for worker in Outreach.workers { group.addTask { await outreach.run(worker: worker, board) } }
             for number in 1...Limits.volunteers {
                 group.addTask {
                     var volunteer = Volunteer(
@@ -195,11 +202,12 @@ extension Run {
     }
 
     /// Injects faults until the time is up. Prints each fault's effect on the clients.
-    private func injectFaults(_ injector: Injector, _ crawl: CrawlLoad) async throws {
+    private func injectFaults(_ injector: Injector, _ crawl: CrawlLoad, _ outreach: OutreachLoad) async throws {
         let deadline = ContinuousClock.now + .seconds(60 * minutes)
         let crawlEnd = Task {
             try await Task.sleep(for: .seconds(60 * minutes * Limits.crawlShare))
             crawl.end()
+            outreach.end()
         }
         defer { crawlEnd.cancel() }
         for step in Schedule(seed: seed, kinds: kinds) {
@@ -229,12 +237,12 @@ extension Run {
     }
 
     /// Waits until three successive polls show no waiting task. The operator's last call may still be in progress.
-    private func drain(_ operate: Operator, _ injector: Injector, _ crawl: CrawlLoad) async {
+    private func drain(_ operate: Operator, _ injector: Injector, until isFinished: () -> Bool) async {
         let deadline = ContinuousClock.now + .seconds(patience)
         var empty = 0
         while ContinuousClock.now < deadline {
             empty = await operate.counts()?.waiting == 0 ? empty + 1 : 0
-            if empty >= 3, crawl.isFinished { return }
+            if empty >= 3, isFinished() { return }
             try? await Task.sleep(for: .milliseconds(500))
         }
         await injector.cluster.incident("the work had not ended \(Int(patience)) s after the last fault")

@@ -104,7 +104,7 @@ struct CheckedHistory: Sendable {
 extension Violation.Invariant {
     fileprivate var needsFinalState: Bool {
         switch self {
-        case .i2, .i4, .i5, .i6, .i7, .i8, .i10, .relations, .revert, .datasets: true
+        case .i2, .i4, .i5, .i6, .i7, .i8, .i10, .relations, .revert, .datasets, .outreach: true
         case .i1, .i3, .lone, .run: false
         }
     }

@@ -79,6 +79,7 @@ package struct FinalState: Codable, Sendable {
     /// `nil` in runs that older programs saved.
     package var crawl: CrawlRecord?
     package var datasets: DatasetLedger?
+    package var outreach: OutreachRecord?
 
     package init() {}
 
@@ -93,6 +94,7 @@ package struct FinalState: Codable, Sendable {
         shards = try container.decode([String: [Replica]].self, forKey: .shards)
         crawl = try container.decodeIfPresent(CrawlRecord.self, forKey: .crawl)
         datasets = try container.decodeIfPresent(DatasetLedger.self, forKey: .datasets)
+        outreach = try container.decodeIfPresent(OutreachRecord.self, forKey: .outreach)
     }
 
     /// Whether every replica has reported its digest, and those of each shard are at the same index.

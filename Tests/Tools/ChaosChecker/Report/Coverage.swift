@@ -23,6 +23,8 @@ package struct Coverage: Sendable {
         let (relations, tally) = (final.crawl?.relations ?? 0, final.crawl?.tally ?? CrawlTally())
         let lists = "\(tally.listsInParts) lists in parts, \(tally.abandonedLists) abandoned"
         let (exports, uploads) = (final.datasets?.exports ?? 0, final.datasets?.acknowledged ?? 0)
+        let outreach = (final.outreach ?? OutreachRecord()).tally
+        let reached = "\(outreach.months) months, \(outreach.periods) periods of changes, \(outreach.edits) edits"
         extents = [
             .i1: Extent(compared: live, text: "\(live) of \(book.leases.count) leases"),
             .i2: Extent(compared: written, text: "\(written) acknowledged calls"),
@@ -39,6 +41,7 @@ package struct Coverage: Sendable {
                 compared: relations, text: "\(relations) relations, \(lists), \(tally.deletions) deletions"),
             .revert: Extent(compared: tally.reverts, text: "\(tally.reverts) reverts, \(tally.undos) undone"),
             .datasets: Extent(compared: exports, text: "\(exports) exports, \(uploads) acknowledged uploads"),
+            .outreach: Extent(compared: outreach.months, text: "\(reached), \(outreach.privateLeases) private leases"),
             .lone: Extent(compared: alone, text: "\(alone) writes"),
             .run: Extent(compared: calls.count, text: "\(calls.count) calls"),
         ]
