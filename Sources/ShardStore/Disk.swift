@@ -44,6 +44,9 @@ enum Disk {
         throw failure(path)
     }
 
+    /// Gives a file a second name, if the file system can.
+    static func link(_ path: String, as name: String) { _ = linkat(AT_FDCWD, path, AT_FDCWD, name, 0) }
+
     /// Renames a file durably.
     static func move(_ path: String, to target: String) throws(StoreError) {
         try StoreFile.move(path, to: target)

@@ -28,16 +28,19 @@ package final class NodeLog {
 
     /// Opens or creates the file, or a log in memory if `path` is `nil`.
     ///
+    /// - Parameter acceptingLoss: whether to open a log whose write-ahead file has lost its last transactions.
     /// - Complexity: O(size of the files), because every page is verified. A small file from an older version
     ///   is rewritten once.
     /// - Throws: ``StoreError`` if the file cannot be used. Its contents are unchanged then.
-    package init(path: String?) throws(StoreError) {
+    package init(path: String?, acceptingLoss: Bool = false) throws(StoreError) {
         self.path = path
         var recovered = WriteAheadFile.Contents()
         if let path {
-            recovered = try WriteAheadFile.read(of: path, isSyncedAtEachCommit: true)
             try Self.discardOutdatedChecksums(beside: path)
-            try PageChecksums.prepare(path, writeAhead: recovered)
+            try WriteAheadFile.restoreSpare(of: path)
+            recovered = try WriteAheadFile.read(of: path, isSyncedAtEachCommit: !acceptingLoss)
+            if acceptingLoss { try WriteAheadFile.refuseIfLostPagesAreCopied(after: recovered, of: path) }
+            try PageChecksums.prepare(path, writeAhead: recovered, acceptingLoss: acceptingLoss)
         }
         connection = try Connection(path: path, batchingWrites: true)
         if let path {

@@ -46,6 +46,7 @@ package final class ShardFile {
     ) throws(StoreError) {
         var recovered = WriteAheadFile.Contents()
         if let path, creating || Disk.exists(path) {
+            try WriteAheadFile.restoreSpare(of: path)
             recovered = try WriteAheadFile.read(of: path, isSyncedAtEachCommit: false)
             try PageChecksums.prepare(path, writeAhead: recovered)
         }

@@ -4,7 +4,8 @@
 package enum ShardFolder {
     /// The suffixes of a shard file, of its checksums, of SQLite's auxiliary files and of partly received files.
     private static let suffixes = [
-        ".db", ".db-wal", ".db-shm", ".db-journal", ".db-sums", ".db-sums.part", ".db.part", ".db.part-journal",
+        ".db", ".db-wal", ".db-spare", ".db-shm", ".db-journal", ".db-sums", ".db-sums.part", ".db.part",
+        ".db.part-journal",
     ]
 
     /// The name of a shard's file: `NNNN-GENERATION.db`.

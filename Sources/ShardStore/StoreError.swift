@@ -1,4 +1,5 @@
 import CSQLite
+import Files
 
 /// A failure of the store. Its description tells the operator what to do.
 @usableFromInline
@@ -34,8 +35,7 @@ extension StoreError: CustomStringConvertible {
             "\(file) cannot be written: give the node's user write access to the file and its folder, then start again"
         case .locked(let file):
             "\(file) is in use by another process: stop that process, or start with another data folder"
-        case .corrupt(let file, let detail):
-            "\(file) is damaged (\(detail)): if no other node has a good copy, restore a backup with dmcheck restore"
+        case .corrupt(let file, let detail): "\(file) is damaged (\(detail)): \(Self.remedy(forDamaged: file))"
         case .cannotOpen(let file, let detail):
             "\(file) cannot be opened (\(detail)): check that the path exists and that the node's user may read and write it"
         case .foreign(let file, let detail):
@@ -49,6 +49,17 @@ extension StoreError: CustomStringConvertible {
         }
     }
 
+    /// The way back that loses least, for a node that cannot copy the file from others.
+    private static func remedy(forDamaged file: String) -> String {
+        if file.hasSuffix(PageChecksums.suffix) {
+            return "stop the node, delete that file and start the node again, which loses nothing"
+        }
+        let restore: String = "restore a backup with dmcheck restore"
+        guard file.hasSuffix("/node.db-wal") else { return "if no other node has a good copy, \(restore)" }
+        return "if no other node has a good copy, run dmcheck shard recover --accept-data-loss --data "
+            + "\(StoreFile.folder(of: file)), which loses at most the last writes; if that fails, \(restore)"
+    }
+
     /// `SQLITE_IOERR_SHMSIZE`, a macro that Swift does not import.
     private static let sharedMemorySize = SQLITE_IOERR | 19 << 8
 
@@ -58,6 +69,8 @@ extension StoreError: CustomStringConvertible {
     /// `SQLITE_IOERR` or `SQLITE_CORRUPT`, a failed query would also roll back the open transaction, which contains
     /// entries that have been applied.
     static let wrongChecksum: Int32 = SQLITE_FORMAT
+    /// A kind of ``wrongChecksum``: the page is right, and its stored checksum is wrong.
+    static let damagedChecksum: Int32 = wrongChecksum | 1 << 8
 
     /// Converts an SQLite result code.
     init(code: Int32, message: String, file: String) {
@@ -70,6 +83,8 @@ extension StoreError: CustomStringConvertible {
             case SQLITE_IOERR where code >> 8 == 33: .corrupt(file: file, detail: message)
             case SQLITE_READONLY, SQLITE_PERM: .readOnly(file: file)
             case SQLITE_BUSY, SQLITE_LOCKED, SQLITE_PROTOCOL: .locked(file: file)
+            case Self.wrongChecksum where code == Self.damagedChecksum:
+                .corrupt(file: file + PageChecksums.suffix, detail: "the checksum of a page is wrong")
             case Self.wrongChecksum: .corrupt(file: file, detail: "a page does not match its checksum")
             case SQLITE_CORRUPT, SQLITE_NOTADB: .corrupt(file: file, detail: message)
             case SQLITE_CANTOPEN: .cannotOpen(file: file, detail: message)

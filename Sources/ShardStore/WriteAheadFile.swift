@@ -5,8 +5,8 @@ package enum WriteAheadFile {
     /// The transactions that SQLite will recover from the file.
     struct Contents {
         var lastCommit: CommitMark?
-        /// The pages that these transactions have changed, counted from 0.
-        var pages: Set<Int> = []
+        /// The pages that these transactions have changed, each with its last frame. Both count from 0.
+        var pages: [Int: Int] = [:]
         /// The size of the database after these transactions, in pages.
         var pageCount: Int?
     }
@@ -31,19 +31,22 @@ package enum WriteAheadFile {
     /// - Parameter isSyncedAtEachCommit: Whether every commit was synced. If so, a bad frame that is followed by a
     ///   commit and one more frame cannot be a torn write, and is reported as damage.
     static func read(of database: String, isSyncedAtEachCommit: Bool) throws(StoreError) -> Contents {
-        let path: String = database + "-wal"
+        try read(fileAt: database + "-wal", isSyncedAtEachCommit: isSyncedAtEachCommit)
+    }
+
+    private static func read(fileAt path: String, isSyncedAtEachCommit: Bool) throws(StoreError) -> Contents {
         var contents = Contents()
         guard Disk.exists(path), let file = FrameReader(try StoreFile.reading(path)) else { return contents }
         var checksum: FrameReader.Checksum = file.checksum
         var position: Int = 0
-        var uncommitted: [Int] = []
+        var uncommitted: [Int: Int] = [:]
         while let frame = file.frame(position), file.isCurrent(frame) {
             checksum = file.checksum(of: frame, after: checksum)
             guard checksum == FrameReader.Checksum(frame, at: 16) else { break }
-            uncommitted.append(Int(FrameReader.number(frame, 0)) - 1)
+            uncommitted[Int(FrameReader.number(frame, 0)) - 1] = position
             if file.isCommit(frame) {
                 contents.lastCommit = frame.withUnsafeBytes { CommitMark(frameHeader: $0, frame: position) }
-                contents.pages.formUnion(exchange(&uncommitted, with: []))
+                contents.pages.merge(exchange(&uncommitted, with: [:])) { $1 }
                 contents.pageCount = Int(FrameReader.number(frame, 4))
             }
             position += 1
@@ -60,6 +63,71 @@ package enum WriteAheadFile {
             position += 1
         }
         return contents
+    }
+
+    /// Throws if a checkpoint that met the damage has copied pages of transactions that `contents` lacks. The database
+    /// would then be a mix of two moments, although each page matches its checksum.
+    static func refuseIfLostPagesAreCopied(after contents: Contents, of database: String) throws(StoreError) {
+        guard Disk.exists(database + "-wal"), let file = FrameReader(try StoreFile.reading(database + "-wal")) else {
+            return
+        }
+        let target: StoreFile = try .reading(database)
+        var position: Int = Int(contents.lastCommit?.frames ?? 0)
+        while let frame = file.frame(position) {
+            position += 1
+            let page: Int = Int(FrameReader.number(frame, 0)) - 1
+            guard file.isCurrent(frame), page >= 0, contents.pages[page] == nil,
+                target.bytes(at: page * pageBytes, count: pageBytes) == Array(frame[pageStart...])
+            else { continue }
+            throw .corrupt(file: database, detail: "it holds only a part of its last transactions")
+        }
+    }
+}
+
+/// `NAME-spare`: a second name (a hard link) of the write-ahead file.
+///
+/// After a crash, any program that reads the database copies the write-ahead file into it and deletes that file. It
+/// updates no checksums, so the result would look like damage. The spare name keeps the file, and with it the proof of
+/// what was written.
+extension WriteAheadFile {
+    static let spareSuffix: String = "-spare"
+
+    /// Gives the write-ahead file its spare name. A file system without hard links has no spare.
+    static func linkSpare(of database: String) {
+        _ = try? Disk.delete(database + spareSuffix)
+        Disk.link(database + "-wal", as: database + spareSuffix)
+    }
+
+    /// Whether another program has deleted the write-ahead file. A node deletes the spare too.
+    package static func isOnlySpareLeft(of database: String) -> Bool {
+        bytes(of: database) == 0 && Disk.size(of: database + spareSuffix) > 0
+    }
+
+    /// Puts a deleted write-ahead file back. An outdated spare, which a run of an earlier release leaves, is not used.
+    static func restoreSpare(of database: String) throws(StoreError) {
+        guard isOnlySpareLeft(of: database), Disk.size(of: database) > 0, Disk.exists(database + PageChecksums.suffix)
+        else { return }
+        let spare: String = database + spareSuffix
+        let contents: Contents = try read(fileAt: spare, isSyncedAtEachCommit: false)
+        guard let commit = contents.lastCommit else { return }
+        let isAwaited: Bool = try PageChecksums(of: database).awaitsCheckpoint(ofSalt: commit.salt)
+        if !isAwaited, try !isCopied(contents, from: spare, into: database) { return }
+        try Disk.move(spare, to: database + "-wal")
+    }
+
+    /// Whether replaying the frames would change nothing in the database.
+    private static func isCopied(_ contents: Contents, from path: String, into database: String) throws(StoreError)
+        -> Bool
+    {
+        let target: StoreFile = try .reading(database)
+        guard let source = FrameReader(try StoreFile.reading(path)), let count = contents.pageCount,
+            target.size == count * pageBytes
+        else { return false }
+        return contents.pages.allSatisfy { page, frame in
+            page >= count
+                || target.bytes(at: page * pageBytes, count: pageBytes)
+                    == source.frame(frame).map { Array($0[pageStart...]) }
+        }
     }
 }
 

@@ -59,7 +59,10 @@ extension NodeState {
             reasons.append(
                 "this node is in a minority: it reaches \(reachedMembers) of \(registry.members.count) members")
         }
-        if registry.members.count > 1, peers.nodes.isEmpty { reasons.append(Coordinator.cutOff) }
+        // The only voter needs no other member, as after a recovery or in a cluster of two.
+        if registry.members.count > 1, peers.nodes.isEmpty, !groups.allSatisfy(\.isOnlyVoter) {
+            reasons.append(Coordinator.cutOff)
+        }
         if !reaches(0) { reasons.append("no leader reached for the registry") }
         let missing = shards.filter { !serves($0) }
         if !missing.isEmpty {

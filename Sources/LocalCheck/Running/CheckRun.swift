@@ -110,7 +110,8 @@ struct CheckRun: Sendable {
         ] + choices.compactMap(\.self) + (senders?.all.map(\.actor) ?? [])
     }
 
-    private func startNode(in kept: KeptWork, mayDiscard: Bool = true) async throws -> RunningNode {
+    private func startNode(in kept: KeptWork, mayMend: Bool = true, mayDiscard: Bool = true) async throws -> RunningNode
+    {
         let anyPort = HostPort(host: "127.0.0.1", port: 0)
         var configuration = NodeConfiguration(
             dataFolder: kept.nodeFolder, name: "check", http: anyPort, peer: anyPort, shards: 1, replicas: 1,
@@ -122,15 +123,23 @@ struct CheckRun: Sendable {
             return try await RunningNode.start(
                 configuration, logger: Logger(label: "check") { _ in SwiftLogNoOpLogHandler() })
         } catch StoreError.corrupt(let file, _) where mayDiscard {
+            if mayMend, Self.mend(file, in: kept) { return try await startNode(in: kept, mayMend: false) }
             // Unlike --fresh, this keeps a group's pages, which may have cost money.
             if !plan.json {
                 Terminal.printError("the saved work in \(file) is damaged, so the look-ups start again")
             }
             try FileManager.default.removeItem(atPath: kept.nodeFolder)
-            return try await startNode(in: kept, mayDiscard: false)
+            return try await startNode(in: kept, mayMend: false, mayDiscard: false)
         } catch {
             throw CommandFailure("cannot open the saved work (\(error)); give --fresh to start again")
         }
+    }
+
+    /// Does what a node advises its operator for a damaged file, if that keeps answers. Returns whether it has.
+    private static func mend(_ file: String, in kept: KeptWork) -> Bool {
+        if file.hasSuffix("-sums") { return unlink(file) == 0 }
+        return file.hasSuffix("/node.db-wal")
+            && (try? Recovery.run(kept.nodeFolder, gone: nil, at: Wording.time(Date()))) != nil
     }
 
     private func work(in node: RunningNode) async throws -> CheckSummary {

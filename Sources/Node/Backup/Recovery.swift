@@ -19,9 +19,14 @@ package enum Recovery {
 
     /// Recovers the folder's shards. The node must be stopped. An interrupted recovery can be run again.
     ///
-    /// - Parameter gone: names of the members that are lost for good; `nil` means all other members.
+    /// - Parameters:
+    ///   - gone: names of the members that are lost for good; `nil` means all other members.
+    ///   - shards: if there are any, only these shards are recovered. Their replicas on `gone` count as lost, but those
+    ///     members stay, and get new copies.
     /// - Throws: an error whose `description` is the line to print.
-    package static func run(_ path: String, gone: [String]?, at moment: String) throws -> RecoveryReport {
+    package static func run(_ path: String, gone: [String]?, shards: [String] = [], at moment: String) throws
+        -> RecoveryReport
+    {
         PrivateFile.makePrivateByDefault()
         let folder = DataFolder(path: path)
         try folder.becomeUser()
@@ -29,7 +34,10 @@ package enum Recovery {
         try FirstReleaseFolder.refuse(folder)
         let lock = try FolderLock(path: folder.processNumber)
         defer { withExtendedLifetime(lock) {} }
-        let log = try NodeLog(path: folder.log)
+        // A log that has lost its end has also forgotten votes, so it must never meet the other replicas again.
+        let isLastNode: Bool = gone == nil && shards.isEmpty
+        let wholeLog: NodeLog? = try? NodeLog(path: folder.log)
+        let log = try wholeLog ?? NodeLog(path: folder.log, acceptingLoss: isLastNode)
         guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
             let cluster = try log.value(for: IdentityKey.cluster.rawValue)
         else { throw RecoveryError.noNode(folder: path) }
@@ -37,8 +45,18 @@ package enum Recovery {
         let registry = try registry(of: replicas, in: log, folder)
         guard let own = registry.member(node) else { throw RecoveryError.noRegistry(folder: path) }
         let lost = try lostNodes(gone, registry, node)
-        let chosen = try choose(replicas, registry, lost)
-        try refuseIfNothingIsLeft(replicas, registry, lost)
+        let wanted = try shards.map { id throws(RecoveryError) in
+            guard let replica = replicas.first(where: { $0.name == "shard \(id)" && !$0.isEmpty }) else {
+                throw .noReplica(shard: id)
+            }
+            return replica.key
+        }
+        let isLogBehind: Bool = isLastNode && (wholeLog == nil || replicas.contains { isAheadOfLog($0, folder) })
+        let chosen =
+            try isLogBehind
+            ? replicas.filter { !$0.isEmpty }
+            : choose(replicas.filter { wanted.isEmpty || wanted.contains($0.key) }, registry, lost)
+        if shards.isEmpty { try refuseIfNothingIsLeft(replicas, registry, lost) }
 
         // Verify every file before changing any, so that a damaged one leaves the folder as it was.
         for replica in chosen {
@@ -46,12 +64,13 @@ package enum Recovery {
         }
         var writes: [LogWrite] = []
         for replica in chosen { writes.append(try write(for: replica, registry, folder)) }
+        if isLogBehind { try reconcile(chosen, registry, folder) }
         try log.write(writes)
         try log.checkpoint()
-        PrivateFile.remove(folder.damageMarker)
+        if shards.isEmpty { PrivateFile.remove(folder.damageMarker) }
         let report = RecoveryReport(
             at: moment, cluster: cluster, node: own.name,
-            gone: registry.members.filter { lost.contains($0.node) }.map(\.name),
+            gone: registry.members.filter { shards.isEmpty && lost.contains($0.node) }.map(\.name),
             groups: replicas.map { replica in
                 RecoveryReport.Group(
                     name: replica.name, outcome: chosen.contains { $0.key == replica.key } ? .recovered : .leftAlone,
@@ -59,6 +78,41 @@ package enum Recovery {
             }, hasClusterSecret: registry.members.contains { !$0.secretDigest.isEmpty })
         try note(report, in: folder)
         return report
+    }
+
+    /// Gives a member another key in the stored registry, and returns that registry. Returns `nil` and changes nothing
+    /// unless this folder has the registry's only voter.
+    static func replaceKey(of node: NodeID, by key: [UInt8], in log: NodeLog, _ folder: DataFolder) throws -> Registry?
+    {
+        guard let group = try log.groups().first else { return nil }
+        let replica = try SurvivingReplica(group, Founding.records(of: group, in: log))
+        guard !replica.isEmpty, replica.configuration.hasQuorum({ $0 == replica.id }) else { return nil }
+        var registry = try registry(of: [replica], in: log, folder)
+        for place in registry.members.indices where registry.members[place].node == node {
+            registry.members[place].key = key
+        }
+        // The entries with the old key leave the log, so a node that joins later gets a snapshot.
+        try log.write([write(for: replica, registry, folder)])
+        return registry
+    }
+
+    private static func isAheadOfLog(_ replica: SurvivingReplica, _ folder: DataFolder) -> Bool {
+        guard case .shard(let shard) = replica.key else { return false }
+        let file: String = folder.shard(shard, generation: replica.stored.generation)
+        let applied: UInt64 = (try? ShardFile.appliedIndex(ofFileAt: file)) ?? 0
+        return applied > replica.last
+    }
+
+    /// The shard files have kept different parts of what the log has lost. So they are of different moments, like
+    /// those of a backup.
+    private static func reconcile(_ replicas: [SurvivingReplica], _ registry: Registry, _ folder: DataFolder) throws {
+        var machines: [ShardID: ShardMachine] = [:]
+        for replica in replicas {
+            guard case .shard(let shard) = replica.key else { continue }
+            machines[shard] = try openShard(shard, of: replica, registry, folder)
+        }
+        try ShardMachine.reconcile(machines)
+        for machine in machines.values { _ = try machine.checkpoint() }
     }
 
     /// The registry after applying all entries in this node's log.
@@ -282,6 +336,8 @@ package enum RecoveryError: Error, Hashable, Sendable {
     case noRegistry(folder: String)
     /// The name does not belong to another member.
     case unknownNode(name: String)
+    /// The node has no data of a shard that was named.
+    case noReplica(shard: String)
     /// The group has other surviving replicas. Recovering it on two nodes would split it.
     case severalSurvivors(group: String, nodes: [String])
     /// These shards have no surviving replica with data.
@@ -298,6 +354,8 @@ extension RecoveryError: CustomStringConvertible {
         case .noRegistry(let folder):
             "the node in \(folder) had not finished joining: recover on another one, or restore a backup"
         case .unknownNode(let name): "no other member is called \(name): dmcheck node list shows the members"
+        case .noReplica(let shard):
+            "this node has no replica of shard \(shard): dmcheck shard list shows which nodes have one"
         case .severalSurvivors(let group, let nodes):
             "\(group) is also on \(nodes.joined(separator: ", ")) and has no majority: recover on the one that is furthest "
                 + "ahead, name all others with --gone, and start those again with empty folders"

@@ -41,11 +41,7 @@ package struct CertificateFolder: Sendable {
         cluster: String, node: String, hosts: [String], mayFound: Bool, now: Date
     ) throws(StartError) -> Contents {
         guard var contents = try load() else {
-            guard mayFound else {
-                throw StartError(
-                    "the certificates in \(path) are gone", remedy: "restore the folder, or join again with a new token"
-                )
-            }
+            guard mayFound else { throw damage("\(nodeFile) is missing") }
             let authority = try made { try CertificateAuthority.found(cluster: cluster, now: now) }
             let issued = try made { try authority.issue(node: node, hosts: hosts, now: now) }
             let contents = Contents(authority: authority.certificate, authorityKey: authority.key, node: issued)
@@ -96,9 +92,9 @@ package struct CertificateFolder: Sendable {
         let text = String(decoding: next, as: UTF8.self)
         guard let start = text.range(of: Self.certificateEnd)?.upperBound,
             let end = text.range(of: Self.certificateEnd, options: .backwards)?.upperBound, start < end
-        else {
-            throw StartError("\(nextFile) holds no certificate", remedy: "restore it from a backup of this folder")
-        }
+        else { throw damage("\(nextFile) holds no certificate") }
+        // A damaged copy of the key must not replace an intact one.
+        _ = try privateKey(Array(text[end...].utf8), nextFile)
         try write(String(text[end...]), to: nodeKeyFile)
         try write(String(text[..<start]), to: authorityFile)
         try write(String(text[start..<end]), to: nodeFile)
@@ -130,32 +126,39 @@ package struct CertificateFolder: Sendable {
         return Contents(authority: authority, authorityKey: authorityKey, node: issued)
     }
 
+    /// The key in `node.key`, whatever is wrong with the other files; `nil` if it is missing or damaged.
+    func nodeKey() throws(StartError) -> PrivateKey? {
+        try PrivateFile.read(nodeKeyFile).flatMap { try? privateKey($0, nodeKeyFile) }
+    }
+
     private func required(_ file: String) throws(StartError) -> [UInt8] {
-        guard let bytes = try PrivateFile.read(file) else {
-            throw StartError("\(file) is missing", remedy: "restore it from a backup of this folder")
-        }
+        guard let bytes = try PrivateFile.read(file) else { throw damage("\(file) is missing") }
         return bytes
     }
 
     /// - Returns: at least one certificate.
     private func certificates(_ bytes: [UInt8], _ file: String) throws(StartError) -> [Certificate] {
-        do {
-            return try Certificate.all(inPEM: String(decoding: bytes, as: UTF8.self))
-        } catch {
-            throw StartError("\(file) holds no certificate", remedy: "restore it from a backup of this folder")
-        }
+        guard let found = try? Certificate.all(inPEM: String(decoding: bytes, as: UTF8.self)),
+            found.allSatisfy({ (try? $0.forTLS()) != nil })
+        else { throw damage("\(file) holds no certificate") }
+        return found
     }
 
     private func privateKey(_ bytes: [UInt8], _ file: String) throws(StartError) -> PrivateKey {
-        do {
-            return try PrivateKey(pem: String(decoding: bytes, as: UTF8.self))
-        } catch {
-            throw StartError("\(file) holds no private key", remedy: "restore it from a backup of this folder")
-        }
+        // The file holds the public half too. Only a signature shows that the private half still belongs to it.
+        guard let key = try? PrivateKey(pem: String(decoding: bytes, as: UTF8.self)),
+            let proof = try? NodeCertificate.proof(of: key, now: Date()), proof.certificate.isSigned(by: key.publicKey)
+        else { throw damage("\(file) holds no private key") }
+        return key
     }
 
     private func mismatch(_ file: String, _ other: String) -> StartError {
-        StartError("\(file) does not belong to \(other)", remedy: "restore both from one backup of this folder")
+        damage("\(file) does not belong to \(other)")
+    }
+
+    /// ``CertificateRepair`` handles these errors.
+    private func damage(_ problem: String) -> StartError {
+        StartError(problem, remedy: "start the node again, which makes its certificates again")
     }
 
     /// Not synced: a file that a power loss brings back is removed again by the same call after the restart.

@@ -7,10 +7,12 @@ import PeerNetwork
 import ServiceLifecycle
 
 /// Renews the node's certificate when the authority changes, and well before it expires. On the founding node, also
-/// deletes `ca.key` once the registry stores the key.
+/// deletes `ca.key` once the registry stores the key. Files that are damaged while the node runs are written again.
 struct CertificateRenewer: Service {
     let folder: DataFolder
     let node: String
+    /// The certificates that the node has started with.
+    let first: CertificateFolder.Contents
     let network: ClusterNetwork
     /// The certificate of the HTTP port; `nil` for plain HTTP.
     let served: ServedCertificate?
@@ -29,8 +31,9 @@ struct CertificateRenewer: Service {
                     } while (try? await Task.sleep(for: Self.interval)) != nil
                 }
                 group.addTask { await served?.publicCertificate?.watch() }
+                var contents: CertificateFolder.Contents = first
                 for await _ in network.authorityChanges {
-                    do { try renewIfDue() } catch {
+                    do { contents = try renewIfDue(contents) } catch {
                         logger.error("the certificate cannot be renewed", metadata: ["error": "\(error)"])
                     }
                 }
@@ -39,16 +42,20 @@ struct CertificateRenewer: Service {
         }
     }
 
-    private func renewIfDue() throws {
+    /// Returns the certificates that the node has afterwards.
+    private func renewIfDue(_ present: CertificateFolder.Contents) throws -> CertificateFolder.Contents {
         let certificates = CertificateFolder(path: folder.certificates)
         let now = Date()
-        guard let secrets = network.registry?.secrets, !secrets.authorityKey.isEmpty,
-            var contents = try certificates.load()
-        else { return }
+        var contents: CertificateFolder.Contents = present
+        guard let secrets = network.registry?.secrets, !secrets.authorityKey.isEmpty else { return contents }
         if contents.authorityKey != nil {
             // The registry stores the key now.
             try certificates.removeAuthorityKey()
             contents.authorityKey = nil
+        }
+        if (try? certificates.load()) == nil {
+            try certificates.store(contents)
+            logger.warning("the certificates were damaged or missing, so they are written again")
         }
         let authority = try CertificateAuthority(
             certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey)
@@ -56,13 +63,14 @@ struct CertificateRenewer: Service {
         guard
             authority.certificate != contents.authority || chain != contents.node.chain
                 || contents.node.needsRenewal(hosts: [advertise], now: now)
-        else { return }
+        else { return contents }
         try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: [advertise], now: now)
         // Shown before it is stored: a client with the new `ca.pem` does not trust the old certificate.
         try served?.renew(contents.node.forClients())
         try certificates.store(contents)
         network.peers.renew(try PeerCertificates(contents))
         logger.notice("the certificate was renewed")
+        return contents
     }
 }
 

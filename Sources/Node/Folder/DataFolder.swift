@@ -132,6 +132,12 @@ struct DataFolder: Sendable {
 }
 
 extension StartError {
+    /// The remedy for a member that can no longer prove who it is.
+    static func replaceNode(_ name: String) -> String {
+        "its data is on the other nodes, so move its folder away and start it with an empty folder; without a cluster "
+            + "secret, also give it a join token and a new --name, and then run dmcheck node remove \(name) --wait"
+    }
+
     /// The caller is neither the node's user nor root.
     static func othersFolder(_ path: String) -> StartError {
         StartError("\(path) belongs to another user", remedy: "run this as the user that runs the node")

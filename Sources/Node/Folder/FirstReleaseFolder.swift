@@ -51,16 +51,15 @@ struct FirstReleaseFolder {
 
     /// The caller holds the folder's lock.
     func convert(logger: Logger) throws {
-        guard let certificates = try CertificateFolder(path: folder.certificates).load() else {
-            throw StartError("the certificates in \(folder.certificates) are gone", remedy: "restore the folder")
-        }
+        // A lost key is replaced after the conversion.
+        let key: [UInt8] =
+            try CertificateFolder(path: folder.certificates).nodeKey()?.publicKey.fingerprint ?? Self.anyKey
         let log = try NodeLog(path: folder.log)
         guard let image = try log.registryState() else { return }
         let writes: [LogWrite] = try log.groups().map { group in
             let replica = try SurvivingReplica(group, Founding.records(of: group, in: log))
             guard case .shard(let shard) = replica.key else {
                 let commands: [[UInt8]] = replica.commands(after: image.applied).compactMap(\.command)
-                let key: [UInt8] = certificates.node.key.publicKey.fingerprint
                 guard let registry = Registry(firstRelease: image.bytes, key: key, commands: commands) else {
                     throw interrupted
                 }

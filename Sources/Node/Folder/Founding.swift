@@ -44,33 +44,34 @@ enum Founding {
     static func open(
         _ configuration: NodeConfiguration, in folder: DataFolder, logger: Logger
     ) async throws -> StoredNodeState {
-        let known = try IdentityFile.read(folder.identity)
+        // Nobody reads the `node.json` of a private node, and nobody mixes its files with those of another node.
+        let known = configuration.isPrivate ? nil : try IdentityFile.read(folder.identity)
         let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
         let damage: String? = try repair.pendingDamage
         if let damage {
             guard let known else {
                 throw StartError(
-                    "the log is damaged (\(damage)), and node.json is gone", remedy: "start with an empty folder")
+                    "the log is damaged (\(damage)), and so is node.json",
+                    remedy: StartError.replaceNode(configuration.name))
             }
             try await StopSignal.exitingAtOnce(if: true) { try await repair.rejoin(as: known, after: damage) }
         }
-        let logExists = PrivateFile.names(in: folder.path).contains("node.db")
-        if known != nil, !logExists {
+        let names: [String] = PrivateFile.names(in: folder.path)
+        let hasServed: Bool = NodeConfiguration.belongsToCluster(folder: folder.path)
+        if hasServed, !names.contains("node.db") {
             throw StoreError.corrupt(file: folder.log, detail: "the folder has lost its node.db")
         }
-        if known == nil, !logExists, !PrivateFile.names(in: folder.shards).isEmpty {
-            throw StartError(
-                "\(folder.path) holds shards but neither node.json nor node.db",
-                remedy: "restore both from a backup of this folder, or start with an empty --data")
-        }
-        logger.warnIfChecksumsAreMissing(for: folder.log)
+        logger.noteRepairs(of: folder.log)
         let log = try NodeLog(path: folder.log)
         if try log.value(for: IdentityKey.node.rawValue) == nil {
-            if known != nil {
-                throw StoreError.corrupt(file: folder.log, detail: "it holds no node identity, although node.json does")
-            }
+            if hasServed { throw StoreError.corrupt(file: folder.log, detail: "it holds no node identity") }
             let hasJoined = try await JoiningFolder.join(configuration, folder, log, logger: logger)
             if !hasJoined { try found(configuration, folder, log) }
+        } else {
+            if known == nil, try names.contains("node.json") || log.value(for: IdentityKey.starts.rawValue) != "0" {
+                logger.warning("node.json is damaged or missing, so it is written again from node.db")
+            }
+            try CertificateRepair(folder: folder, log: log, logger: logger).run(hosts: [configuration.advertise])
         }
         var state: StoredNodeState = try read(configuration, folder, log, known: known)
         state.replacedLog = damage
@@ -130,13 +131,13 @@ enum Founding {
         if let known, known.node != node.description || known.cluster != cluster {
             throw StartError(
                 "node.json and node.db of \(folder.path) belong to different nodes or clusters",
-                remedy: "put back the node.json that belongs to this node.db, or start with the right --data")
+                remedy: "if node.db is this node's own, delete \(folder.identity) and start again, which loses nothing")
         }
         let identity = IdentityFile(
             node: node.description, cluster: cluster, name: configuration.name,
             http: configuration.http.description,
             peer: configuration.peer.description, shards: shards, insecureHTTP: configuration.insecureHTTP,
-            starts: try nextStart(folder, log, known: known))
+            starts: try nextStart(log, known: known))
         let groups = try log.groups()
         guard groups.first?.group == GroupID(rawValue: 0) else { throw damaged }
         let registry = try log.registryState()
@@ -154,25 +155,20 @@ enum Founding {
         throws -> Registry.Operator
     {
         if let given = configuration.operatorToken.flatMap({ Registry.Operator(token: $0, node: nil) }) { return given }
-        let token = (try PrivateFile.read(folder.operatorToken) ?? []).prefix { $0 > 0x20 }
-        guard let found = Registry.Operator(token: String(decoding: token, as: UTF8.self), node: node) else {
-            throw StartError(
-                "\(folder.operatorToken) is missing or damaged, and this node has not served yet",
-                remedy: "start it with an empty folder")
-        }
-        return found
+        let kept = (try PrivateFile.read(folder.operatorToken) ?? []).prefix { $0 > 0x20 }
+        if let found = Registry.Operator(token: String(decoding: kept, as: UTF8.self), node: node) { return found }
+        // The file is damaged or missing. No registry knows its token yet, so a new one will do.
+        let token = OperatorToken(for: operatorName)
+        try PrivateFile.write(token.line, to: folder.operatorToken)
+        return Registry.Operator(name: operatorName, secret: token.hash, node: node)
     }
 
     /// Increments and returns the start counter. It must always grow, because peers reject datagrams sealed with an
     /// older one. Both `node.db` and `node.json` store it, since either may be lost or restored from an old backup.
-    private static func nextStart(_ folder: DataFolder, _ log: NodeLog, known: IdentityFile?) throws -> UInt64 {
+    private static func nextStart(_ log: NodeLog, known: IdentityFile?) throws -> UInt64 {
         let kept = try log.value(for: IdentityKey.starts.rawValue).flatMap(UInt64.init)
         // A node.db of an earlier version does not count starts.
-        guard let last = [kept, known.map { $0.starts ?? 0 }].compactMap(\.self).max() else {
-            throw StartError(
-                "\(folder.path) has lost its node.json, which counts this node's starts",
-                remedy: "restore it from a backup of this folder, or remove the node and join again with an empty one")
-        }
+        let last = [kept, known.map { $0.starts ?? 0 }].compactMap(\.self).max() ?? LogRepair.skippedStarts
         try log.setStarts(String(last + 1))
         return last + 1
     }
@@ -189,7 +185,13 @@ enum Founding {
 }
 
 extension Logger {
-    func warnIfChecksumsAreMissing(for database: String) {
+    /// Logs what opening the database is about to repair.
+    func noteRepairs(of database: String) {
+        if WriteAheadFile.isOnlySpareLeft(of: database) {
+            warning(
+                "another program has deleted a write-ahead file, so its spare is used unless that is outdated",
+                metadata: ["file": "\(database)-wal"])
+        }
         guard PageChecksums.areMissing(for: database) else { return }
         warning(
             "a file has no checksums, so they are computed from its present contents; this is expected after an upgrade",
@@ -258,12 +260,15 @@ enum Restoring {
         let applied = shard.map { summaries[$0]?.applied ?? stored.baseIndex } ?? found.registry?.applied ?? 0
         let last = records.last?.index ?? stored.baseIndex
         guard applied != last + Recovery.step else {
-            throw StartError("a recovery of \(folder.path) was interrupted", remedy: "run dmcheck shard recover again")
+            throw StartError(
+                "a recovery of \(folder.path) was interrupted",
+                remedy: "run dmcheck shard recover again, with the same options")
         }
         guard applied >= stored.baseIndex, applied <= last else {
             let file = shard.map { folder.shard($0, generation: stored.generation) } ?? folder.log
+            // A shard's file can be ahead only if the log has lost its last transactions.
             throw StoreError.corrupt(
-                file: folder.log,
+                file: shard != nil && applied > last ? folder.log + "-wal" : folder.log,
                 detail:
                     "\(file) does not match its log: applied \(applied), the log reaches from \(stored.baseIndex) to \(last)"
             )

@@ -28,17 +28,15 @@ struct IdentityFile: Codable, Hashable, Sendable {
     /// The start counter, which distinguishes sealed datagrams of different runs. Absent in folders of older versions.
     var starts: UInt64?
 
-    /// Reads the file; `nil` when there is none.
+    /// Reads the file; `nil` if it is missing or damaged. Every start writes it again from `node.db`.
     static func read(_ path: String) throws(StartError) -> IdentityFile? {
-        guard let bytes = try PrivateFile.read(path) else { return nil }
-        guard let identity = try? JSONDecoder().decode(IdentityFile.self, from: Data(bytes)) else {
-            throw StartError(
-                "\(path) is damaged", remedy: "restore it from a backup of this folder; never make one by hand")
-        }
+        guard let bytes = try PrivateFile.read(path),
+            let identity = try? JSONDecoder().decode(IdentityFile.self, from: Data(bytes))
+        else { return nil }
         guard identity.version == 1 else {
             throw StartError(
                 "\(path) was written by a newer dmcheck (layout \(identity.version))",
-                remedy: "start that version, or a newer one")
+                remedy: "start that version, or a newer one; if none has run here, delete that file and start again")
         }
         return identity
     }

@@ -21,7 +21,7 @@ struct LogRepair {
     private static let retry: (pause: Duration, roundsPerReminder: Int) = (.seconds(1), 30)
     /// How much a repair adds to the start counter. Peers reject datagrams with a start number that they have seen
     /// before, and an old copy of a folder has too low a counter.
-    private static let skippedStarts: UInt64 = 1000
+    static let skippedStarts: UInt64 = 1000
     private static let writer = DispatchQueue(label: "peers")
 
     private struct Answer: Codable {
@@ -67,9 +67,12 @@ struct LogRepair {
     func rejoin(as identity: IdentityFile, after damage: String) async throws {
         logger.error("the log is damaged: asking the other nodes for new replicas", metadata: ["damage": "\(damage)"])
         let remedy: String = "start this node with an empty folder and a join token"
-        guard let certificate = try CertificateFolder(path: folder.certificates).load()?.node else {
-            throw StartError("the log is damaged (\(damage)), and the certificates are gone", remedy: remedy)
+        guard let key = try CertificateFolder(path: folder.certificates).nodeKey() else {
+            throw StartError(
+                "the log is damaged (\(damage)), and so is certs/node.key",
+                remedy: StartError.replaceNode(identity.name))
         }
+        let certificate = try NodeCertificate.proof(of: key, now: Date())
         let members: [KnownPeer] = peers
         let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
         for round in 0... {
@@ -87,7 +90,10 @@ struct LogRepair {
             }
             if round.isMultiple(of: Self.retry.roundsPerReminder) {
                 logger.warning(
-                    "waiting for a healthy majority to replace the damaged log: start the other nodes, or restore a backup",
+                    """
+                    waiting for a healthy majority to replace the damaged log: start the other nodes; if too few are \
+                    intact, run dmcheck shard recover on one that is, and restore a backup only if none is
+                    """,
                     metadata: ["reason": "\(refusal)"])
             }
             try await Task.sleep(for: Self.retry.pause)

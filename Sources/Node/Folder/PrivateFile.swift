@@ -29,7 +29,7 @@ enum PrivateFile {
         if access(path, F_OK) != 0, errno == ENOENT { return nil }
         let bytes = try OpenFile<StartError>.reading(path).read(maximumSize + 1)
         guard bytes.count <= maximumSize else {
-            throw StartError("\(path) is larger than expected", remedy: "restore it from a backup of this folder")
+            throw StartError("\(path) is larger than expected", remedy: "move it out of the folder, then start again")
         }
         return bytes
     }
@@ -104,7 +104,7 @@ extension StartError: FileFailure {
         default:
             StartError(
                 "cannot read \(path) (\(String(cString: strerror(code))))",
-                remedy: "repair the disk or restore a backup")
+                remedy: "repair the disk, or move that file out of the folder and start again")
         }
     }
 }

@@ -101,7 +101,7 @@ extension NodeConfiguration {
     }
 
     /// Whether a node has run in the data folder before.
-    package var hasDataFolder: Bool { (try? IdentityFile.read(DataFolder(path: dataFolder).identity)) != nil }
+    package var hasDataFolder: Bool { PrivateFile.names(in: dataFolder).contains("node.json") }
 
     /// Whether the folder already belongs to a cluster, so that its node need not join. A restored folder has shards but
     /// no `node.json`.

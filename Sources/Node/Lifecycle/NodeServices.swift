@@ -56,7 +56,7 @@ struct NodeServices: ServiceLifecycle.Service {
                 rules: configuration.rules, cacheKiB: configuration.cacheKiB(ofEach: found.identity.shards))
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
-            logger.warnIfChecksumsAreMissing(for: folder.shard(shard, generation: group.generation))
+            logger.noteRepairs(of: folder.shard(shard, generation: group.generation))
             do {
                 let summary: ShardSummary = try await applier.open(
                     generation: group.generation, verifyingAllPages: configuration.isPrivate)

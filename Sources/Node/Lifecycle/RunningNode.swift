@@ -132,7 +132,7 @@ package final class RunningNode: Sendable {
                 .init(
                     service: NamedService(
                         CertificateRenewer(
-                            folder: folder, node: found.identity.node, network: link.network,
+                            folder: folder, node: found.identity.node, first: certificates, network: link.network,
                             served: certificate, advertise: configuration.advertise, logger: logger))),
                 .init(
                     service: NamedService(

@@ -1,4 +1,5 @@
 import Coordinator
+import Datasets
 import HashRing
 import Logging
 import Routes
@@ -24,7 +25,10 @@ struct MemberReconnector: Service {
         await cancelWhenGracefulShutdown {
             var isFirst = true
             while (try? await Task.sleep(for: Self.timeout)) != nil, network.isCutOff {
-                if isFirst { logger.warning("\(Coordinator.cutOff)") }
+                // After a recovery, the node serves without the other members.
+                if isFirst, (try? await host.run(ReadinessCall(), for: .node)) != [] {
+                    logger.warning("\(Coordinator.cutOff)")
+                }
                 isFirst = false
                 await ask()
             }

@@ -23,7 +23,7 @@ struct NodeNetwork {
     let isAlone: Bool
 
     /// Refuses a downgrade below the cluster's state version, because the program could not apply newer commands.
-    private static func refuseIfTooOld(for registry: Registry) throws {
+    static func refuseIfTooOld(for registry: Registry) throws {
         guard registry.stateVersion > StateVersion.newest else { return }
         throw StartError(
             "the cluster's commands are of version \(registry.stateVersion), and this program supports versions up to "

@@ -151,7 +151,7 @@ package final class RuntimeObserver: Sendable {
             logger.error("a shard's store failed a query", metadata: ["shard": "\(shard)"])
         case .damaged(let group, let detail):
             logger.error(
-                "found damage: the replica is replaced if a majority is healthy; otherwise restore a backup",
+                "found damage: the replica is replaced if a majority is healthy; otherwise see dmcheck node list",
                 metadata: ["group": "\(group)", "damage": "\(detail)"])
         case .cannotContinue(let group):
             Task {

@@ -49,7 +49,8 @@ extension HTTPProblem {
                     retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds):
                 .unavailable(
-                    "The shard has no leader at the moment, or its leader is overloaded.", retryAfterSeconds: seconds,
+                    "The shard has no leader at the moment, or its leader is overloaded. If that lasts, an operator "
+                        + "finds the cause with dmcheck node list.", retryAfterSeconds: seconds,
                     outcome: outcome)
             case .timeout(let outcome):
                 HTTPProblem(

@@ -119,7 +119,9 @@ private func resultCode(after previous: Int32 = SQLITE_OK, _ work: () throws(Sto
         try work()
         return SQLITE_OK
     } catch {
-        if case .corrupt = error { return StoreError.wrongChecksum }
+        if case .corrupt(let file, _) = error {
+            return file.hasSuffix(PageChecksums.suffix) ? StoreError.damagedChecksum : StoreError.wrongChecksum
+        }
         if case .diskFull = error { return SQLITE_FULL }
         return SQLITE_IOERR
     }

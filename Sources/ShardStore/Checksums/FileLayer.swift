@@ -53,8 +53,16 @@ class FileLayer {
         system.pointee.zName = UnsafeRawPointer(name.utf8Start).assumingMemoryBound(to: CChar.self)
         system.pointee.szOsFile += Int32(MemoryLayout<Unmanaged<FileLayer>>.size)
         system.pointee.xOpen = open
+        system.pointee.xDelete = { _, path, syncsFolder in FileLayer.delete(path, syncsFolder) }
         sqlite3_vfs_register(system, 0)
         return name.description
+    }
+
+    private static func delete(_ path: UnsafePointer<CChar>?, _ syncsFolder: Int32) -> Int32 {
+        if let name = path.map({ String(cString: $0) }), name.hasSuffix("-wal") {
+            _ = try? Disk.delete(String(name.dropLast("-wal".count)) + WriteAheadFile.spareSuffix)
+        }
+        return standard.pointee.xDelete(standard, path, syncsFolder)
     }
 
     private static func open(
@@ -65,13 +73,13 @@ class FileLayer {
         guard code == SQLITE_OK, flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL) != 0, let file, let path else {
             return code
         }
+        let database = String(cString: sqlite3_filename_database(path))
         // After an error, SQLite closes the file.
-        guard let checksums = try? PageChecksums(of: String(cString: sqlite3_filename_database(path))) else {
-            return SQLITE_CANTOPEN
-        }
+        guard let checksums = try? PageChecksums(of: database) else { return SQLITE_CANTOPEN }
         if flags & SQLITE_OPEN_WAL == 0 {
             DatabaseLayer(file, checksums: checksums).attach()
         } else {
+            WriteAheadFile.linkSpare(of: database)
             // Without "powersafe overwrite", SQLite pads a commit to a sector boundary and writes a part of the padding
             // after the sync. Batching would leave that part in memory.
             let properties: Int32 = file.pointee.pMethods.pointee.xDeviceCharacteristics(file)

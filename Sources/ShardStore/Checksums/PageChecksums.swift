@@ -31,6 +31,9 @@ package struct PageChecksums: Sendable {
     /// The positions in the file of the commit mark's fields and of the first checksum, in 8-byte words.
     private static let words: (salt: Int, frames: Int, isCheckpointed: Int, firstPage: Int) = (0, 1, 2, 3)
 
+    /// Two checksums that differ in at most this many bits are of the same page, except once in 2^44 cases.
+    private static let flippedBits: Int = 4
+
     private let database: String
     private let file: StoreFile
 
@@ -43,9 +46,15 @@ package struct PageChecksums: Sendable {
 
     /// - Parameter page: counts from 0.
     func verify(_ bytes: UnsafeRawBufferPointer, page: Int) throws(StoreError) {
-        guard bytes.count == pageBytes, try checksum(ofPage: bytes) == word(at: Self.words.firstPage + page) else {
-            throw .corrupt(file: database, detail: "page \(page + 1) does not match its checksum")
+        guard bytes.count == pageBytes else { throw .corrupt(file: database, detail: "it is cut short") }
+        let (found, stored): (UInt64, UInt64) = (checksum(ofPage: bytes), try word(at: Self.words.firstPage + page))
+        if found == stored { return }
+        // A change of the page flips about half the bits of its checksum. Where the file of checksums is zeroed or cut,
+        // it reads as 0. Otherwise only unused pages have that checksum, and their contents do not matter.
+        guard stored != 0, (found ^ stored).nonzeroBitCount > Self.flippedBits else {
+            throw .corrupt(file: file.path, detail: "the checksum of page \(page + 1) is wrong")
         }
+        throw .corrupt(file: database, detail: "page \(page + 1) does not match its checksum")
     }
 
     func record(_ bytes: UnsafeRawBufferPointer, page: Int) throws(StoreError) {
@@ -63,6 +72,11 @@ package struct PageChecksums: Sendable {
     func finishCheckpoint() throws(StoreError) {
         try write(UInt64.max, at: Self.words.isCheckpointed)
         try file.sync()
+    }
+
+    /// Whether the last synced commit is only in the write-ahead file that has this salt.
+    func awaitsCheckpoint(ofSalt salt: UInt64) throws(StoreError) -> Bool {
+        try (word(at: Self.words.salt), word(at: Self.words.isCheckpointed)) == (salt, 0)
     }
 
     /// Words after the end of the file are 0.
@@ -85,18 +99,25 @@ package struct PageChecksums: Sendable {
     /// for a snapshot with a trailer, because the trailer is a checksum of all pages.
     package static func areMissing(for database: String) -> Bool {
         let size: Int = Disk.size(of: database)
-        return size > 0 && size.isMultiple(of: pageBytes) && !Disk.exists(database + suffix)
+        return size > 0 && size.isMultiple(of: pageBytes) && Disk.size(of: database + suffix) == 0
     }
 
     /// Computes the checksums of a database that has none. If it has checksums, verifies that its write-ahead file
     /// still contains the last synced commit.
-    static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents) throws(StoreError) {
-        guard Disk.exists(database + suffix), Disk.size(of: database) > 0 else { return try create(for: database) }
+    ///
+    /// - Parameter acceptingLoss: whether to go on without that commit.
+    static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents, acceptingLoss: Bool = false)
+        throws(StoreError)
+    {
+        guard Disk.size(of: database + suffix) > 0, Disk.size(of: database) > 0 else {
+            return try create(for: database)
+        }
         let stored = try PageChecksums(of: database)
         let isSameFile: Bool = try writeAhead.lastCommit?.salt == stored.word(at: words.salt)
         let frames: UInt64 = isSameFile ? writeAhead.lastCommit?.frames ?? 0 : 0
         guard try frames < stored.word(at: words.frames) else { return }
         guard try stored.word(at: words.isCheckpointed) != 0 else {
+            if acceptingLoss { return try stored.write(UInt64(0), at: words.frames) }
             throw .corrupt(file: database + "-wal", detail: "it has lost transactions that were on the disk")
         }
         // A checkpoint has already copied all frames into the database. Replaying only the remaining first frames would
@@ -162,7 +183,7 @@ struct Scrubber {
         for _ in 0..<min(count, max(minimum, count / Limits.scrubSteps + 1)) {
             let page: Int = nextPage % count
             nextPage = page + 1
-            guard !recovered.pages.contains(page) else { continue }
+            guard recovered.pages[page] == nil else { continue }
             var bytes: [UInt8] = try file.read(pageBytes, at: page * pageBytes)
             bytes += repeatElement(0, count: pageBytes - bytes.count)
             try bytes.forEachPage { bytes, _ throws(StoreError) in try checksums.verify(bytes, page: page) }

@@ -71,11 +71,12 @@ struct ShardCommand: AsyncParsableCommand {
 }
 
 extension ClusterClient {
-    /// Throws if a node has damage that is not repaired. A stream that breaks off cannot give that reason itself.
-    func throwIfDamaged() async throws {
+    /// Throws if a node has damage that is not repaired. A stream that breaks off cannot give that reason itself, and
+    /// neither can a shard without a leader.
+    func throwIfDamaged(after failure: String = "the download is incomplete") async throws {
         guard let cluster: Cluster = try? await send(.cluster()),
             let damage = ClusterReport(cluster).damage(includingReplaced: false).first
         else { return }
-        throw CommandFailure("the download is incomplete; \(damage)")
+        throw CommandFailure("\(failure); \(damage)")
     }
 }

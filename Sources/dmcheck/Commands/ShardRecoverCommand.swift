@@ -10,7 +10,8 @@ struct ShardRecoverCommand: ParsableCommand {
         discussion: """
             Stop the node first. Its replicas become the only voters of each group that has lost its majority. \
             Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
-            Never start a lost member with its old folder again.
+            Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
+            a shard are damaged, give --shard: they then stay members, and copy that shard from this node.
             """)
 
     @Flag(help: "Confirm that writes missing on this node are lost.")
@@ -24,6 +25,9 @@ struct ShardRecoverCommand: ParsableCommand {
             "A permanently lost member; may be repeated (all other members).", valueName: "name"))
     var gone: [String] = []
 
+    @Option(help: ArgumentHelp("Recover only this shard; may be repeated.", valueName: "id"))
+    var shard: [String] = []
+
     @Flag(help: "Print JSON.")
     var json = false
 
@@ -36,11 +40,11 @@ struct ShardRecoverCommand: ParsableCommand {
     }
 
     func run() throws {
-        let report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, at: Wording.time(Date()))
-        Terminal.output(json ? try report.line : Self.text(report))
+        let report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, shards: shard, at: Wording.time(Date()))
+        Terminal.output(json ? try report.line : text(report))
     }
 
-    private static func text(_ report: RecoveryReport) -> String {
+    private func text(_ report: RecoveryReport) -> String {
         var table = TextTable("GROUP", "OUTCOME", "WHAT MAY BE LOST")
         let rows = report.groups.map { group in
             guard group.outcome == .recovered else {
@@ -59,8 +63,9 @@ struct ShardRecoverCommand: ParsableCommand {
             """
     }
 
-    private static func nextSteps(after report: RecoveryReport) -> String {
-        guard !report.gone.isEmpty else { return "start this node; then add new nodes with empty folders" }
+    private func nextSteps(after report: RecoveryReport) -> String {
+        guard shard.isEmpty else { return "start this node; the other nodes replace their replicas by themselves" }
+        guard !report.gone.isEmpty else { return "start this node" }
         // Advise no removal by name here: soon after the start, the name belongs to the healthy replacement.
         guard !report.hasClusterSecret else {
             return "start this node, and start \(report.gone.joined(separator: ", ")) with empty folders and the "

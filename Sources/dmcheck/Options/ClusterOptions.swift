@@ -43,13 +43,25 @@ struct ClusterOptions: ParsableArguments {
                 "cannot read the operator's token from \(tokenFile); give another file with --token-file")
         }
         SecretFile.warnIfExposed(tokenFile)
+        // The cluster stores only a digest of the token, so the folder's token cannot be written again.
+        let isOwn: Bool = tokenFile == "\(folder)/operator.token"
+        let lostToken = CommandFailure(
+            "the token in \(tokenFile) is damaged, revoked or of another cluster; as the folder's owner, replace it with "
+                + "dmcheck operator create NAME --data \(folder.shellWord) --out \(tokenFile.shellWord)")
+        let text = String(decoding: token, as: UTF8.self)
+        if isOwn, (try? Credential(token: text)) == nil { throw lostToken }
         let client = try ClusterClient(
-            nodes: try NodeAddress.given(location.urls),
-            credential: try Credential(token: String(decoding: token, as: UTF8.self)),
+            nodes: try NodeAddress.given(location.urls), credential: try Credential(token: text),
             trust: location.authority.map { .authority(file: $0) } ?? .system,
             // An operator is often on the node's own machine, which no proxy reaches.
             proxies: ProxySettings(environment: environment, exceptLoopback: true))
-        return try await ClusterClient.with(client, body)
+        return try await ClusterClient.with(client) { client in
+            do { return try await body(client) } catch ClientError.refused(let problem) {
+                if isOwn, problem.kind == .unauthenticated { throw lostToken }
+                if problem.kind == .unavailable { try await client.throwIfDamaged(after: "the cluster cannot answer") }
+                throw ClientError.refused(problem)
+            }
+        }
     }
 
     private func connected<Result: Sendable>(

@@ -116,13 +116,40 @@ package struct ClusterReport: Sendable {
         members.flatMap { member in
             (member.damage ?? []).filter { includingReplaced || !$0.replaced }.map { damage in
                 let part: String = damage.shard.map { "shard \($0)" } ?? "the log"
-                let next: String =
-                    damage.replaced
-                    ? "it was replaced, but check that disk"
-                    : "it is replaced if a majority is healthy, otherwise restore a backup with dmcheck restore"
+                let next: String = damage.replaced ? "it was replaced, but check that disk" : remedy(for: damage)
                 return "damaged: \(part) on \(member.name) (\(damage.detail)); \(next)"
             }
         }
+    }
+
+    /// The way back that loses least.
+    private func remedy(for damage: Cluster.Damage) -> String {
+        let shard: Cluster.Shard? = cluster.shards.first { $0.id == damage.shard }
+        let damaged: [String] = members.filter { member in
+            (member.damage ?? []).contains { !$0.replaced && $0.shard == damage.shard }
+        }.map(\.name)
+        let holders: [String] = shard?.replicas.map(\.node) ?? members.map(\.name)
+        let intact: [String] = holders.filter { !damaged.contains($0) }
+        let absent: [String] = intact.filter { health[$0] != "alive" }
+        let voters: [String] = shard?.replicas.filter { $0.role != "learner" }.map(\.node) ?? holders
+        let isServed: Bool = shard == nil || shard?.leader != nil
+        let good: Int = voters.count { intact.contains($0) && !absent.contains($0) }
+        // Damaged replicas that still run are replaced one after the other.
+        if 2 * good > voters.count || isServed && good > 0 && voters.count > 2 && absent.isEmpty {
+            return "the other nodes replace it"
+        }
+        if !absent.isEmpty { return "start \(absent.joined(separator: " and ")), so that it can be replaced" }
+        if damage.detail.contains("-sums: ") {
+            return "stop the node, delete that file and start the node again, which loses nothing"
+        }
+        guard let shard else { return "run dmcheck backup now, while the node runs, and then dmcheck restore" }
+        guard let best = shard.replicas.filter({ intact.contains($0.node) }).max(by: { $0.applied < $1.applied }) else {
+            return "no node has a good copy, so restore a backup with dmcheck restore"
+        }
+        // A damaged leader would go on acknowledging writes that the good copy does not get.
+        let stopped: String = isServed ? holders.joined(separator: " and ") : best.node
+        return "\(best.node) has a good copy: stop \(stopped), run dmcheck shard recover --accept-data-loss --shard "
+            + "\(shard.id) --data DIR with the folder of \(best.node), and start \(stopped) again"
     }
 
     /// One line for each shard whose replicas have different digests.

@@ -44,7 +44,11 @@ struct OwnVolunteer: Sendable {
     }
 
     private func run() async throws {
-        let profile: Profile = try .open(profilePath, name: "organiser")
+        guard let profile = try? Profile.open(profilePath, name: "organiser") else {
+            throw CommandFailure(
+                "\(profilePath) is damaged, or cannot be read or written; if it is damaged, delete it, and the "
+                    + "volunteer registers again")
+        }
         let saved = try SavedWorkFile(beside: profilePath)
         if let warning = saved.warning { logger.warning("\(warning)") }
         var configuration = VolunteerConfiguration(

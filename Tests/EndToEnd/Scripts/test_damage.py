@@ -67,6 +67,7 @@ class DamageTest(unittest.TestCase):
 
         for seed in (1, 2):
             trial.run_on_three(random.Random(seed))
+        self.assertEqual(trial.cut_two_replicas(random.Random(1)), "recovered one shard")
 
     def test_one_node_names_the_damage(self) -> None:
         trial = self.start(1)
@@ -91,5 +92,5 @@ class DamageTest(unittest.TestCase):
             self.assertNotIn("Ember", result.stdout)
         node.stop(signal.SIGTERM)
 
-        for seed in range(1, 6):
+        for seed in (1, 3, 4, 5, 8):
             trial.run_on_one(random.Random(seed))

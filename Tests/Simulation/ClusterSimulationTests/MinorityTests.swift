@@ -46,6 +46,18 @@ struct MinorityTests {
         #expect(reasons.first == "this node is in a minority: it reaches 1 of 3 members")
     }
 
+    /// `shard recover` leaves this state too: other members, none of which votes.
+    @Test("the only voter of every group is ready although it reaches no other member")
+    func onlyVoter() throws {
+        let two = try ThreeNodes(seed: 56, spare: -1)
+        let (voter, learner) = (try two.node("n1"), try two.node("n2"))
+        two.cluster.partition([learner])
+        try two.cluster.run(for: .seconds(15))
+        try two.addWork(to: ShardID(index: 0))
+        #expect(try two.answer(to: ReadinessCall().by(.nobody), at: voter).get() == [])
+        #expect(try two.answer(to: ReadinessCall().by(.nobody), at: learner).get().contains(Coordinator.cutOff))
+    }
+
     @Test("blocked UDP is named for as long as it lasts")
     func blockedDatagrams() throws {
         let three = try ThreeNodes(seed: 55)

@@ -1,19 +1,24 @@
 #!/usr/bin/env python3
 """Damages the files of real nodes, once for each seed, and checks every answer. DMCHECK_BIN names the program.
 
-Of three nodes, the damaged one must heal by itself, and calls may fail only during an election. On one node, each damage
-must be harmless, or give an error that names the file and the way back. The seed fixes the choices but not the timing.
+Of three nodes, the damaged one must heal by itself, and calls may fail only during an election. Where a node cannot heal,
+the advice of its message is followed as it is written, and the data is compared afterwards. An advice may lose data only
+if the damaged file held it. The seed fixes the choices but not the timing.
 """
 
 import argparse
+import contextlib
 import csv
 import http.client
 import io
 import json
 import os
 import random
+import re
+import shlex
 import shutil
 import signal
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -28,8 +33,9 @@ PAGE = 4096
 PATIENCE_SECONDS = 120
 ENVIRONMENT = {**os.environ, "DMCHECK_BLUESKY_URL": "http://127.0.0.1:9", "DMCHECK_X_URL": "http://127.0.0.1:9"}
 PROGRAM = os.environ.get("DMCHECK_BIN", ".build/release/dmcheck")
-KINDS = ["flipped bit", "changed letter", "zeroed page", "stale page", "cut file"]
+KINDS = ["flipped bit", "changed letter", "zeroed page", "stale page", "cut file", "emptied file", "deleted file"]
 STOPS = {"stopped": signal.SIGTERM, "killed": signal.SIGKILL, "running": None}
+SMALL_FILES = ["node.json", "node.peers", "operator.token", "certs/ca.pem", "certs/node.pem", "certs/node.key"]
 
 
 class Violation(Exception):
@@ -48,18 +54,29 @@ def wait_until(condition: Callable[[], object], what: str) -> None:
         time.sleep(0.1)
 
 
+def run(*words: str | Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([PROGRAM, *words], env=ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=PATIENCE_SECONDS)
+
+
+def succeed(result: subprocess.CompletedProcess[str]) -> str:
+    require(result.returncode == 0, f"{result.args[1:]} fails: {result.stderr}")
+    return result.stdout
+
+
 class Node:
     def __init__(self, folder: Path, name: str, port: int) -> None:
         self.data = folder / name
+        self.name = name
         self.log = folder / f"{name}.log"
-        self.token = folder / "n1/operator.token"
+        self.token = folder / "operator.token"
         self.port = port
         self.process: subprocess.Popen[bytes] | None = None
 
     def launch(self, *options: str) -> None:
         addresses = ["--http", f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{self.port + 1}", "--insecure-http"]
         with self.log.open("ab") as log:
-            self.process = subprocess.Popen([PROGRAM, "start", "--data", self.data, "--name", self.data.name, *addresses, *options],
+            self.process = subprocess.Popen([PROGRAM, "start", "--data", self.data, "--name", self.name, *addresses, *options],
                                             env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def start(self, *options: str) -> None:
@@ -80,7 +97,9 @@ class Node:
         """The status is 0 if no whole answer came."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
         try:
-            headers = {"Authorization": f"Bearer {self.token.read_text().strip()}", "Content-Type": "application/json"}
+            headers = {"Content-Type": "application/json"}
+            if path != "/readyz":
+                headers["Authorization"] = f"Bearer {self.token.read_text().strip()}"
             connection.request("POST" if body else "GET", path, json.dumps(body) if body else None, headers)
             answer = connection.getresponse()
             return answer.status, answer.read().decode()
@@ -91,12 +110,15 @@ class Node:
             connection.close()
 
     def command(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([PROGRAM, *words, "--url", f"http://127.0.0.1:{self.port}", "--token-file", self.token], env=ENVIRONMENT,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+        return run(*words, "--url", f"http://127.0.0.1:{self.port}", "--token-file", self.token)
 
     def files(self) -> dict[Path, bytes]:
         paths = sorted(path for ending in ("db", "db-wal", "db-sums") for path in self.data.glob(f"**/[n0]*.{ending}"))
+        paths += [self.data / name for name in SMALL_FILES if (self.data / name).exists()]
         return {path: contents for path in paths if (contents := path.read_bytes())}
+
+    def last_line(self) -> str:
+        return self.log.read_text().splitlines()[-1]
 
     def findings(self) -> int:
         return self.log.read_text().count("found damage")
@@ -105,13 +127,18 @@ class Node:
 def inflict(node: Node, earlier: dict[Path, bytes], chance: random.Random) -> tuple[Path, str]:
     """Changes one file in place. `earlier` has the contents from which stale pages are taken."""
     files = node.files()
-    is_log = chance.random() < 0.35
-    candidates = [path for path in files if (path.parent == node.data) == is_log]
+    logs, shards = ([path for path in files if path.name.startswith(start)] for start in ("node.db", "0"))
+    candidates = chance.choices([logs, shards, [path for path in files if path not in logs + shards]], [3, 4, 3])[0]
     while True:
         path = chance.choices(candidates, [1 if path.suffix == ".db-sums" else 4 for path in candidates])[0]
         kind = chance.choice(KINDS)
         contents = files[path]
         place = chance.randrange(len(contents))
+        if kind == "emptied file":
+            place = 0
+        if kind == "deleted file" and ".db" in path.name and node.is_running():
+            # The node would go on with the file that it has open.
+            continue
         if kind.endswith("page"):
             place -= place % PAGE
             new = (bytes(len(contents)) if kind == "zeroed page" else earlier.get(path, b""))[place:place + PAGE]
@@ -124,11 +151,20 @@ def inflict(node: Node, earlier: dict[Path, bytes], chance: random.Random) -> tu
             break
     with path.open("r+b") as file:
         file.seek(place)
-        if kind == "cut file":
+        if kind.endswith("file"):
             file.truncate()
         else:
             file.write(new)
+    if kind == "deleted file":
+        path.unlink()
     return path, f"{kind} at {place} of {path.name}"
+
+
+def read_with_shell(node: Node) -> None:
+    """Opens every database as the sqlite3 shell does. That copies its write-ahead file into it, and deletes that file."""
+    for path in node.data.glob("**/*.db"):
+        with contextlib.closing(sqlite3.connect(path)) as database:
+            database.execute("SELECT count(*) FROM sqlite_master").fetchall()
 
 
 class Trial:
@@ -146,19 +182,66 @@ class Trial:
         first = self.nodes[0]
         first.start("--shards", "3")
         require(first.is_running(), first.log.read_text())
+        shutil.copy(first.data / "operator.token", first.token)
         self.earlier = first.files()
         for node in self.nodes[1:]:
-            token = self.folder / "join.token"
-            token.write_text(json.loads(first.call("/v1/join-tokens", {"uses": 1, "expiresInSeconds": 600})[1])["token"])
-            node.start("--join", f"127.0.0.1:{first.port + 1}", "--join-token-file", str(token))
+            self.join(node, first)
         wait_until(self.is_healthy, "the cluster is balanced")
         table = self.folder / "people.csv"
         table.write_text("".join(",".join(row) + "\n" for row in [["handle", "party"], *self.rows]))
         added = first.command("dataset", "add", table)
         require(added.returncode == 0, added.stderr)
-        if len(self.nodes) == 1:
+        if len(self.nodes) > 1:
+            # The first operator is revoked if the founding node is removed.
+            succeed(first.command("operator", "create", "tester", "--out", first.token))
+        else:
+            succeed(first.command("backup", "--out", self.folder / "yesterday"))
             first.stop(signal.SIGTERM)
             shutil.copytree(first.data, self.folder / "intact", ignore=shutil.ignore_patterns("*.sock"))
+
+    def join(self, node: Node, member: Node) -> None:
+        token = self.folder / "join.token"
+        token.write_text(json.loads(member.call("/v1/join-tokens", {"uses": 1, "expiresInSeconds": 600})[1])["token"])
+        node.start("--join", f"127.0.0.1:{member.port + 1}", "--join-token-file", str(token))
+
+    def restore(self, node: Node, backup: Path) -> None:
+        node.stop(signal.SIGTERM)
+        shutil.rmtree(node.data)
+        succeed(run("restore", backup, "--data", node.data))
+        shutil.copy(node.data / "operator.token", node.token)
+        node.start()
+
+    def follow(self, message: str, node: Node) -> str:
+        """Does what a message about `node` advises first, and returns the name of that way."""
+        if found := re.search(r"(?:([^\s(]+)(?: is damaged|: the checksum| was written).*delete that file|delete (\S+) and start again)", message):
+            node.stop(signal.SIGTERM)
+            Path(found[1] or found[2]).unlink()
+            node.start()
+            return "deleted"
+        if found := re.search(r"dmcheck (operator create .*)", message):
+            succeed(run(*shlex.split(found[1].replace("NAME", "second"))))
+            return "new token"
+        if found := re.search(r"start it with an empty folder; .* a new --name, and then run dmcheck (node remove \S+ --wait)", message):
+            member = next(other for other in self.nodes if other is not node)
+            shutil.rmtree(node.data)
+            node.name += "x"
+            self.join(node, member)
+            wait_until(lambda: member.command(*found[1].split()).returncode == 0, "the old member is removed")
+            return "joined again"
+        if found := re.search(r"stop (\S+), run dmcheck (shard recover .*) DIR with the folder of \1, and start \1 again", message):
+            intact = next(other for other in self.nodes if other.name == found[1])
+            intact.stop(signal.SIGTERM)
+            succeed(run(*found[2].split(), intact.data))
+            intact.start()
+            return "recovered one shard"
+        if found := re.search(r"run dmcheck (shard recover [^,]*), .*if that fails, (.*)", message):
+            if run(*found[1].split()).returncode:
+                return self.follow(found[2], node)
+            node.start()
+            return "recovered"
+        require("restore a backup" in message, f"no advice in: {message}")
+        self.restore(node, self.folder / "yesterday")
+        return "restored"
 
     def is_healthy(self, query: str = "") -> bool:
         require(all(node.is_running() for node in self.nodes), "a node has exited")
@@ -200,14 +283,43 @@ class Trial:
         state = chance.choice(list(STOPS))
         if number := STOPS[state]:
             victim.stop(number)
-        path, change = inflict(victim, earlier, chance)
+        if state == "killed" and chance.random() < 0.2:
+            read_with_shell(victim)
+            path, change = victim.data, "read with the sqlite3 shell"
+        else:
+            path, change = inflict(victim, earlier, chance)
         self.description = f"{victim.data.name}, {state}: {change}"
         if number:
             victim.start()
         return path, state
 
+    def cut_two_replicas(self, chance: random.Random) -> str:
+        """Leaves a shard without a majority. The export must name the way back, and that must lose nothing."""
+        *victims, intact = chance.sample(self.nodes, 3)
+        shard = chance.randint(1, 3)
+        self.description = f"shard {shard} is cut short on {victims[0].name} and {victims[1].name}"
+        require(self.write_and_count(intact)[0] == 200, "the intact cluster does not serve")
+        wait_until(lambda: self.is_healthy("?digest=true"), "all replicas are equal")
+        for victim in victims:
+            victim.stop(signal.SIGTERM)
+        for victim in victims:
+            os.truncate(next(victim.data.glob(f"shards/{shard:04}-*.db")), PAGE)
+            victim.launch()
+        wait_until(lambda: intact.command("node", "list").stdout.count("has a good copy") == 2, "node list names the way back")
+        export = intact.command("dataset", "export", "people")
+        require(export.returncode == 1, "a shard without a majority answers")
+        way = self.follow(export.stderr, intact)
+        wait_until(lambda: self.is_healthy() and self.is_healthy("?digest=true"), "the cluster has healed")
+        self.check_table(succeed(victims[0].command("dataset", "export", "people")))
+        status, text = self.write_and_count(victims[1])
+        require(status == 200, f"the recovered cluster does not serve: {text}")
+        return way
+
     def run_on_three(self, chance: random.Random) -> str:
         victim, entry, other = chance.sample(self.nodes, 3)
+        if chance.random() < 0.05:
+            return self.cut_two_replicas(chance)
+        way = None
         before = [node.findings() for node in (victim, entry, other)]
         earlier = victim.files()
         done = threading.Event()
@@ -215,12 +327,16 @@ class Trial:
             calls = pool.submit(self.keep_calling, entry, done)
             try:
                 time.sleep(0.3)
-                if self.damage(victim, earlier, chance)[1] == "running":
+                path, state = self.damage(victim, earlier, chance)
+                if state == "running":
                     self.check_backup(entry, lambda error: require(False, f"the backup failed: {error}"))
                     wait_until(self.is_healthy, "the cluster is healthy")
                     # A start verifies the files, so that no damage is left for the next seed.
                     victim.stop(signal.SIGKILL)
                     victim.start()
+                if not victim.is_running():
+                    require(path.name in ("node.json", "node.key"), f"the node does not heal: {victim.last_line()}")
+                    way = self.follow(victim.last_line(), victim)
                 status, text = victim.call("/v1/datasets/people/export?format=csv&consistency=stale")
                 if status == 200:
                     self.check_table(text)
@@ -229,7 +345,7 @@ class Trial:
                 done.set()
             calls.result()
         require([entry.findings(), other.findings()] == before[1:], "an intact node reports damage")
-        return "replaced" if victim.findings() > before[0] else "harmless"
+        return way or ("replaced" if victim.findings() > before[0] else "harmless")
 
     def check_backup(self, node: Node, on_error: Callable[[str], None]) -> None:
         backup = self.folder / "backup"
@@ -239,34 +355,69 @@ class Trial:
             return on_error(result.stderr)
         require(b"Ember" not in backup.read_bytes(), "WRONG ROWS in a backup")
         shutil.rmtree(self.folder / "restored", ignore_errors=True)
-        result = subprocess.run([PROGRAM, "restore", backup, "--data", self.folder / "restored"], capture_output=True, text=True)
-        require(result.returncode == 0, f"the backup cannot be restored: {result.stderr}")
+        succeed(run("restore", backup, "--data", self.folder / "restored"))
 
     def run_on_one(self, chance: random.Random) -> str:
         node = self.nodes[0]
         shutil.rmtree(node.data)
         shutil.copytree(self.folder / "intact", node.data)
+        shutil.copy(node.data / "operator.token", node.token)
         self.users = len(self.rows)
         earlier = chance.choice([self.earlier, node.files()])
         node.start()
         require(self.write_and_count(node)[0] == 200, "the intact node does not serve")
-        path, _ = self.damage(node, earlier, chance)
-        errors: list[str] = []
-        if node.is_running():
-            export = node.command("dataset", "export", "people")
-            if export.returncode:
-                errors.append(export.stderr)
-            else:
-                self.check_table(export.stdout)
-        if node.is_running():
-            self.check_backup(node, errors.append)
-            status, text = self.write_and_count(node)
-            errors += [text] if status != 200 else []
+        path, state = self.damage(node, earlier, chance)
+        ways: list[str] = []
+        while error := self.first_error(node):
+            require(len(ways) < 2, f"the advice does not help: {ways}, then {error}")
+            require(ways or path.name.partition("-wal")[0].partition("-sums")[0] in error, f"the file is not named: {error}")
+            ways.append(self.follow(error, node))
+            if ways[-1] in ("recovered", "restored"):
+                self.check_loss(node, ways[-1], path, state)
         node.stop(signal.SIGTERM)
-        has_exited = node.process is not None and node.process.returncode == 1
-        for error in node.log.read_text().splitlines()[-1:] if has_exited else errors:
-            require(f"{path.stem}.db" in error and "backup" in error, f"an unclear error: {error}")
-        return "clear exit" if has_exited else "clear error" if errors else "harmless"
+        return ", ".join(ways) or "harmless"
+
+    def first_error(self, node: Node) -> str | None:
+        """Reads and writes everything, before and after a restart. Any answer must be right."""
+        for is_restarted in (False, True):
+            errors: list[str] = []
+            if is_restarted:
+                node.stop(signal.SIGTERM)
+                if node.process and node.process.returncode == 0:
+                    node.start()
+            if node.is_running():
+                # A running node writes its node.json again only at its next start.
+                export = run("dataset", "export", "people", "--data", node.data) if is_restarted else node.command("dataset", "export", "people")
+                if export.returncode:
+                    errors.append(export.stderr)
+                else:
+                    self.check_table(export.stdout)
+            if node.is_running() and not errors:
+                self.check_backup(node, errors.append)
+            if node.is_running() and not errors:
+                status, text = self.write_and_count(node)
+                errors += [text] if status != 200 else []
+            if errors and "dmcheck operator create" not in errors[0]:
+                node.stop(signal.SIGTERM)
+            if node.process and node.process.poll() == 1:
+                return node.last_line()
+            if errors:
+                return errors[0]
+        return None
+
+    def check_loss(self, node: Node, way: str, path: Path, state: str) -> None:
+        """A way may lose writes only if the damaged file held them, or if nothing shows whether it is right."""
+        is_stale_checksum = path.suffix == ".db-sums" and "stale page" in self.description
+        if way == "restored":
+            # A running node has begun to copy its damaged write-ahead file into the database.
+            is_allowed = path.suffix == ".db" or is_stale_checksum or path.suffix == ".db-wal" and state == "running"
+            require(is_allowed, "the advice to restore loses data that is still there")
+            self.users = len(self.rows)
+        elif path.name == "node.db-wal" and node.is_running():
+            users = json.loads(node.call("/v1/stats")[1])["users"]
+            require(self.users - 10 <= users <= self.users, f"more than the last write is lost: {users} of {self.users} users")
+            # That write is repeated next.
+            self.users -= 10
 
 
 def run_job(options: argparse.Namespace, job: int) -> Counter[str]:

@@ -123,10 +123,10 @@ def first_look(cluster: Cluster, book: Runbook) -> None:
 
 def node_does_not_start(cluster: Cluster, book: Runbook) -> None:
     cluster.stop("c")
-    Path(folder("c"), "node.json").write_text("{")
+    Path(folder("c"), "certs/node.key").write_text("")
     cluster.start("c")
     expect("the node exits with 1", lambda: cluster.processes["c"].poll() == 1, 30)
-    expect("its last line says why", lambda: "node.json" in log("c").splitlines()[-1])
+    expect("its last line says why", lambda: "node.key" in log("c").splitlines()[-1])
     cluster.lose("c")
     cluster.start("c")
     cluster.settle()

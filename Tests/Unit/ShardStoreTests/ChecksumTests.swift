@@ -146,6 +146,108 @@ struct ChecksumTests {
         #expect(try NodeLog(path: folder.file("copy.db")).records(of: GroupID(rawValue: 1), from: 1).count == 3)
     }
 
+    /// Leaves `copy.db` as a kill leaves a log with three records, or a shard with the letter b.
+    private func kill(isLog: Bool) throws {
+        func leave(_ open: some AnyObject) throws {
+            try copy("1.db", to: "copy.db")
+            try #require(try folder.size("1.db-spare") == folder.size("1.db-wal"))
+            try FileManager.default.linkItem(atPath: folder.file("copy.db-wal"), toPath: folder.file("copy.db-spare"))
+            withExtendedLifetime(open) {}
+        }
+        if isLog {
+            let log: NodeLog = try foundedLog(folder.file("1.db"))
+            try log.write([LogWrite(group: GroupID(rawValue: 1), records: records(1...3))])
+            try leave(log)
+        } else {
+            try fill(open(), with: "a")
+            let file: ShardFile = try open()
+            try fill(file, with: "b")
+            try leave(file)
+        }
+    }
+
+    /// Opens and closes `copy.db` as the sqlite3 shell does, which knows nothing of checksums.
+    private func readWithShell(_ statement: String = "SELECT count(*) FROM sqlite_schema") throws {
+        try FileManager.default.moveItem(atPath: folder.file("copy.db-sums"), toPath: folder.file("aside"))
+        try Connection(path: folder.file("copy.db")).execute(statement)
+        try FileManager.default.moveItem(atPath: folder.file("aside"), toPath: folder.file("copy.db-sums"))
+        try #require(try !folder.names.contains("copy.db-wal"))
+    }
+
+    private func recordsOfCopy() throws -> Int {
+        try NodeLog(path: folder.file("copy.db")).records(of: GroupID(rawValue: 1), from: 1).count
+    }
+
+    @Test(
+        "a log loses nothing if another program reads it after a kill, or deletes its write-ahead file",
+        arguments: [true, false])
+    func logIsRead(byShell: Bool) throws {
+        try kill(isLog: true)
+        if byShell {
+            try readWithShell()
+        } else {
+            try FileManager.default.removeItem(atPath: folder.file("copy.db-wal"))
+        }
+        #expect(WriteAheadFile.isOnlySpareLeft(of: folder.file("copy.db")))
+        #expect(try recordsOfCopy() == 3)
+        #expect(try !folder.names.contains("copy.db-spare"))
+        #expect(try recordsOfCopy() == 3)
+    }
+
+    @Test("transactions that were lost before another program read the log are still missed")
+    func cutLogIsRead() throws {
+        try kill(isLog: true)
+        try put(bytes("copy.db-wal").dropLast(1), "copy.db-wal")
+        try readWithShell()
+        #expect(isDamage { _ = try recordsOfCopy() })
+        _ = try NodeLog(path: folder.file("copy.db"), acceptingLoss: true)
+        #expect(try recordsOfCopy() == 0)
+    }
+
+    @Test("a loss is not accepted if a checkpoint has copied a part of what is lost")
+    func partlyCopied() throws {
+        let log: NodeLog = try foundedLog(folder.file("1.db"))
+        try log.checkpoint()
+        try log.write([LogWrite(group: GroupID(rawValue: 1), records: records(1...9, bytes: 1000))])
+        try flip("1.db-wal", fromEnd: 9)
+        #expect(isDamage { try log.checkpoint() })
+        try copy("1.db", to: "copy.db")
+        #expect(isDamage { _ = try NodeLog(path: folder.file("copy.db"), acceptingLoss: true) })
+    }
+
+    @Test(
+        "a shard that another program has read after a kill opens, and its pages are still verified",
+        arguments: [false, true])
+    func shardIsRead(isDamaged: Bool) throws {
+        try kill(isLog: false)
+        try readWithShell()
+        if isDamaged { try flip("copy.db", fromEnd: 9) }
+        #expect(isDamage { try open("copy.db").check() } == isDamaged)
+        if !isDamaged { #expect(try letters(open("copy.db")) == ["b"]) }
+    }
+
+    @Test("an outdated spare brings no old pages back")
+    func outdatedSpare() throws {
+        try kill(isLog: false)
+        let spare: Data = try bytes("copy.db-spare")
+        try fill(open("copy.db"), with: "c")
+        try put(spare, "copy.db-spare")
+        #expect(try letters(open("copy.db")) == ["c"])
+    }
+
+    @Test("damaged checksums are told from a damaged page", arguments: [true, false])
+    func damagedChecksums(areCut: Bool) throws {
+        try fill(open(), with: "a")
+        if areCut { try put(bytes("1.db-sums").dropLast(8), "1.db-sums") } else { try flip("1.db-sums", fromEnd: 3) }
+        for error in [storeError { _ = try letters(open()) }, storeError { try open().check() }] {
+            #expect(error?.description.contains(#/1\.db-sums is damaged.*delete that file/#) == true)
+        }
+        try put(Data(), "1.db-sums")
+        #expect(try letters(open()) == ["a"])
+        try flip("1.db", fromEnd: 9)
+        #expect(storeError { try open().check() }?.description.contains(#/1\.db is damaged.*restore/#) == true)
+    }
+
     @Test("after a start of an earlier release, all checksums are computed again")
     func downgrade() throws {
         try FileManager.default.createDirectory(atPath: folder.file("shards"), withIntermediateDirectories: true)

@@ -36,6 +36,25 @@ struct ClusterReportTests {
         return try JSONCoding.decode(Cluster.self, from: Array(text.utf8))
     }
 
+    @Test(
+        "damage is shown with the way back that loses least",
+        arguments: [
+            ("damaged alive alive", "the other nodes replace it"),
+            ("damaged alive dead", "start n3, so that it can be replaced"),
+            ("damaged alive damaged", "stop n2, run dmcheck shard recover --accept-data-loss --shard 1 --data DIR"),
+            ("damaged damaged damaged", "restore a backup"), ("damaged", "restore a backup"),
+        ])
+    func remedy(states: String, advice: String) throws {
+        let damage = #","damage":[{"shard":"1","detail":"0001-1.db: it is cut short","replaced":false}]}"#
+        let members = states.split(separator: " ").enumerated().map { place, state in
+            let text = member("n\(place + 1)", health: state == "dead" ? "dead" : "alive")
+            return state == "damaged" ? String(text.dropLast()) + damage : text
+        }
+        let shard = shard(1, leader: nil, on: members.indices.map { "n\($0 + 1)" })
+        let lines = ClusterReport(try cluster(members, [shard], healthy: false)).damage(includingReplaced: false)
+        #expect(lines.first?.contains(advice) == true, "\(lines)")
+    }
+
     @Test("a healthy cluster is summarised in one line")
     func well() throws {
         let cluster = try cluster([member("n1"), member("n2")], [shard(1, leader: "n1", on: ["n1", "n2"])])

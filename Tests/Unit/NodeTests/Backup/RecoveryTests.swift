@@ -70,8 +70,41 @@ struct RecoveryTests {
         }
     }
 
+    @Test("with a named shard, the other groups and the members stay as they are")
+    func oneShard() async throws {
+        try await withScratchFolder { scratch in
+            let folder = scratch + "/n1"
+            try await FolderNode.run(in: folder) { try await $0.add(10, prefix: "user") }
+            try Self.loseMajority(of: folder)
+            #expect(throws: RecoveryError.noReplica(shard: "3")) {
+                try Recovery.run(folder, gone: nil, shards: ["3"], at: Self.moment)
+            }
+            let report = try Recovery.run(folder, gone: nil, shards: ["2"], at: Self.moment)
+            #expect(report.groups.map(\.outcome) == [.leftAlone, .leftAlone, .recovered])
+        }
+    }
+
+    @Test("a single node whose log is behind its shards is told to recover, and keeps what the shards hold")
+    func logBehind() async throws {
+        try await withScratchFolder { scratch in
+            let folder = scratch + "/n1"
+            try await FolderNode.run(in: folder) { try await $0.add(10, prefix: "user") }
+            let files = ["node.db", "node.db-sums"].map { URL(filePath: "\(folder)/\($0)") }
+            let earlier = try files.map { try Data(contentsOf: $0) }
+            let before = try await FolderNode.run(in: folder) { node in
+                try await node.add(10, prefix: "later")
+                return try await node.export()
+            }
+            for (file, bytes) in zip(files, earlier) { try bytes.write(to: file) }
+            let error = await #expect(throws: StoreError.self) { try await FolderNode.run(in: folder) { _ in } }
+            #expect(error?.description.contains("shard recover --accept-data-loss --data \(folder)") == true)
+            _ = try Recovery.run(folder, gone: nil, at: Self.moment)
+            #expect(try await FolderNode.run(in: folder) { try await $0.export() } == before)
+        }
+    }
+
     /// Simulates two more voters, with which this node has acknowledged one more entry of shard 1.
-    private static func loseMajority(of folder: String) throws {
+    static func loseMajority(of folder: String) throws {
         let log = try NodeLog(path: folder + "/node.db")
         // Three voters 1, 2, 3, and three empty lists.
         let voters: [UInt8] = [3] + (1...3).flatMap { [0, 0, 0, 0, 0, 0, 0, $0] } + [0, 0, 0]

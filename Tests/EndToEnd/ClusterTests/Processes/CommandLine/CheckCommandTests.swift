@@ -129,6 +129,12 @@ extension RealNodes {
                 first.signal(signal)
                 #expect(await first.ended().status != 0)
                 #expect(!FileManager.default.fileExists(atPath: desk.path("out.csv")) && desk.keptWork.count == 1)
+                // Files that can be derived cost no answers.
+                let node = desk.path("state/dmcheck/\(desk.keptWork[0])/node")
+                for name in ["node.json", "certs/node.pem", "certs/node.key"] {
+                    try Data().write(to: URL(filePath: "\(node)/\(name)"))
+                }
+                try Data(count: 32).write(to: URL(filePath: "\(node)/shards/0001-1.db-sums"))
 
                 try desk.set(settings.mapValues { _ in "all" })
                 try await desk.check("in.txt -o out.csv")

@@ -1,0 +1,72 @@
+import Coordinator
+import Cryptography
+import Foundation
+import HashRing
+import Logging
+import ShardStore
+
+/// Makes the files in `certs` again at a start, if one is damaged or missing.
+///
+/// The registry has the authority and its key, so clients keep their `ca.pem`. Only the node's own key exists nowhere
+/// else. The registry names each member by its key, and a node can change that entry alone only if it is the registry's
+/// only voter.
+struct CertificateRepair {
+    let folder: DataFolder
+    let log: NodeLog
+    let logger: Logger
+
+    private var files: CertificateFolder { CertificateFolder(path: folder.certificates) }
+
+    func run(hosts: [String]) throws {
+        guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
+            let cluster = try log.value(for: IdentityKey.cluster.rawValue)
+        else { return }
+        let registry: Registry? = try log.registryState().map { try Registry($0, in: folder) }
+        let member: Registry.Member? = registry?.member(node)
+        guard let problem = problem(for: member) else { return }
+        if let registry { try NodeNetwork.refuseIfTooOld(for: registry) }
+        let key: PrivateKey = try files.nodeKey() ?? NodeCertificate.newKey()
+        if let member, member.key != key.publicKey.fingerprint { try register(key, of: member) }
+        // Until the registry stores an authority, no client can know one.
+        let secrets: ClusterSecrets? = registry.flatMap { $0.secrets.authorityKey.isEmpty ? nil : $0.secrets }
+        let authority: CertificateAuthority =
+            try secrets.map {
+                try CertificateAuthority(certificateDER: $0.authorityCertificate, keyDER: $0.authorityKey)
+            }
+            ?? .found(cluster: cluster, now: Date())
+        let certificate = try authority.issue(for: key.publicKey, node: node.description, hosts: hosts, now: Date())
+        try files.removeAuthorityKey()
+        try files.store(
+            CertificateFolder.Contents(
+                authority: authority.certificate, authorityKey: secrets == nil ? authority.key : nil,
+                node: NodeCertificate(certificate: certificate, key: key)))
+        logger.warning("the certificates are made again", metadata: ["damage": "\(problem)"])
+    }
+
+    private func problem(for member: Registry.Member?) -> String? {
+        do throws(StartError) {
+            guard let contents = try files.load() else { return "\(files.path)/node.pem is missing" }
+            let isOwn: Bool = member == nil || member?.key == contents.node.key.publicKey.fingerprint
+            return isOwn ? nil : "\(files.path)/node.key is the key of another node"
+        } catch {
+            return error.problem
+        }
+    }
+
+    private func register(_ key: PrivateKey, of member: Registry.Member) throws {
+        guard let registry = try Recovery.replaceKey(of: member.node, by: key.publicKey.fingerprint, in: log, folder)
+        else {
+            throw StartError(
+                "\(files.path)/node.key is damaged or missing, and the other nodes know this one only by that key",
+                remedy: StartError.replaceNode(member.name)
+                    + ". If those nodes are lost, run dmcheck shard recover --accept-data-loss --data \(folder.path) instead"
+            )
+        }
+        logger.warning("the node's key is damaged or missing, so it has a new one")
+        for other in registry.members where other.node != member.node {
+            logger.error(
+                "a member knows only this node's old key: \(StartError.replaceNode(other.name))",
+                metadata: ["member": "\(other.name)"])
+        }
+    }
+}
