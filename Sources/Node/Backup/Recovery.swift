@@ -80,20 +80,16 @@ package enum Recovery {
         return report
     }
 
-    /// Gives a member another key in the stored registry, and returns that registry. Returns `nil` and changes nothing
-    /// unless this folder has the registry's only voter.
-    static func replaceKey(of node: NodeID, by key: [UInt8], in log: NodeLog, _ folder: DataFolder) throws -> Registry?
-    {
-        guard let group = try log.groups().first else { return nil }
-        let replica = try SurvivingReplica(group, Founding.records(of: group, in: log))
-        guard !replica.isEmpty, replica.configuration.hasQuorum({ $0 == replica.id }) else { return nil }
+    /// Gives a member another key in the stored registry, of which `replica` must be the only voter.
+    static func replaceKey(
+        of node: NodeID, by key: [UInt8], in replica: SurvivingReplica, _ log: NodeLog, _ folder: DataFolder
+    ) throws {
         var registry = try registry(of: [replica], in: log, folder)
         for place in registry.members.indices where registry.members[place].node == node {
             registry.members[place].key = key
         }
         // The entries with the old key leave the log, so a node that joins later gets a snapshot.
         try log.write([write(for: replica, registry, folder)])
-        return registry
     }
 
     private static func isAheadOfLog(_ replica: SurvivingReplica, _ folder: DataFolder) -> Bool {

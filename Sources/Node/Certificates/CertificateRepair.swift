@@ -1,3 +1,4 @@
+import Consensus
 import Coordinator
 import Cryptography
 import Foundation
@@ -8,8 +9,8 @@ import ShardStore
 /// Makes the files in `certs` again at a start, if one is damaged or missing.
 ///
 /// The registry has the authority and its key, so clients keep their `ca.pem`. Only the node's own key exists nowhere
-/// else. The registry names each member by its key, and a node can change that entry alone only if it is the registry's
-/// only voter.
+/// else. The registry names each member by its key, and a node can change that entry alone only if it is the only
+/// voter of every group.
 struct CertificateRepair {
     let folder: DataFolder
     let log: NodeLog
@@ -26,7 +27,9 @@ struct CertificateRepair {
         guard let problem = problem(for: member) else { return }
         if let registry { try NodeNetwork.refuseIfTooOld(for: registry) }
         let key: PrivateKey = try files.nodeKey() ?? NodeCertificate.newKey()
-        if let member, member.key != key.publicKey.fingerprint { try register(key, of: member) }
+        if let registry, let member, member.key != key.publicKey.fingerprint {
+            try register(key, of: member, in: registry)
+        }
         // Until the registry stores an authority, no client can know one.
         let secrets: ClusterSecrets? = registry.flatMap { $0.secrets.authorityKey.isEmpty ? nil : $0.secrets }
         let authority: CertificateAuthority =
@@ -53,15 +56,20 @@ struct CertificateRepair {
         }
     }
 
-    private func register(_ key: PrivateKey, of member: Registry.Member) throws {
-        guard let registry = try Recovery.replaceKey(of: member.node, by: key.publicKey.fingerprint, in: log, folder)
-        else {
+    private func register(_ key: PrivateKey, of member: Registry.Member, in registry: Registry) throws {
+        let replicas = try log.groups().map { try SurvivingReplica($0, Founding.records(of: $0, in: log)) }
+            .filter { !$0.isEmpty }
+        let alone: Int = replicas.count { own in own.configuration.hasQuorum { $0 == own.id } }
+        guard alone == registry.shardCount + 1 else {
+            let isSpare: Bool = replicas.allSatisfy { own in own.configuration.hasQuorum { $0 != own.id } }
+            let recover: String = "run dmcheck shard recover --accept-data-loss --data \(folder.path)"
             throw StartError(
                 "\(files.path)/node.key is damaged or missing, and the other nodes know this one only by that key",
-                remedy: StartError.replaceNode(member.name)
-                    + ". If those nodes are lost, run dmcheck shard recover --accept-data-loss --data \(folder.path) instead"
-            )
+                remedy: isSpare
+                    ? "\(StartError.replaceNode(member.name)). If those nodes are lost, \(recover) instead"
+                    : "they have no majority without it, so stop them, \(recover), and follow its advice")
         }
+        try Recovery.replaceKey(of: member.node, by: key.publicKey.fingerprint, in: replicas[0], log, folder)
         logger.warning("the node's key is damaged or missing, so it has a new one")
         for other in registry.members where other.node != member.node {
             logger.error(

@@ -45,11 +45,11 @@ struct ClusterOptions: ParsableArguments {
         SecretFile.warnIfExposed(tokenFile)
         // The cluster stores only a digest of the token, so the folder's token cannot be written again.
         let isOwn: Bool = tokenFile == "\(folder)/operator.token"
-        let lostToken = CommandFailure(
+        let lostToken: String =
             "the token in \(tokenFile) is damaged, revoked or of another cluster; as the folder's owner, replace it with "
-                + "dmcheck operator create NAME --data \(folder.shellWord) --out \(tokenFile.shellWord)")
+            + "dmcheck operator create NAME --data \(folder.shellWord) --out \(tokenFile.shellWord)"
         let text = String(decoding: token, as: UTF8.self)
-        if isOwn, (try? Credential(token: text)) == nil { throw lostToken }
+        if isOwn, (try? Credential(token: text)) == nil { throw CommandFailure(lostToken) }
         let client = try ClusterClient(
             nodes: try NodeAddress.given(location.urls), credential: try Credential(token: text),
             trust: location.authority.map { .authority(file: $0) } ?? .system,
@@ -57,7 +57,7 @@ struct ClusterOptions: ParsableArguments {
             proxies: ProxySettings(environment: environment, exceptLoopback: true))
         return try await ClusterClient.with(client) { client in
             do { return try await body(client) } catch ClientError.refused(let problem) {
-                if isOwn, problem.kind == .unauthenticated { throw lostToken }
+                if isOwn, problem.kind == .unauthenticated { throw CommandFailure("Not authenticated; \(lostToken)") }
                 if problem.kind == .unavailable { try await client.throwIfDamaged(after: "the cluster cannot answer") }
                 throw ClientError.refused(problem)
             }

@@ -49,8 +49,10 @@ struct MinorityTests {
     /// `shard recover` leaves this state too: other members, none of which votes.
     @Test("the only voter of every group is ready although it reaches no other member")
     func onlyVoter() throws {
-        let two = try ThreeNodes(seed: 56, spare: -1)
+        let two = try ThreeNodes(seed: 56, shards: 1, spare: -1)
         let (voter, learner) = (try two.node("n1"), try two.node("n2"))
+        try two.answer(to: MoveCall(shard: ShardID(index: 0), to: "n1").by(ThreeNodes.caller), at: voter).get()
+        try two.cluster.run(for: .seconds(30))
         two.cluster.partition([learner])
         try two.cluster.run(for: .seconds(15))
         try two.addWork(to: ShardID(index: 0))

@@ -136,8 +136,8 @@ def inflict(node: Node, earlier: dict[Path, bytes], chance: random.Random) -> tu
         place = chance.randrange(len(contents))
         if kind == "emptied file":
             place = 0
-        if kind == "deleted file" and ".db" in path.name and node.is_running():
-            # The node would go on with the file that it has open.
+        if kind == "deleted file" and (".db" in path.name and node.is_running() or path.name == "operator.token"):
+            # A node goes on with a file that it has open, and most nodes have no token.
             continue
         if kind.endswith("page"):
             place -= place % PAGE
