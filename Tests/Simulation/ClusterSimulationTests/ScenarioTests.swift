@@ -270,7 +270,7 @@ struct ScenarioTests {
     func outreach() throws {
         try Seeds.each(2, from: 14_001) { seed in
             let counters = try run(.outreach, seed: seed, atLeast: Floor(grants: 20, reports: 0)).counters
-            print("outreach, seed \(seed): \(counters)")
+            print("outreach, seed \(seed): \(counters.outreach)")
             #expect(counters.crashes > 0, "seed \(seed)")
         }
     }

@@ -105,9 +105,10 @@ struct Saboteur {
             for case .datasetChanged(let id, let terms) in events where terms.senders?.unusable.isEmpty == false {
                 try tables().execute("DELETE FROM row_events WHERE dataset = \(id.rawValue) AND senders NOT NULL")
             }
-        case (.expireTiesEarly, .dataset(.reach(.lease)), .dataset(let step)):
-            guard let lease = step.reach?.lease else { break }
-            try sql().run("UPDATE tie_tasks SET due = due - 59700 WHERE lease = ?", lease.id.number)
+        case (.expireTiesEarly, .dataset(.reach(.report)), _), (.expireTiesEarly, .inbox, _):
+            // The deadline of a lease that is older than a tenth of a second becomes the present.
+            try sql().run(
+                "UPDATE tie_tasks SET due = ?1 WHERE lease NOT NULL AND due BETWEEN ?1 AND ?1 + 59900", entry.stamp)
         case (.omitLastSlot, _, _):
             guard let home: [UInt8] = try sql().value("SELECT value FROM state WHERE key = 'home'") else { break }
             // The row begins with the last slot's number, as a varint.

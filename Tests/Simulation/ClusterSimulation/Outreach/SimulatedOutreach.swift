@@ -16,10 +16,12 @@ final class SimulatedOutreach {
 
     func start() { for worker in Outreach.workers { cluster.add(Worker(worker, of: self)) } }
 
-    /// Lets the organiser finish, and reports the violations.
+    /// Lets the organiser finish a whole season, and reports the violations.
     func finish(within limit: Duration) throws {
-        outreach.end()
-        _ = try cluster.run(within: limit) { outreach.isFinished || !cluster.findings.isEmpty }
+        _ = try cluster.run(within: limit) {
+            if outreach.record.tally.seasons > 0 { outreach.end() }
+            return outreach.isFinished || !cluster.findings.isEmpty
+        }
         cluster.counters.outreach = outreach.record.tally
         guard cluster.findings.isEmpty else { return }
         for violation in outreach.record.violations { cluster.findings.report("\(violation)") }

@@ -43,7 +43,7 @@ package struct Outreach: Sendable {
     /// on, since a late copy of a recheck can still make work.
     package var isFinished: Bool { desk.record.waitsFor == nil || !desk.record.findings.isEmpty }
 
-    /// Ends the work after this month, but not before one season is complete.
+    /// Ends the work after this month. The first season still gets one recheck, and its last two stages.
     package mutating func end() { organiser.shouldEnd = true }
 
     /// The worker's next call, or `nil` if it has nothing to do now.
@@ -161,7 +161,7 @@ private struct Organiser {
             // What the earlier seasons have stored must have outlasted the failures since.
             isInLastAudit = true
             unaudited = Array(0..<last)
-        } else if last >= 0, let next = desk.seasons[last].advance(at: now) {
+        } else if last >= 0, let next = desk.seasons[last].advance(at: now, isInHurry: shouldEnd) {
             steps = next
             unaudited = [last]
             let kinds: [Season.Stage: OutreachAnswer.PrivateLease.Kind] = [

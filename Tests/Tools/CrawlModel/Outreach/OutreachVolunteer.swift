@@ -85,6 +85,8 @@ struct OutreachVolunteer {
     private let waitsForDeadlines: Bool
     private var tasks: [Task] = []
     private var requests: Int = 0
+    /// It asks for one kind of work until there is none.
+    private var asksForPrivateWork: Bool = false
     private var blocksWork: Bool = false
     private(set) var emptyAnswers: Int = 0
 
@@ -132,7 +134,7 @@ struct OutreachVolunteer {
             client += stride
             blocksWork = false
             tasks += arrival
-        } else if desk.isPrivateWorkPaused || requests.isMultiple(of: 2) {
+        } else if desk.isPrivateWorkPaused || !asksForPrivateWork {
             tasks = [.call(.lease(client: client, key: "outreach-\(requests)"))]
         } else {
             tasks = [.call(.privateLease(client: client))]
@@ -150,11 +152,13 @@ struct OutreachVolunteer {
             // A late copy of the request would come from a vouched client.
             blocksWork = timing.mayRecurUntil != nil
         case (.call(.lease), .leases(let leases)):
+            asksForPrivateWork = leases.isEmpty
             emptyAnswers = leases.isEmpty ? emptyAnswers + 1 : 0
             return leases.allSatisfy { lookUp($0.users, under: $0.id, &desk) }
         case (.call(.report(_, _, let lookUps)), .done), (.call(.report(_, _, let lookUps)), .leaseGone):
             desk.noteLookUps(of: lookUps.map(\.user), at: now)
         case (.call(.privateLease), .privateLease(let lease)):
+            asksForPrivateWork = lease != nil
             emptyAnswers = lease == nil ? emptyAnswers + 1 : 0
             if timing.mayRecurUntil != nil { blocksWork = true }
             if let lease { return work(under: lease, askedAt: timing.sentAt, &desk) }

@@ -5,7 +5,7 @@ import SeededRandom
 /// Two datasets overlap: `press` has the town's lists and two senders, and `fans` has the followers of its one sender.
 struct Season {
     /// Each stage ends with a comparison of both datasets.
-    enum Stage: CaseIterable {
+    enum Stage: CaseIterable, Comparable {
         case upload, firstRecheck, guestIsAway, guestIsBack, memberIsDeleted, hostIsDeleted, datasetIsRemoved
     }
 
@@ -48,9 +48,11 @@ struct Season {
     var uploads: [Step] { datasets.map { .call(.add($0.upload)) } }
 
     /// Begins the next stage, and returns its steps; `nil` after the last. No volunteer may be at work.
-    mutating func advance(at now: Duration) -> [Step]? {
+    ///
+    /// - Parameter isInHurry: whether to leave out the months after the first recheck.
+    mutating func advance(at now: Duration, isInHurry: Bool) -> [Step]? {
         guard let next = Stage.allCases.drop(while: { $0 != stage }).dropFirst().first else { return nil }
-        stage = next
+        stage = isInHurry && next > .firstRecheck ? max(next, .hostIsDeleted) : next
         switch stage {
         case .upload: return uploads
         case .firstRecheck: return month(1, at: now) + markingOfMortal
