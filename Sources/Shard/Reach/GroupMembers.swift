@@ -21,6 +21,8 @@ struct GroupMembers: ShardPart {
     private func noteMember(_ uid: Int64, in id: DatasetID, reading: Timestamp, from source: WorkSource) throws {
         var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
         if membership.hasLeft {
+            // A delayed page of an earlier reading must not bring back a member that has left since.
+            guard reading >= membership.seen || !context.hasContacts else { return }
             try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
         }
         membership.seen = max(membership.seen, reading)

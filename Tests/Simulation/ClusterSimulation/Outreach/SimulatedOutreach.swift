@@ -47,9 +47,19 @@ final class SimulatedOutreach {
             case .answer(let answer):
                 step = nil
                 cluster.wake(number, after: owner.outreach.take(answer, for: worker, at: cluster.time))
-            case .request(let request, _) where cluster.submit(request, by: number) != nil: break
+            case .request(let request, _) where cluster.submit(request, by: number) != nil:
+                delayCopy(of: request, in: cluster)
             case .request, nil: cluster.wake(number, after: cluster.draw(10...100))
             }
+        }
+
+        /// A node that stalls in the middle of a page of a group sends its command when the reading is long over. The
+        /// volunteer has repeated the page at another node meanwhile.
+        private func delayCopy(of request: AnyRequest, in cluster: SimulatedCluster) {
+            guard let call = request.submission.call as? CommandCall<DatasetStep>,
+                case .dataset(.reach(.seeMembers)) = call.command, cluster.random.oneIn(3)
+            else { return }
+            cluster.after(cluster.draw(1_000...20_000)) { [unowned cluster] in cluster.submit(request) }
         }
 
         func answered(_ id: RequestID, _ answer: AnyAnswer, as number: Int, in cluster: SimulatedCluster) {
