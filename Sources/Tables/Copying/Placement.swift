@@ -25,8 +25,8 @@ package struct AnswerHeadings: Sendable {
 
     /// Whether the check asks for more or less than the earlier one. Otherwise every earlier column keeps its place.
     package var hasOtherQuestions: Bool {
-        Set(earlier.keys.map(\.condition)).union([.always, .group])
-            != Set(columns.map(\.column.condition)).union([.always, .group])
+        Set(earlier.keys.map(\.condition)).union([.always, .group, .severalGroups])
+            != Set(columns.map(\.column.condition)).union([.always, .group, .severalGroups])
     }
 
     /// The columns that the earlier answers must have had, and that the file lacks.
@@ -105,6 +105,13 @@ extension TableLayout {
 
     /// The positions in the file of the earlier answers for the column of accounts.
     package var answerPositions: Set<Int> { Set(shape.added.values) }
+
+    /// Whether the column `groups` has dmcheck's prefix, or stands where the check of groups has put it.
+    package var hasGroupsInPlace: Bool {
+        guard let position = shape.added[.groups] else { return false }
+        return shape.keys[position].foldedHeading.hasSuffix(AnswerColumn.prefix + AnswerColumn.groups.rawValue)
+            || headings[accountColumn] == "account" && shape.keys[...position].suffix(2) == ["bio", "groups"]
+    }
 
     /// Names a cell of the earlier answers, for a message.
     package func place(of column: AnswerColumn, line: Int) -> String {
