@@ -44,7 +44,10 @@ struct Saboteur {
             for index in rows.indices { rows[index].foundName = nil }
             return .report(lease, client, secret, rows: rows, release: release)
         case (.trustShortReadings, .dataset(.reach(.report(let lease, let client, var report)))):
-            if report.ending == .cutShort { report.ending = .whole }
+            report.groups = report.groups.map {
+                DatasetGroup.Finding(
+                    kind: $0.kind, title: $0.title, ending: $0.ending == .cutShort ? .whole : $0.ending)
+            }
             return .dataset(.reach(.report(lease, client, report)))
         case (.ignoreRevisions, .dataset(.reach(.edit(let name, let account, var edit)))):
             edit.revision = nil

@@ -102,7 +102,7 @@ struct OutreachRoutes {
         let name = valid(DatasetName(upload.name))
         var change = DatasetChange(
             questions: [.dm], senders: Senders(upload.senders.map { Sender(valid(ScreenName($0))) }))
-        change.group = DatasetGroup(AccountGroup.Kind(address: upload.sources[0]))
+        change.group = DatasetGroup(kinds: upload.sources.map(AccountGroup.Kind.init(address:)))
         return send(CommandCall.dataset(.begin(name, replacing: false))) { step in
             let id = valid(step.begun)
             let terms = DatasetTerms(change, at: WallClock().reading(after: .zero))
@@ -165,11 +165,10 @@ struct OutreachRoutes {
     // MARK: Private leases
 
     private func privateLease(for client: ClientID) -> OutreachStep {
-        send(QueryCall.reachOfAll(.offer(client))) { offers in
-            zip(shards, offers).filter { $1.offer == .work }.reversed().reduce(OutreachStep.answer(.privateLease(nil)))
-            {
-                next, offer in
-                perform(.lease(client), at: offer.0) { answer in
+        send(QueryCall.reachOfAll(.offer(client, allGroups: true))) { offers in
+            let offering = zip(shards, offers).filter { $1.offer == .work }.map(\.0)
+            return offering.reversed().reduce(OutreachStep.answer(.privateLease(nil))) { next, shard in
+                perform(.lease(client, allGroups: true), at: shard) { answer in
                     answer.lease.map { .answer(.privateLease(OutreachAnswer.PrivateLease($0))) } ?? next
                 }
             }
@@ -181,13 +180,20 @@ struct OutreachRoutes {
     {
         var report = PrivateReport()
         switch finding {
-        case .members(let members, _): return see(members, under: lease, from: client)
+        case .members(let members, let position):
+            return see(members, ofGroupAt: position ?? 0, under: lease, from: client)
         case .senders(let senders):
             report.senders = senders.map { sender in
                 sender.map { FoundSender(state: .active, id: AccountID($0.id), name: ScreenName($0.name)) }
                     ?? FoundSender(state: .missing)
             }
         case .ties(let ties): report.ties = ties.map(PrivateReport.AccountTies.init)
+        case .groups(let groups) where groups.count > 1:
+            report.groups = groups.map {
+                DatasetGroup.Finding(
+                    kind: AccountGroup.Kind(address: $0.address), title: $0.title,
+                    ending: $0.ending.map(DatasetGroup.Ending.init))
+            }
         case .groups(let groups):
             report.group = AccountGroup.Kind(address: groups[0].address)
             report.ending = groups[0].ending.map(DatasetGroup.Ending.init)
@@ -196,21 +202,23 @@ struct OutreachRoutes {
         return perform(.report(lease, client, report), at: lease.shard)
     }
 
-    private func see(_ members: [OutreachCall.Profile], under lease: PrivateLeaseID, from client: ClientID)
-        -> OutreachStep
-    {
+    private func see(
+        _ members: [OutreachCall.Profile], ofGroupAt position: Int, under lease: PrivateLeaseID, from client: ClientID
+    ) -> OutreachStep {
         perform(.continueReading(lease, client, newRows: 0)) { renewal in
+            let group = renewal.groupKeys.dropFirst(position).first
             let ids = members.map { ScreenName(id: valid(AccountID($0.id))) }
             return send(NamedUsersCall(ids, keptIn: nil)) { named in
                 func see(in shards: ArraySlice<ShardID>, present: Set<UserAddress>) -> OutreachStep {
                     guard let shard = shards.first else {
                         let new = zip(members, named).filter { present.isDisjoint(with: $1.candidates) }.map(\.0)
-                        return add(new, under: lease, from: client)
+                        return add(new, of: group, under: lease, from: client)
                     }
                     let uids = named.flatMap(\.candidates).filter { $0.shard == shard }.map(\.uid)
                     guard !uids.isEmpty else { return see(in: shards.dropFirst(), present: present) }
-                    return perform(.seeMembers(lease.dataset, client, reading: renewal.reading, uids: uids), at: shard)
-                    {
+                    let command = ReachCommand.seeMembers(
+                        lease.dataset, client, reading: renewal.reading, uids: uids, group: group)
+                    return perform(command, at: shard) {
                         let found = $0.members.map { UserAddress(shard: shard, uid: $0) }
                         return see(in: shards.dropFirst(), present: present.union(found))
                     }
@@ -220,13 +228,15 @@ struct OutreachRoutes {
         }
     }
 
-    private func add(_ members: [OutreachCall.Profile], under lease: PrivateLeaseID, from client: ClientID)
-        -> OutreachStep
-    {
+    private func add(
+        _ members: [OutreachCall.Profile], of group: Int?, under lease: PrivateLeaseID, from client: ClientID
+    ) -> OutreachStep {
         guard !members.isEmpty else { return .answer(.done) }
         return perform(.continueReading(lease, client, newRows: members.count)) { renewal in
             let rows = zip(renewal.firstRow..., members).map(DatasetRow.init)
-            return send(DatasetRowsCall(dataset: lease.dataset, rows: rows, asMembersIn: (renewal.reading, client)))
+            return send(
+                DatasetRowsCall(
+                    dataset: lease.dataset, rows: rows, asMembersIn: (renewal.reading, client), group: group))
         }
     }
 }
@@ -282,7 +292,7 @@ extension OutreachAnswer.PrivateLease {
             id: lease.id.description, kind: valid(Kind(rawValue: "\(lease.kind)")),
             deadline: lease.deadline.milliseconds,
             senders: lease.senders, accounts: lease.accounts.map(\.text),
-            sources: [lease.group].compactMap(\.self).map(BlueskyPlatform.address))
+            sources: lease.groups.map(BlueskyPlatform.address))
     }
 }
 
@@ -302,8 +312,11 @@ extension AnsweredRow {
         let flags = answer.flags.union(contact.flags)
         let ties = facts.fingerprint == senders.fingerprint ? facts.ties : nil
         let reach = Reach(of: answer, ties: ties, from: senders).respecting(flags)
+        let groups = GroupColumn(of: record.terms?.group)?.cell(
+            listed: facts.groups, filed: [], ties: ties, senders: senders)
         return [
-            "accountID": answer.user.accountID?.text ?? "", "canWrite": Reach.word(for: reach.canWrite),
+            "groups": groups ?? "", "accountID": answer.user.accountID?.text ?? "",
+            "canWrite": Reach.word(for: reach.canWrite),
             "why": reach.why?.rawValue ?? "", "via": reach.via.joined(separator: " "),
             "followsYou": Reach.word(for: reach.followsYou), "youFollow": Reach.word(for: reach.youFollow),
             "flags": flags.text, "contactedAt": contact.note.contactedAt?.text ?? "", "note": contact.note.text,

@@ -65,7 +65,7 @@ final class OutreachLoad: Sendable {
             return await send(.POST, "leases", ["service": OutreachCall.service, "count": 2], as: client, key: key)
         case .report(let client, let lease, let lookUps):
             return await send(.POST, "leases/\(lease)/results", ["results": lookUps.map(\.body)], as: client)
-        case .privateLease(let client): return await send(.POST, "private-leases", as: client)
+        case .privateLease(let client): return await send(.POST, "private-leases?allGroups=true", as: client)
         case .privateReport(let client, let lease, let finding):
             return await send(.POST, "private-leases/\(lease)/results", finding.fields, as: client)
         case .configure:
@@ -195,7 +195,13 @@ extension OutreachCall.Finding {
                 ])
             }
             return ["ties": found]
-        case .members(let members, _): return ["members": members.map { ["accountID": $0.id, "currentName": $0.name] }]
+        case .members(let members, let group):
+            return ["members": members.map { ["accountID": $0.id, "currentName": $0.name] }, "group": group]
+        case .groups(let groups) where groups.count > 1:
+            let found = groups.map {
+                Body.Object(["source": $0.address, "title": $0.title, "ending": $0.ending?.rawValue])
+            }
+            return ["groups": found]
         case .groups(let groups): return ["source": groups[0].address, "ending": groups[0].ending?.rawValue]
         case .nothing: return [:]
         }
@@ -210,6 +216,7 @@ private struct GrantBody: Decodable {
         var senders: [String]
         var accounts: [String]
         var source: String?
+        var sources: [String]?
     }
 
     var lease: Lease?
@@ -220,7 +227,7 @@ private struct GrantBody: Decodable {
             .privateLease(
                 OutreachAnswer.PrivateLease(
                     id: lease.id, kind: kind, deadline: lease.deadline.milliseconds, senders: lease.senders,
-                    accounts: lease.accounts, sources: [lease.source].compactMap(\.self)))
+                    accounts: lease.accounts, sources: lease.sources ?? [lease.source].compactMap(\.self)))
         }
     }
 }

@@ -165,7 +165,7 @@ struct ExpectedDataset {
             return OutreachViolation(.membership, "is flagged \(found.sorted()), not \(expected.sorted())")
         }
         let titles = groups.filter(row.groups.contains).map(town.title).joined(separator: "; ")
-        guard groups.count > 1, cells["groups"] != titles else { return nil }
+        guard groups.count > 1, cells["groups"] ?? "" != titles else { return nil }
         return OutreachViolation(.membership, "is in the groups '\(cells["groups"] ?? "")', not '\(titles)'")
     }
 

@@ -26,12 +26,10 @@ package struct Outreach: Sendable {
     /// Each worker's call that has no definite answer yet.
     private var open: [Int: OpenCall] = [:]
 
-    /// - Parameters:
-    ///   - lists: the number of groups of the first dataset.
-    ///   - waitsForDeadlines: whether abandoned private leases are left to expire, which takes a minute each.
-    package init(seed: UInt64, lists: Int = 1, waitsForDeadlines: Bool = false) {
+    /// - Parameter waitsForDeadlines: whether abandoned private leases are left to expire, which takes a minute each.
+    package init(seed: UInt64, waitsForDeadlines: Bool = false) {
         random = SplitMix64(seed: seed ^ 0x0712_EAC4)
-        organiser = Organiser(lists: lists, seed: random.next())
+        organiser = Organiser(seed: random.next())
         volunteers = Self.workers.dropFirst().map {
             OutreachVolunteer(
                 client: Self.firstClient + $0, stride: Self.workers.count, waitsForDeadlines: waitsForDeadlines)
@@ -105,7 +103,6 @@ private struct Organiser {
     var shouldEnd: Bool = false
     /// Whether the last answer has shown that it has to wait.
     private(set) var isWaiting: Bool = false
-    private let lists: Int
     private var random: SplitMix64
     private var steps: [Season.Step] = [.call(.configure)]
     /// The seasons that must be compared before the next stage.
@@ -114,10 +111,7 @@ private struct Organiser {
     private var difference: Difference?
     private var isInLastAudit: Bool = false
 
-    init(lists: Int, seed: UInt64) {
-        self.lists = lists
-        random = SplitMix64(seed: seed)
-    }
+    init(seed: UInt64) { random = SplitMix64(seed: seed) }
 
     // MARK: Calls
 
@@ -169,7 +163,7 @@ private struct Organiser {
             ]
             desk.kindToAbandon = kinds[desk.seasons[last].stage]
         } else {
-            desk.seasons.append(Season(number: last + 1, lists: lists, seed: random.next()))
+            desk.seasons.append(Season(number: last + 1, seed: random.next()))
             steps = desk.seasons[last + 1].uploads
             unaudited = [last + 1]
         }

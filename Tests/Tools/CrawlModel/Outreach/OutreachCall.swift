@@ -59,8 +59,9 @@ package enum OutreachCall: Hashable, Sendable {
         /// `nil` stands for a sender that is gone.
         case senders([Profile?])
         case ties([Ties])
-        /// A page of the lease's group at this position. It is the only report that does not end its lease.
-        case members([Profile], group: Int)
+        /// A page of the lease's group at this position, which is `nil` for a lone group. It is the only report that
+        /// does not end its lease.
+        case members([Profile], group: Int?)
         /// The lease's groups, in its order.
         case groups([Group])
         case nothing

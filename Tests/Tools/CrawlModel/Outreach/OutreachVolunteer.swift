@@ -234,7 +234,8 @@ struct OutreachVolunteer {
         let pages: [OutreachCall.Finding] = groups.enumerated().flatMap { position, group in
             let members = town.listed(in: group).map(town.profile)
             return Swift.stride(from: 0, to: members.count, by: pageSize).map {
-                OutreachCall.Finding.members(Array(members[$0...].prefix(pageSize)), group: position)
+                OutreachCall.Finding.members(
+                    Array(members[$0...].prefix(pageSize)), group: groups.count > 1 ? position : nil)
             }
         }
         return pages + [.groups(groups.map { town.finding(about: $0, ending: town.ending(of: $0)) })]
@@ -261,7 +262,7 @@ extension OutreachDesk {
 
 extension Town {
     fileprivate func group(_ text: String) -> Group? {
-        ([.followers] + (0..<lists).map(Group.list)).first {
+        ([.followers] + Self.lists.map(Group.list)).first {
             text == address(of: $0, by: \.name) || text == address(of: $0, by: \.id)
         }
     }

@@ -2,7 +2,7 @@ import SeededRandom
 
 /// Some months of an organiser's work with one ``Town``, and what the cluster must show after each.
 ///
-/// Two datasets overlap: `press` has the town's lists and two senders, and `fans` has the followers of its one sender.
+/// Two datasets overlap: `press` has the town's overlapping lists and two senders, and `fans` has the followers of its one sender.
 struct Season {
     /// Each stage ends with a comparison of both datasets.
     enum Stage: CaseIterable, Comparable {
@@ -26,20 +26,20 @@ struct Season {
     private(set) var stage = Stage.upload
     private var random: SplitMix64
     private var deleted: Set<Int> = []
-    /// How the readings of the lists end in the months after the first recheck.
+    /// How the reading of one of the lists ends in the months after the first recheck.
     private var endings: [OutreachCall.Group.Ending]
     /// The row that got the last text.
     private var lastWritten: (dataset: String, account: String) = ("", "")
     private var texts: Int = 0
 
-    init(number: Int, lists: Int, seed: UInt64) {
+    init(number: Int, seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        town = Town(number: number, lists: lists, random: &random)
-        endings = [.whole, .cutShort, lists > 1 ? .refused : .whole].shuffled(using: &random)
+        town = Town(number: number, random: &random)
+        endings = [.whole, .cutShort, .refused].shuffled(using: &random)
         self.random = random
         datasets = [
             ExpectedDataset(
-                name: "press", senders: [Town.host, Town.guest], groups: (0..<lists).map(Town.Group.list), in: town),
+                name: "press", senders: [Town.host, Town.guest], groups: Town.lists.map(Town.Group.list), in: town),
             ExpectedDataset(name: "fans", senders: [Town.host], groups: [.followers], in: town),
         ]
     }
@@ -92,7 +92,7 @@ struct Season {
             stage == .guestIsAway ? Set(Town.residents) : Set(datasets.flatMap { $0.membersWithoutRow(in: town) })
         town.change(in: number, keepingVerdictsOf: steady, random: &random)
         if number > 1 {
-            town.troubles = [.list(Int.random(in: 0..<town.lists, using: &random)): endings.removeLast()]
+            town.troubles = [.list(Int.random(in: Town.lists, using: &random)): endings.removeLast()]
         }
         for index in datasets.indices { datasets[index].recheck(in: town, deleted: deleted, at: now) }
         let names = datasets.map(\.name).shuffled(using: &random)

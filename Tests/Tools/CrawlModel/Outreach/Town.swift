@@ -33,24 +33,23 @@ package struct Town: Sendable {
     private static let newcomers: Range<Int> = 10..<14
     /// The two senders, and the owner of the lists.
     static let host: Int = 14, guest: Int = 15, curator: Int = 16
+    static let lists: Range<Int> = 0..<3
 
     let number: Int
-    let lists: Int
     private(set) var people: [Person] = Array(repeating: Person(), count: curator + 1)
     /// The lists that cannot be read whole this month.
     var troubles: [Group: OutreachCall.Group.Ending] = [:]
 
-    init(number: Int, lists: Int, random: inout SplitMix64) {
+    init(number: Int, random: inout SplitMix64) {
         self.number = number
-        self.lists = lists
         for person in Self.mortal + 1..<Self.newcomers.lowerBound {
             people[person].setting = Person.Setting.allCases[person % Person.Setting.allCases.count]
             people[person].follows = Set([Self.host, Self.guest].filter { _ in random.happens(60) })
-            people[person].lists = Set((0..<lists).filter { _ in random.happens(60) })
+            people[person].lists = Set(Self.lists.filter { _ in random.happens(60) })
         }
         for person in 0...Self.mortal {
             people[person].follows = [Self.host]
-            people[person].lists = person == Self.restless ? [0] : Set(0..<lists)
+            people[person].lists = person == Self.restless ? [0] : Set(Self.lists)
         }
     }
 
@@ -147,12 +146,12 @@ package struct Town: Sendable {
         for person in Self.mortal + 1..<min(newcomer, Self.residents.upperBound) where random.happens(65) {
             change(person, keepingVerdict: steady.contains(person), random: &random)
         }
-        if Self.newcomers.contains(newcomer) { people[newcomer].lists = [month % lists] }
+        if Self.newcomers.contains(newcomer) { people[newcomer].lists = [month % Self.lists.count] }
     }
 
     private mutating func change(_ person: Int, keepingVerdict: Bool, random: inout SplitMix64) {
         let sender = random.happens(60) ? Self.host : Self.guest
-        let list = Int.random(in: 0..<lists, using: &random)
+        let list = Int.random(in: Self.lists, using: &random)
         guard isShown(person) else {
             if keepingVerdict || random.happens(30) { people[person].lists.remove(list) } else { set(person, .shown) }
             return

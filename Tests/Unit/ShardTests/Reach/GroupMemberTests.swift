@@ -29,6 +29,18 @@ struct GroupMemberTests {
         #expect(try world.events() == [[], [.left, .joined], [.left], [.joined]])
     }
 
+    @Test("a delayed page of an earlier reading does not bring back a member that has left")
+    func delayedPage() throws {
+        let world = try world()
+        _ = try month(world, ["amy", "ben", "cleo"])
+        let earlier = try #require(try world.record.terms?.group?.reading)
+        #expect(try month(world, ["amy", "cleo"]) == ["amy", "ben left", "cleo"])
+        let ben = try #require(try world.shards.table(world.id)[1].users.first)
+        try world.perform(.seeMembers(world.id, world.trusted.id, reading: earlier, uids: [ben.uid]), at: ben.shard)
+        #expect(try world.table() == ["amy", "ben left", "cleo"])
+        #expect(try world.events() == [[], [.left], []])
+    }
+
     @Test("joinedAt and leftAt are the times of the readings, and only the last reading's are counted")
     func times() throws {
         let world = try world()
