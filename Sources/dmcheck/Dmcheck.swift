@@ -18,7 +18,8 @@ struct Dmcheck: AsyncParsableCommand {
             In a browser, which remembers whom you have contacted in every campaign:
               dmcheck start --open
 
-            check also takes a spreadsheet, or the address of a list or a starter pack.
+            check also takes a spreadsheet, or the addresses of lists, starter packs and a
+            post's likes. In a second campaign, --except FILE leaves out those in the file.
             Exit: 0 done; 1 refused or failed, with the reason; 2 wrong usage.
             """,
         version: ProgramVersion.text,
