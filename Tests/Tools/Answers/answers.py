@@ -281,6 +281,7 @@ def lists_as_one(name, count, size):
         limit = max(fewest / PACE, (2 + pages) * ROUND_TRIP)
         figures = [
             (f"{name}: time", took, "s", None),
+            (f"{name}: time until the last page", sky.times["operator"][-1] + ROUND_TRIP - began, "s", None),
             (f"{name}: time to the limit", took / limit, "times", GOAL_FOR_GROUPS),
             (f"{name}: requests to the fewest", sky.requests() / fewest, "times", GOAL_FOR_GROUP_REQUESTS),
         ]

@@ -8,13 +8,14 @@ struct SuggestionTests {
         arguments: [
             ("chek a.csv", "dmcheck check a.csv"), ("people.csv -o b.csv", "dmcheck check people.csv -o b.csv"),
             ("@eff.org", "dmcheck check @eff.org"), ("datasets list", "dmcheck dataset list"),
-            ("dataset exprot a", "dmcheck dataset export a"), ("check a.csv b.xlsx", "one file is read at a time"),
+            ("dataset exprot a", "dmcheck dataset export a"),
+            ("check a.csv b.xlsx", "only addresses of groups can be combined"),
             ("check @eff.org nature.com", "names with @"),
-            ("check https://bsky.app/profile/eff.org/post/3k", "starter packs"),
-            ("check https://bsky.app/profile/eff.org/post/3k/liked-by", "starter packs"),
-            ("check bsky.app/search?q=a", "starter packs"),
-            ("check https://x.com/eff/status/1/retweets", "starter packs"),
-            ("dataset add https://bsky.app.example/profile/eff.org/followers", "starter packs"),
+            ("check https://bsky.app/profile/eff.org/post/3k", "post/3k/reposted-by"),
+            ("check https://bsky.app/profile/eff.org/post/3k/quotes", "starter-pack/NAME/KEY"),
+            ("check bsky.app/search?q=a", "starter-pack/NAME/KEY"),
+            ("check https://x.com/eff/status/1/retweets", "starter-pack/NAME/KEY"),
+            ("dataset add https://bsky.app.example/profile/eff.org/followers", "starter-pack/NAME/KEY"),
             ("check @eff.org --like-input", "for files"), ("dataset add a.csv --limit 3", "for reading a group"),
         ])
     func suggestion(line: String, advice: String) async throws {

@@ -165,8 +165,8 @@ extension RealNodes {
                 let rows = try await desk.run(line + " --limit 50").rows
                 #expect(rows.map { $0["accountID"].string } == Self.members(50, onX: true)[9...].map { "\(1000 + $0)" })
                 #expect(Set(rows.map { $0["groups"] }) == ["Writers (20); Writers (50)", "Writers (50)"])
-                // Each entry is paid for once, and each run reads the token's own account.
-                #expect(desk.charged == 9 + 18 + 45 + 2)
+                // Each entry is paid for once, and each run reads the token's own account. One page repeats a member.
+                #expect(desk.charged == 9 + 18 + 45 + 2 + 1)
             }
         }
 

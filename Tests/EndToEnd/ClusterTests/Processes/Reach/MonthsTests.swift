@@ -128,6 +128,10 @@ extension RealNodes {
                 try await Self.typeRows(for: group, in: world)
                 try await world.run("dataset add ~/people.ndjson --from \(group.senders)")
                 try await world.run("dataset set people --source \(group.addresses.joined(separator: "\t"))")
+                if group == .several {
+                    // Only a dataset that has its sources already takes over the file's column `groups`.
+                    try await world.run("dataset add ~/people.ndjson --from \(group.senders) --replace --keep-source")
+                }
 
                 var table = world.rows(of: "people.ndjson")
                 var dataset = table

@@ -57,7 +57,7 @@ extension RealNodes {
 
         @Test("the column follows bio, and is in the graph", arguments: ["", " --details"])
         func column(details: String) async throws {
-            try await RandomWorld.with(seed: 1, accounts: 12) { world in
+            try await RandomWorld.with(seed: 1, accounts: 18) { world in
                 try await world.run(
                     "check \(Self.list) \(Self.likes)\(details) --ask dm,followings --graph ~/g.graphml -o ~/a.csv")
                 #expect(Files.lines(world.path("a.csv")).first?.contains(",bio,groups,") == true)
@@ -164,7 +164,8 @@ extension RealNodes {
                     ("~/a.csv --like-input --except ~/b.csv", "--except leaves rows out"),
                     ("\(Self.list) --except ~/b.csv -o ~/b.csv", "would be overwritten"),
                 ] {
-                    #expect(try await world.run("check \(line)", status: 2).said.contains(cause))
+                    let said = try await world.run("check \(line)", status: 2).said
+                    #expect(said.contains(cause))
                 }
                 #expect(try await world.requests() == [])
             }
