@@ -19,6 +19,8 @@ struct AnswerCells {
     var choice: Choice
     /// Whether `--only` must leave the row out, whatever its answers are.
     let isMarked: Bool
+    /// Whether a look-up has found the account gone or opted out.
+    var hidesProfile: Bool = false
 }
 
 extension AnswerCells {
@@ -56,7 +58,8 @@ extension AnswerCells {
         let isWanted: Bool = filter.keeps(answered) || filter.dropsAsMarked(answered)
         self.init(
             cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
-            isMarked: filter.only != nil && answered.flags.contains(.doNotContact))
+            isMarked: filter.only != nil && answered.flags.contains(.doNotContact),
+            hidesProfile: answered.answer.map { $0.checkedAt != nil && !$0.showsProfile } ?? false)
     }
 
     /// Whether the file has the last change of the verdict, in cells that are incomplete or cannot be read.

@@ -244,6 +244,8 @@ struct CheckOutput: Sendable {
                     omissions.marked += 1
                     continue
                 }
+                // The name and the bio are those of the page, which was read before the look-up.
+                if input.isOfPages, answers[0].hidesProfile { row.cells = Array(row.cells.prefix(1)) }
                 let own: [Cell] = counts?.withNumbers(row.cells) ?? row.cells
                 let added: [Cell] = answers.flatMap(\.cells).map { $0 ?? Cell("") }
                 cells.append(keptColumns.map { $0 < own.count ? own[$0] : Cell("") } + added)

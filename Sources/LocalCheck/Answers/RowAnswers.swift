@@ -106,13 +106,10 @@ struct RowAnswers {
     }
 
     /// Combines a member's look-up with its page entry, whose verdict is the fallback. If the account has gone or opted
-    /// out since, its name and bio are removed.
+    /// out since, nothing of the page counts.
     private func completing(_ row: AnswerRow, from member: Member) -> AnswerRow {
         guard var answer = row.answer else { return row }
-        if answer.checkedAt != nil, !answer.showsProfile {
-            return AnswerRow(
-                ownCells: row.ownCells.prefix(1) + row.ownCells.dropFirst().map { _ in Cell("") }, answer: answer)
-        }
+        if answer.checkedAt != nil, !answer.showsProfile { return AnswerRow(ownCells: row.ownCells, answer: answer) }
         guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else {
             return row
         }

@@ -77,7 +77,14 @@ struct DatasetCommand: AsyncParsableCommand {
             change.details = details
             change.from = from
             change.source = source
-            try await cluster.show(.changeDataset(name, change), \.text)
+            let answer: Verbatim<Dataset> = try await cluster.answer(to: .changeDataset(name, change))
+            Terminal.output(cluster.json ? try answer.json.line : answer.value.text)
+            guard source != nil, answer.value.sources?.count ?? 0 > 1, answer.value.columns.contains("groups") else {
+                return
+            }
+            Terminal.printError(
+                "dmcheck: the dataset's own column groups stays as it is, and rechecks renew dmcheck_groups. If check has "
+                    + "written that column, add the file again with --replace --keep-source, which makes them one")
         }
     }
 

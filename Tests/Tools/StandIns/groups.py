@@ -4,7 +4,8 @@ Every group of the owner sizeN.example, or sizeN on X, and X's list N have the m
 counts 1,000 and gives 30, and hidden.example has opted out. Of the members, every third accepts messages, every seventh on
 Bluesky has opted out, and every tenth is gone. A group's second page is empty, and its third repeats a member.
 
-Every request is logged when it arrives. While the file PAUSE exists, pages from the fourth on get no answer.
+Every request is logged when it arrives. While the file PAUSE exists, pages from the fourth on get no answer. While
+the file "hiding" is beside it, a look-up finds that the member has opted out, though the pages still show it.
 On X, the token "poor" has credit for a first page only, "broke" has none, and "blind" never sees receives_your_dm.
 """
 
@@ -55,7 +56,8 @@ def actor(n, has_counts=False):
 def profile(name):
     name = re.sub(r"^did:plc:|\.example$", "", name)
     if re.fullmatch(r"m\d+", name):
-        return actor(int(name[1:]), has_counts=True)
+        is_hiding = len(sys.argv) > 2 and Path(sys.argv[2]).with_name("hiding").exists()
+        return actor(int(name[1:]), has_counts=True) | ({"labels": OPTED_OUT} if is_hiding else {})
     if not re.fullmatch(r"size\d+|short|hidden", name):
         return None
     count = 1000 if name == "short" else size_of(name)

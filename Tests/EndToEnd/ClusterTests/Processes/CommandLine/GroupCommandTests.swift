@@ -271,6 +271,18 @@ extension RealNodes {
             }
         }
 
+        @Test("a member that opts out between its page and its look-up has no name and no bio in the table")
+        func optingOutMeanwhile() async throws {
+            try await Desk.with { desk in
+                try Data().write(to: URL(filePath: desk.path("hiding")))
+                let rows = try await desk.run("check bsky.app/profile/size2.example/follows --ask dm,followings --json")
+                    .rows
+                #expect(rows.map { $0["verdict"].string } == ["protected", "protected"])
+                #expect(rows.map { $0["displayName"].string } == ["", ""])
+                #expect(rows.map { $0["bio"].string } == ["", ""])
+            }
+        }
+
         @Test("typed names are accounts, however short, and a terminal gets a table with bios as text")
         func names() async throws {
             try await Desk.with { desk in

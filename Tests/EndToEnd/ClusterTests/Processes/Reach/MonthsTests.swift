@@ -127,7 +127,8 @@ extension RealNodes {
                 try await world.steer("/month")
                 try await Self.typeRows(for: group, in: world)
                 try await world.run("dataset add ~/people.ndjson --from \(group.senders)")
-                try await world.run("dataset set people --source \(group.addresses.joined(separator: "\t"))")
+                let set = try await world.run("dataset set people --source \(group.addresses.joined(separator: "\t"))")
+                #expect(set.said.contains("--replace --keep-source") == (group == .several))
                 if group == .several {
                     // Only a dataset that has its sources already takes over the file's column `groups`.
                     try await world.run("dataset add ~/people.ndjson --from \(group.senders) --replace --keep-source")
