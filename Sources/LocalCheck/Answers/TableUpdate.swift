@@ -26,6 +26,8 @@ struct TableUpdate {
     private let earlierSenders: [ScreenName]
     /// The titles that the column `groups` has.
     private let earlierTitles: [String]
+    /// Whether nearly all members have a title there, as they do if dmcheck has written the column.
+    private let areTitlesFilledIn: Bool
 
     /// Reads the table. Its errors must be reported before the group is read, which can take long and cost money.
     init(of path: String, by update: CheckPlan) async throws {
@@ -40,9 +42,15 @@ struct TableUpdate {
         var senders: Set<ScreenName> = []
         var seen: Set<String> = []
         var titles: Set<String> = []
+        var members: (all: Int, withTitle: Int) = (0, 0)
         input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent()) { rows in
             for row in rows where row.user != nil && titles.count < Self.mostTitles {
                 titles.formUnion(GroupTitles.titles(in: row.lasting.groups))
+            }
+            for row in rows
+            where row.earlierAnswer?.showsProfile == true && row.earlierFlags.isDisjoint(with: [.left, .added]) {
+                members.all += 1
+                if !row.lasting.groups.isEmpty { members.withTitle += 1 }
             }
             for case let via? in rows.map(\.earlierVia)
             where senders.count < Self.mostSenders && seen.insert(via).inserted {
@@ -51,6 +59,7 @@ struct TableUpdate {
         }
         earlierSenders = senders.sorted()
         earlierTitles = titles.sorted()
+        areTitlesFilledIn = members.withTitle > 0 && 10 * members.withTitle >= 9 * members.all
         let columns: Set<AnswerColumn> = input.layout.shape.answerColumns
         guard !columns.isEmpty else {
             throw WrongUsage(
@@ -136,15 +145,15 @@ struct TableUpdate {
         )
     }
 
-    /// Whether the table has a column `groups` that is dmcheck's. One that names none of the groups may be the owner's.
+    /// Whether the table has a column `groups` that is dmcheck's. In doubt, it is the owner's.
     ///
     /// - Throws: if that column names a group that was not given, or the file cannot hold a title.
     func renewsGroups(_ titles: GroupTitles) throws -> Bool {
         let others: [String] = earlierTitles.filter { titles.position(of: $0) == nil }
         let isRenewed: Bool =
             input.layout.shape.answerColumns.contains(.groups)
-            && (others.count < earlierTitles.count || input.layout.hasGroupsInPlace
-                || earlierTitles.isEmpty && groups.areSeveral)
+            && (input.layout.hasGroupsInPlace || others.isEmpty && groups.areSeveral
+                || areTitlesFilledIn && (others.count < earlierTitles.count || input.layout.hasGroupsBeforeAnswers))
         if isRenewed || groups.areSeveral, let title = titles.all.first(where: { !input.layout.canHold($0) }) {
             throw CommandFailure(
                 "\(plan.source.name) is unchanged, because its code page cannot hold the title \(TableError.quoted(title)); "
@@ -155,7 +164,7 @@ struct TableUpdate {
             "\(plan.source.name) is unchanged, because its column groups names groups that were not given: "
                 + "\(others.prefix(GroupList.mostGroups).map(TableError.quoted).joined(separator: ", ")). Give their "
                 + "addresses too. If they were renamed or are no longer wanted, --force updates it, and those who are "
-                + "in none of the given groups have left")
+                + "in none of the given groups have left. If the column is your own, give it another heading")
     }
 
     /// The table's rows with their members, followed by the members that have no row.

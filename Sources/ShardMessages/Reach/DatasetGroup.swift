@@ -107,10 +107,19 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
         for position in sources.indices { sources[position].key = edition * GroupList.mostGroups + position }
         guard let old, let column = GroupColumn(of: old) else { return }
         filedTitles = column.filedTitlesInUse
+        var former: [Source] = old.sources
         for (position, source) in sources.enumerated() {
-            guard let kept = old.sources.first(where: { $0.kind == source.kind }) else { continue }
+            // An address has its owner's name, and a stored source the id. If the rest is alike by chance, only the
+            // cells are wrong, until the next whole reading.
+            let place: Int? =
+                former.firstIndex { $0.kind == source.kind }
+                ?? former.firstIndex {
+                    !source.isBound && !wanted.kinds.contains($0.kind)
+                        && [$0.kind.label, $0.title].contains(source.kind.label)
+                }
+            guard let kept = place.map({ former.remove(at: $0) }) else { continue }
             sources[position] = Source(
-                kind: kept.kind, key: kept.key, title: kept.title, wholeReadings: kept.wholeReadings)
+                kind: source.kind, key: kept.key, title: kept.title, wholeReadings: kept.wholeReadings)
         }
     }
 

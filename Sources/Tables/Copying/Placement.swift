@@ -113,6 +113,12 @@ extension TableLayout {
             || headings[accountColumn] == "account" && shape.keys[...position].suffix(2) == ["bio", "groups"]
     }
 
+    /// Whether the column `groups` stands where a check puts it, even if the owner has changed the columns around it.
+    package var hasGroupsBeforeAnswers: Bool {
+        guard let position = shape.added[.groups], let ids = shape.added[.accountID] else { return false }
+        return position < ids && headings[accountColumn].foldedHeading == "account"
+    }
+
     /// Names a cell of the earlier answers, for a message.
     package func place(of column: AnswerColumn, line: Int) -> String {
         guard let position = shape.added[column] else { return "row \(line)" }

@@ -183,6 +183,19 @@ struct SeveralSourcesTests {
         #expect(try table(world) == ["amy", "ben Energy", "cleo Energy", "dan Energy"])
     }
 
+    @Test("a group keeps its members when it is given again by its owner's name")
+    func changesByName() throws {
+        let world = try world([Self.likes, Self.energy])
+        let before = try month(world, [["amy", "cleo"], ["ben", "cleo"]])
+        var change = DatasetChange()
+        change.group = DatasetGroup(kinds: [
+            .likes(owner: "zoe.example", key: "news"), .list(owner: "me.example", key: "energy"), Self.climate,
+        ])
+        try world.change(change)
+        #expect(try table(world) == before)
+        #expect(try world.record.terms?.group?.needsFinding == true)
+    }
+
     @Test("I5: deleting an owner erases its group and its name, and ends the reading")
     func deletedOwner() throws {
         let world = try world(

@@ -119,6 +119,26 @@ extension RealNodes {
             }
         }
 
+        @Test("the column is known with another heading before it, and the owner's is not taken for it")
+        func editedColumn() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 30) { world in
+                func lines(_ name: String) -> [String] {
+                    Files.lines(world.path(name)).map { $0.trimmingCharacters(in: .newlines) }
+                }
+                try await world.run("check \(Self.list) \(Self.likes) -o ~/a.csv")
+                try Self.write(lines("a.csv").map { $0.replacing(",bio,", with: ",about,") }, to: "a.csv", in: world)
+                let said = try await world.run("check \(Self.followers) --update ~/a.csv", status: 1).said
+                #expect(said.contains("names groups that were not given"))
+
+                try await world.run("check \(Self.list) -o ~/own.csv")
+                let own = ["Groups", "members"] + lines("own.csv").dropFirst(2).map { _ in "" }
+                try Self.write(zip(lines("own.csv"), own).map { "\($0),\($1)" }, to: "own.csv", in: world)
+                try await world.run("check \(Self.list) --update ~/own.csv")
+                let cells = try await world.run("check ~/own.csv --json").rows.map { $0["Groups"].string }
+                #expect(cells == Array(own.dropFirst()))
+            }
+        }
+
         @Test("--except matches by id where both sides have one, and else by name")
         func except() async throws {
             try await RandomWorld.with(seed: 1, accounts: 60) { world in
