@@ -21,8 +21,13 @@ final class UpgradeTests {
     func rollingUpgrade() async throws {
         try await MixedCluster.run(in: #require(folder), oldProgram: #require(oldProgram)) { cluster in
             let heldLease = try await fill(cluster)
+            let followers = oldStateVersion >= StateVersion.reach ? try await MixedFollowers(in: cluster) : nil
+            try await cluster.replace(1, with: .new)
+            // This comes before the other datasets on Bluesky, which must stay unchecked.
+            try await followers?.nextMonth(by: .new, at: 2)
+            try await checkMixed(cluster)
             let steps: [(Int, MixedCluster.Version)] = [
-                (1, .new), (1, .old), (4, .new), (1, .new), (2, .new), (5, .old), (3, .new),
+                (1, .old), (4, .new), (1, .new), (2, .new), (5, .old), (3, .new),
             ]
             for (number, version) in steps {
                 if number > cluster.nodes.count {
@@ -36,6 +41,8 @@ final class UpgradeTests {
             try await checkUpgraded(cluster, heldLease: heldLease)
             try await checkNewFeatures(cluster)
             try await checkDatasets(cluster)
+            try await followers?.nextMonth(by: .old, at: 3)
+            try await checkDigests(at: cluster.node(3))
             print(
                 "the upgrade from state version \(oldStateVersion) works: \(cluster.imported) users were checked "
                     + "meanwhile, and all digests are equal")

@@ -66,6 +66,17 @@ final class MixedCluster {
         volunteers.append(try ChildProcess([program(version), "work"] + options, output: log))
     }
 
+    /// Starts a command with an operator's access to one node.
+    func start(_ line: String, _ version: Version, at node: Int, bluesky: String) throws -> ChildProcess {
+        let environment = [
+            "DMCHECK_URL=\(folder.node(node).base)", "DMCHECK_CA=\(folder.authority)",
+            "DMCHECK_TOKEN_FILE=\(folder.tokenFile)", "DMCHECK_BLUESKY_URL=\(bluesky)", "DMCHECK_X_URL=\(bluesky)",
+            "DMCHECK_BLUESKY_RATE=1000", "XDG_STATE_HOME=\(folder.path)/state", "XDG_CONFIG_HOME=\(folder.path)/config",
+        ]
+        let command = ["env"] + environment + [program(version)] + line.components(separatedBy: " ")
+        return try ChildProcess(command, output: .file("\(folder.path)/commands.log"))
+    }
+
     /// Gives the volunteers work for the next step.
     func importUsers() async throws {
         let users: [JSON] = (imported..<imported + 1000).map { ["screenName": .string("user\($0)")] }
