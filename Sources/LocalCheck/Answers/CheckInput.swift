@@ -95,6 +95,23 @@ struct CheckInput: Sendable {
         (rows, hasPaidAnswers, hasMarks) = found
     }
 
+    /// Reads a file for each of its columns of accounts, which count from 0.
+    static func columns(of source: SourceOptions, each: (Int, [TableRow]) -> Void = { _, _ in }) async throws
+        -> [CheckInput]
+    {
+        var inputs: [CheckInput] = []
+        for number in 0..<max(1, source.columns.count) {
+            var one: SourceOptions = source
+            one.choices.column = source.columns.dropFirst(number).first
+            let input = try await CheckInput(one, sharing: inputs.first, scratchFolder: KeptWork.parent()) {
+                each(number, $0)
+            }
+            for other in inputs { try input.requireCompatible(with: other) }
+            inputs.append(input)
+        }
+        return inputs
+    }
+
     /// The members of a group as a new table; `nil` if the source is no group.
     init?(ofGroup group: SourceFile) async throws {
         guard let roster = group.roster else { return nil }

@@ -234,13 +234,15 @@ final class GroupDownload {
     private func takeExceptedMembers(interruptedBy failure: PlatformFailure?) async throws {
         for part in excepted {
             let report = GroupReport(part.group, await part.progress, title: "", interruptedBy: failure)
-            if let fault = report.fault {
+            if let fault = report.fault ?? report.largeGap {
                 let refusal = GroupRefusal("nothing is written, because \(fault)")
-                if report.isCutShort { throw Failure(part: part, cause: refusal) }
+                if report.isCutShort || report.fault == nil { throw Failure(part: part, cause: refusal) }
                 throw CommandFailure("--except \(part.group.label): \(refusal)")
             }
             var members: Exclusions = exchange(&exclusions, with: Exclusions())
             try await part.readSavedMembers { for member in $0 { members.add(member.answer.user) } }
+            if report.hidden > 0 { members.add(hashesOfIDs: try await part.hashes()) }
+            for omission in report.omissions { members.note("--except \(part.group.label): \(omission)") }
             exclusions = members
             // With old pages, the next run would offer people who have been added to the group since.
             if !isPaid { try await part.discard() }

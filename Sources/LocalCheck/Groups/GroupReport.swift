@@ -106,6 +106,16 @@ package struct GroupReport: Encodable, Sendable {
             "\(group) is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
     }
 
+    /// Set if more members are missing than gone accounts explain. For an exclusion, that is a fault in a group of any size.
+    var largeGap: String? {
+        let listed: Int = members + hidden
+        guard let expected, listed == 0 ? expected > 1 : listed * 4 < expected * 3 && expected - listed >= 3 else {
+            return nil
+        }
+        return "the platform gave only \(listed) of about \(expected) members; try again in a minute, or if the "
+            + "others are gone, check the group into a file and give --except that"
+    }
+
     /// Why complete groups give no rows.
     var reasonForNoRows: String {
         let (have, their): (String, String) = groups == nil ? ("the group has", "its") : ("the groups have", "their")

@@ -3,25 +3,31 @@ import Files
 import ShardMessages
 import Tables
 
+import struct CheckClient.GroupReading
+
 /// The accounts that `--except` leaves out. They match by id where both sides have an exact one, and else by name.
 struct Exclusions: Sendable {
     private var ids: Set<AccountID> = []
     /// The names of all accounts, and of those that have no id.
     private var names: Set<ScreenName> = [], namesWithoutID: Set<ScreenName> = []
-    /// What the files have that excludes nobody.
+    /// The hashes of the ids in groups with members that have opted out, of whom nothing else is kept.
+    private var hashes: Set<UInt64> = []
+    /// What the files and groups have that excludes nobody.
     private(set) var notes: [String] = []
 
-    var isEmpty: Bool { ids.isEmpty && names.isEmpty }
+    var isEmpty: Bool { ids.isEmpty && names.isEmpty && hashes.isEmpty }
 
     init() {}
 
     /// Reads the files and the typed names. Groups are left to ``GroupDownload``.
-    init(filesOf source: SourceOptions) async throws {
+    ///
+    /// - Parameter platforms: those of the accounts that are checked.
+    init(filesOf source: SourceOptions, on platforms: Set<Platform>) async throws {
         for exception in source.exceptions {
             if let failure = exception.missingAtSign { throw failure }
             switch exception {
             case .file(let path):
-                do { try await add(file: path) } catch let error as TableError {
+                do { try await add(file: path, on: platforms) } catch let error as TableError {
                     let advice: String =
                         error.withoutOptions == error.description
                         ? "" : "; give --except a file with one column of accounts"
@@ -39,52 +45,31 @@ struct Exclusions: Sendable {
         }
     }
 
-    /// A file may have a column for each platform. Of two columns on one platform, one may be about other people.
-    private mutating func add(file path: String) async throws {
-        do { _ = try await add(file: path, column: nil) } catch let error as TableError
-            where !error.rivalColumns.isEmpty && path != "-"
-        {
-            var platforms: Set<Platform?> = []
-            for column in error.rivalColumns { platforms.insert(try await add(file: path, column: String(column))) }
-            guard platforms.count == error.rivalColumns.count else { throw error }
-        }
-    }
-
-    /// - Returns: the platform of most accounts in the column.
-    private mutating func add(file path: String, column: String?) async throws -> Platform? {
-        var options = ReadingOptions(
-            purpose: .dataset, choices: ReadingChoices(column: column), scratchFolder: try KeptWork.parent())
+    private mutating func add(file path: String, on platforms: Set<Platform>) async throws {
+        var options = ReadingOptions(purpose: .dataset, scratchFolder: try KeptWork.parent())
         options.followsRenames = true
         let lists: ScratchFile? = try await XArchive.lists(at: path, scratchFolder: options.scratchFolder)
-        defer { withExtendedLifetime(lists) {} }
-        let chunks: FileChunks = try lists.map { try FileChunks(rewinding: $0.number) } ?? FileChunks(at: path)
-        var accounts: [Platform: Int] = [:]
-        let layout: TableLayout = try await TableReader.read(chunks, options) { _, rows in
-            for row in rows {
-                if let invalid = row.invalid, invalid.mayHideAccount {
-                    throw CommandFailure(
-                        "--except \(path): row \(row.line) may name an account, but cannot be read: "
-                            + "\(TableError.quoted(invalid.value)); correct it")
-                }
-                guard let user = row.user else { continue }
-                add(user, alsoNamed: row.otherNames)
-                accounts[user.screenName.platform, default: 0] += 1
-            }
+        let copy: ScratchFile = try lists ?? .nameless(in: options.scratchFolder)
+        if lists == nil { for try await chunk in try FileChunks(at: path) { try copy.write(chunk) } }
+        let search = try await AccountSearch(in: copy, options) { row in
+            if let user = row.user { add(user, alsoNamed: row.otherNames) }
         }
-        let read: ReadingNotes = layout.notes
-        guard !accounts.isEmpty || read.invalidCells + read.emptyCells == 0 else {
-            throw TableError.noAccount(in: layout)
+        // If the columns that were read are of no use here, the wrong ones may have been chosen.
+        let isOfNoUse: Bool = !search.platforms.isEmpty && search.platforms.isDisjoint(with: platforms)
+        for stray in search.strays where platforms.contains(stray.name.platform) && (stray.isLikely || isOfNoUse) {
+            guard !cover(NamedAccount(screenName: stray.name, accountID: stray.name.id)) else { continue }
+            throw TableError(
+                "\(stray.place) has \(TableError.quoted(stray.name.folded)) outside the column of accounts; move it "
+                    + "into the one column headed \(stray.name.platform.definition.title), or head its column "
+                    + "\"note\" if it is not to be left out")
         }
-        if let first = read.firstInvalid.first {
-            notes.append(
-                "--except has found no account in \(Wording.count(read.invalidCells, "cell")) of \(path); the "
-                    + "first is in row \(first.line): \(TableError.quoted(first.value))")
-        }
-        if let sheet = read.sheet, !read.otherSheets.isEmpty {
-            notes.append("--except has read only the sheet \(TableError.quoted(sheet)) of \(path)")
-        }
-        return accounts.max { $0.value < $1.value }?.key
+        if isOfNoUse { note("--except \(path) has accounts only on another platform") }
+        for cell in search.skipped { note("--except \(path) has no account in some cells; the first is in \(cell)") }
     }
+
+    mutating func note(_ text: String) { if !notes.contains(text) { notes.append(text) } }
+
+    mutating func add(hashesOfIDs: [UInt64]) { hashes.formUnion(hashesOfIDs) }
 
     mutating func add(_ account: NamedAccount, alsoNamed others: [ScreenName?] = []) {
         let own: [ScreenName] = Self.names(of: account, others)
@@ -97,6 +82,7 @@ struct Exclusions: Sendable {
         let own: [ScreenName] = Self.names(of: account, others)
         guard let id = account.accountID else { return own.contains(where: names.contains) }
         return ids.contains(id) || own.contains(where: namesWithoutID.contains)
+            || !hashes.isEmpty && hashes.contains(GroupReading.hash(ofID: id.text))
     }
 
     /// A look-up may find the id or the name that a row has lacked.
@@ -111,14 +97,4 @@ struct Exclusions: Sendable {
 
 extension TableRow {
     fileprivate var otherNames: [ScreenName?] { [formerName, earlierAnswer?.currentName] }
-}
-
-extension InvalidRow {
-    /// Whether the row is damaged, or its cell has an unmistakable account among other text. `none` or `Bob Smith` is harmless.
-    fileprivate var mayHideAccount: Bool {
-        [.malformedRow, .unclosedQuote, .lineTooLong, .roundedAccountID].contains(reason)
-            || value.split { $0.isWhitespace || "\",;()".contains($0) }.contains { word in
-                word.contains { "@.:".contains($0) } && AccountCell.account(in: String(word)) != nil
-            }
-    }
 }

@@ -24,7 +24,9 @@ package struct SourceFile: Sendable {
     private(set) var roster: GroupRoster?
     /// The files with the saved pages of each group.
     private(set) var pages: [String] = []
-    private(set) var exclusions: Exclusions
+    private(set) var exclusions = Exclusions()
+    /// With `--except`, the user's file is read first, because the exclusions may cost money. One for each column.
+    private(set) var inputs: [CheckInput] = []
     private var kept: KeptWork?
     /// The pages of `--except`, if the rows come from no group.
     private var keptExceptions: [KeptWork] = []
@@ -40,7 +42,9 @@ package struct SourceFile: Sendable {
         // Confirming a sender on X has cost one look-up.
         if source.hasSender(on: .x) { self.source.limit = source.limit.map { $0 - 1 } }
         if let failure = source.origin.missingAtSign { throw failure }
-        exclusions = try await Exclusions(filesOf: source)
+        if source.origin.isFile, !source.exceptions.isEmpty { inputs = try await CheckInput.columns(of: source) }
+        let platforms: [Platform] = Platform.allCases.filter(hasAccounts)
+        exclusions = try await Exclusions(filesOf: source, on: Set(platforms))
         func keep(_ key: String) throws -> KeptWork {
             let terms: [String] =
                 [purpose == .update ? "update" : "rows", "\(purpose != .dataset)", "\(source.details)"]
@@ -48,7 +52,10 @@ package struct SourceFile: Sendable {
             return try KeptWork(in: KeptWork.parent(), contents: Array(key.utf8), terms: terms, isFresh: isFresh)
         }
         guard let groups = source.origin.groups?.all else {
-            for platform in Platform.allCases {
+            for group in source.exceptedGroups where !platforms.contains(group.platform) {
+                exclusions.note("--except \(group.label) is not read, because no row is on its platform")
+            }
+            for platform in platforms {
                 let excepted: [AccountGroup] = source.exceptedGroups.filter { $0.platform == platform }
                 guard !excepted.isEmpty else { continue }
                 let kept: KeptWork = try keep("except " + excepted.map(\.key).joined(separator: " "))
@@ -72,6 +79,14 @@ package struct SourceFile: Sendable {
         pages = download.paths
         use(in: kept, named: "members", idColumn: AnswerColumn.accountID.rawValue)
         if purpose == .dataset { try await write(download.roster) }
+    }
+
+    private func hasAccounts(on platform: Platform) -> Bool {
+        switch source.origin {
+        case .file: inputs.contains { $0.accounts(on: platform) > 0 }
+        case .names(let names): names.contains { AccountCell.account(in: $0)?.platform == platform }
+        case .groups(let groups): groups.platform == platform
+        }
     }
 
     private mutating func take(_ download: GroupDownload) {

@@ -43,7 +43,7 @@ struct CheckRun: Sendable {
         self.file = file
         table = try OutputFile(plan.output)
         graph = try plan.graph.map { try OutputFile($0) }
-        columns = try await Self.readColumns(for: plan, groupInput: groupInput, without: file.exclusions)
+        columns = try await Self.readColumns(for: plan, of: file, groupInput: groupInput)
         output = try await CheckOutput(plan, columns.map(\.input), of: file.source.origin, without: file.exclusions)
         self.senders = try await senders()
     }
@@ -74,26 +74,21 @@ struct CheckRun: Sendable {
         return try result.get()
     }
 
-    private static func readColumns(for plan: CheckPlan, groupInput: CheckInput?, without exclusions: Exclusions)
-        async throws -> [Column]
+    private static func readColumns(for plan: CheckPlan, of file: SourceFile, groupInput: CheckInput?) async throws
+        -> [Column]
     {
-        let (source, scratchFolder): (SourceOptions, String) = (plan.source, try KeptWork.parent())
         let none = KeptAnswers(plan, departures: groupInput?.departures, now: Timestamp(Date()))
-        var inputs: [CheckInput] = groupInput.map { [$0] } ?? []
-        var answers: [KeptAnswers] = Array(repeating: none, count: max(1, source.columns.count))
+        var inputs: [CheckInput] = groupInput.map { [$0] } ?? file.inputs
+        var answers: [KeptAnswers] = Array(repeating: none, count: max(1, plan.source.columns.count))
         // Without exclusions, the first pass over a file can count its rows too.
-        let countsAtOnce: Bool = groupInput == nil && exclusions.isEmpty
-        for number in answers.indices where groupInput == nil {
-            var one: SourceOptions = source
-            one.choices.column = source.columns.dropFirst(number).first
-            let input = try await CheckInput(one, sharing: inputs.first, scratchFolder: scratchFolder) { rows in
+        let countsAtOnce: Bool = inputs.isEmpty && file.exclusions.isEmpty
+        if inputs.isEmpty {
+            inputs = try await CheckInput.columns(of: plan.source) { number, rows in
                 if countsAtOnce { answers[number].count(rows.map { InputRow(table: $0) }) }
             }
-            try input.requireDates(for: plan)
-            for other in inputs { try input.requireCompatible(with: other) }
-            inputs.append(input)
         }
-        if groupInput == nil, !countsAtOnce { try await CheckInput.leaveOut(exclusions, of: &inputs) }
+        for input in inputs where groupInput == nil { try input.requireDates(for: plan) }
+        if groupInput == nil, !countsAtOnce { try await CheckInput.leaveOut(file.exclusions, of: &inputs) }
         for (number, input) in inputs.enumerated() {
             if !countsAtOnce { try await input.forEachBatch { answers[number].count($0) } }
             answers[number].finish()

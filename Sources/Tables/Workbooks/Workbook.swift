@@ -134,6 +134,14 @@ struct Workbook {
 
     // MARK: Sheets
 
+    /// The names of the worksheets that are not hidden.
+    func visibleSheets() async throws -> [String] {
+        let main: String = try await mainPart()
+        let relations: [String: Relation] = try await relations(of: main)
+        return try await sheets(in: main).sheets.filter { !$0.isHidden && relations[$0.relation]?.kind == "worksheet" }
+            .map(\.name)
+    }
+
     private func mainPart() async throws -> String {
         let named = try await relations(of: "").values.first { $0.kind == "officeDocument" }
         let path = named.map { Self.path($0.target, from: "") } ?? "xl/workbook.xml"

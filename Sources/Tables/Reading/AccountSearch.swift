@@ -1,0 +1,227 @@
+import Files
+import Values
+
+/// Reads a file of which no account may be missed: every visible sheet, and a column for each platform. It also collects
+/// the accounts in other cells, because only the caller can tell whether they matter.
+package struct AccountSearch {
+    /// A cell outside the columns of accounts that may be an account.
+    package struct Stray {
+        package let name: ScreenName
+        package let place: String
+        /// `false` for what may as well be a word or a web site.
+        package let isLikely: Bool
+    }
+
+    /// What one reading of a sheet has found.
+    private struct Column {
+        var layout = TableLayout(headings: [], accountColumn: 0)
+        var platforms: Set<Platform> = []
+        /// The lines whose cell has an account, or says that there is none.
+        var filled: Set<Int> = []
+        /// Whether an account is more than a capitalised word, such as the title of some notes.
+        var hasClearAccount: Bool = false
+        /// For each platform, the first cell that seems to name an account there, but gives none.
+        var rejected: [Platform: InvalidRow] = [:]
+        var unreadable: InvalidRow?
+        var others: [(name: ScreenName, line: Int, weight: Weight)] = []
+
+        var heading: Heading { Heading(layout.headings[layout.accountColumn]) }
+    }
+
+    /// When a cell outside the column of accounts is likely to be an account of the list.
+    private enum Weight { case always, inEmptyRow, never }
+
+    /// The platforms of the accounts, and those that the headings of their columns name.
+    package private(set) var platforms: Set<Platform> = []
+    package private(set) var strays: [Stray] = []
+    /// The first cell of each column that has a harmless text instead of an account.
+    package private(set) var skipped: [String] = []
+    private var hasAccounts: Bool = false
+    private let file: ScratchFile
+    private let options: ReadingOptions
+
+    /// - Parameter take: gets each row with an account. A word that may be an account counts as one.
+    /// - Throws: if a cell in a column of accounts may hide one.
+    package init(in file: ScratchFile, _ options: ReadingOptions, take: (TableRow) -> Void) async throws {
+        self.file = file
+        self.options = options
+        let sheets: [String] = (try? await Workbook(Archive(file)).visibleSheets()) ?? []
+        var failure: TableError?
+        for sheet in sheets.isEmpty ? [nil] : sheets.map(Optional.some) {
+            var columns: [Column] = []
+            do { columns = try await readColumns(of: sheet, take) } catch let error as TableError
+                where sheets.count > 1 && error.rivalColumns.isEmpty && !error.isTooLarge && !error.isLocal
+            {
+                failure = failure ?? error
+            }
+            let place: String = sheets.count > 1 ? " of the sheet \(TableError.quoted(sheet ?? ""))" : ""
+            let isList: Bool = columns.contains {
+                sheets.count < 2 || $0.layout.hasHeader && $0.heading.meaning >= .phrase || $0.hasClearAccount
+            }
+            guard isList else {
+                try await searchNotes(in: sheet, place: place)
+                continue
+            }
+            for column in columns {
+                try add(column, beside: columns, place: place)
+                let notes: ReadingNotes = column.layout.notes
+                if notes.invalidCells + notes.emptyCells > 0 { failure = failure ?? .noAccount(in: column.layout) }
+                guard sheet == nil, let other = notes.otherSheets.first else { continue }
+                throw TableError("it also has the list \(TableError.quoted(other)); unpack it, and give each list")
+            }
+        }
+        if !hasAccounts, let failure { throw failure }
+    }
+
+    /// Of two columns on one platform, one may be about other people.
+    private func readColumns(of sheet: String?, _ take: (TableRow) -> Void) async throws -> [Column] {
+        do { return [try await readColumn(ReadingChoices(sheet: sheet), take)] } catch let error as TableError
+            where !error.rivalColumns.isEmpty
+        {
+            var columns: [Column] = []
+            for number in error.rivalColumns {
+                columns.append(try await readColumn(ReadingChoices(column: String(number), sheet: sheet), take))
+            }
+            columns.removeAll { $0.heading.isRemark }
+            guard let first = columns.first,
+                columns.dropFirst().allSatisfy({ $0.platforms.isDisjoint(with: first.platforms) })
+            else { throw error }
+            return columns
+        }
+    }
+
+    private func readColumn(_ choices: ReadingChoices, _ take: (TableRow) -> Void) async throws -> Column {
+        var column = Column()
+        var headings: [Heading] = []
+        func takeWord(_ name: ScreenName) { take(TableRow(line: 0, cells: [], user: NamedAccount(screenName: name))) }
+        let whole: TableLayout = try await read(choices) { layout, rows in
+            headings += layout.headings.dropFirst(headings.count).map(Heading.init)
+            guard choices.column == nil || !headings[layout.accountColumn].isRemark else { return }
+            for row in rows {
+                let own: String = row.cells.dropFirst(layout.accountColumn).first?.text ?? ""
+                if row.user != nil || !own.withoutBlanks.isEmpty { column.filled.insert(row.line) }
+                if let user = row.user {
+                    take(row)
+                    column.hasClearAccount = column.hasClearAccount || CellShape(own) != .word
+                    column.platforms.insert(user.screenName.platform)
+                } else if let invalid = row.invalid, !row.isTotals {
+                    if let name = Self.name(in: own), invalid.reason == .invalidScreenName {
+                        takeWord(name)
+                        let isTitle: Bool = CellShape(own) == .word
+                        if !isTitle, column.rejected[name.platform] == nil { column.rejected[name.platform] = invalid }
+                    } else if column.unreadable == nil, Self.mayHideAccount(invalid, cell: own) {
+                        column.unreadable = invalid
+                    }
+                }
+                for (position, (cell, heading)) in zip(row.cells, headings).enumerated()
+                where position != layout.accountColumn && layout.headings[position] != layout.notes.idColumn {
+                    // An id beside a name is taken for that account's.
+                    guard let (name, weight) = Self.weigh(cell.text, under: heading), !name.isID || row.user == nil
+                    else { continue }
+                    if name != row.user?.screenName { column.others.append((name, row.line, weight)) }
+                }
+            }
+        }
+        column.layout = whole
+        // The first name of a plain list may have been taken for its heading.
+        if column.layout.hasHeader, column.heading.meaning == .none, !column.heading.isCommon,
+            let name = Self.name(in: column.layout.headings[column.layout.accountColumn])
+        {
+            takeWord(name)
+        }
+        return column
+    }
+
+    private func read(_ choices: ReadingChoices, each: (TableLayout, [TableRow]) -> Void) async throws -> TableLayout {
+        var options: ReadingOptions = options
+        options.choices = choices
+        return try await TableReader.read(Pieces(file: file), options, each: each)
+    }
+
+    private mutating func add(_ column: Column, beside all: [Column], place: String) throws(TableError) {
+        let foreign: InvalidRow? = column.rejected.first { !column.platforms.contains($0.key) }?.value
+        if let row = column.unreadable ?? foreign {
+            throw TableError(
+                "row \(row.line)\(place) may name an account, but cannot be read: \(TableError.quoted(row.value)); "
+                    + "correct it")
+        }
+        hasAccounts = hasAccounts || !column.platforms.isEmpty
+        platforms.formUnion(column.platforms.union(column.heading.platform.map { [$0] } ?? []))
+        if let row = column.layout.notes.firstInvalid.first(where: { Self.name(in: $0.value) == nil }) {
+            skipped.append("row \(row.line)\(place): \(TableError.quoted(row.value))")
+        }
+        for (name, line, weight) in column.others {
+            let isEmpty: Bool = !all.contains { $0.filled.contains(line) }
+            let isLikely: Bool = weight == .always || weight == .inEmptyRow && isEmpty
+            strays.append(Stray(name: name, place: "row \(line)\(place)", isLikely: isLikely))
+        }
+    }
+
+    /// Searches a sheet that has no column of accounts.
+    private mutating func searchNotes(in sheet: String?, place: String) async throws {
+        var found: [Stray] = []
+        do {
+            _ = try await read(ReadingChoices(column: "1", sheet: sheet, headerRow: ReadingChoices.noColumn)) {
+                _, rows in
+                for row in rows {
+                    for case let (name, weight)? in row.cells.map({ Self.weigh($0.text, under: Heading("")) }) {
+                        found.append(Stray(name: name, place: "row \(row.line)\(place)", isLikely: weight != .never))
+                    }
+                }
+            }
+        } catch let error as TableError where error.cause.hasPrefix(TableError.empty.cause) {}
+        strays += found
+    }
+
+    // MARK: Cells
+
+    private static func name(in text: String) -> ScreenName? {
+        ColumnForm.fillers.contains(text.withoutBlanks.lowercased()) || text.withoutBlanks.count < 2
+            ? nil : AccountCell.account(in: text)
+    }
+
+    /// `nil` unless the whole cell may be an account that belongs to the list.
+    private static func weigh(_ text: String, under heading: Heading) -> (ScreenName, Weight)? {
+        let shape = CellShape(text)
+        guard shape.isCertain || shape.certainty > 0, let name = name(in: text), !heading.isForeign,
+            !text.contains("/post/"), !text.contains("/status/"), !heading.isOfAnswers
+        else { return nil }
+        if shape.isCertain { return (name, heading.isAboutOthers ? .inEmptyRow : .always) }
+        if heading.platform == name.platform, shape == .domain || heading.meaning > .mention { return (name, .always) }
+        guard !heading.isAboutOthers, heading.meaning != .address, !heading.folded.contains("web") else { return nil }
+        return (name, shape == .domain ? .inEmptyRow : .never)
+    }
+
+    /// Whether the row is damaged, or its cell has a link to a platform, an unmistakable account among other text, or a
+    /// name before a remark. `none yet` or `Bob Smith` is harmless.
+    private static func mayHideAccount(_ row: InvalidRow, cell: String) -> Bool {
+        let beginning: String = String(cell.replacing(" - ", with: ",").prefix { !"(,;/?*&".contains($0) })
+        let words: [String] = cell.split { $0.isWhitespace || "\",;()".contains($0) }.map(String.init)
+        return [.malformedRow, .unclosedQuote, .lineTooLong, .roundedAccountID].contains(row.reason)
+            || name(in: beginning) != nil
+            || words.contains { word in
+                WrittenName.isOnPlatform(word) || word.contains(where: "@.:_".contains) && name(in: word) != nil
+            }
+    }
+}
+
+extension Heading {
+    private static let answers: [String] = AnswerColumn.allCases.map { $0.rawValue.lowercased() }
+
+    fileprivate var isOfAnswers: Bool { Self.answers.contains(where: folded.hasSuffix) }
+    /// Whether accounts in its column are only mentioned.
+    fileprivate var isRemark: Bool { isAboutOthers || isOfAnswers && meaning == .none }
+}
+
+/// The bytes of a file, piece by piece.
+private struct Pieces: AsyncSequence, AsyncIteratorProtocol {
+    let file: ScratchFile
+    var offset: Int = 0
+
+    func makeAsyncIterator() -> Self { self }
+
+    mutating func next() throws -> [UInt8]? {
+        defer { offset += TableLimits.blockBytes }
+        return offset < file.size ? try file.read(TableLimits.blockBytes, at: offset) : nil
+    }
+}

@@ -1,0 +1,95 @@
+import Foundation
+import LocalCluster
+import TestSupport
+import Testing
+
+extension RealNodes {
+    @Suite("--except leaves out every account that it is given, or refuses")
+    struct ExceptTests {
+        private static let list = "https://bsky.app/profile/me.example/lists/members"
+        private static let onX = "--checker-token-file ~/token --limit 20"
+
+        /// In `text`, " / " separates the lines.
+        private static func write(_ text: String, to name: String = "asked.csv", in world: RandomWorld) throws {
+            try (text.replacing(" / ", with: "\n") + "\n").write(
+                toFile: world.path(name), atomically: true, encoding: .utf8)
+        }
+
+        @Test("a file with an account that would be missed is refused before any request")
+        func refused() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                for (text, row) in [
+                    ("Name,Twitter,Himmel / A,@ann,@p1.example", 2), ("Twitter,Other / @ann,p1.example", 2),
+                    ("Twitter,Bluesky,Bluesky 2 / @ann,p1.example,p2.example", 2),
+                    ("Name,Bluesky,Note / A,p1.example, / p2.example,,", 3), ("Twitter / bo / ann (asked)", 3),
+                    ("Bluesky / p1.example / p2.example/p3.example", 3),
+                    ("Bluesky / p1.example / \(Self.list)", 3), ("Bluesky / p1.example / p2 / p3.example", 3),
+                ] {
+                    try Self.write(text, in: world)
+                    let said = try await world.run("check @p1.example --except ~/asked.csv", status: 1).said
+                    #expect(said.contains("asked.csv: row \(row) "), "\(text)")
+                }
+                #expect(try await world.requests() == [])
+            }
+        }
+
+        @Test("titles, totals, notes and web sites are harmless")
+        func harmless() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                for text in [
+                    "Asked in May /  / Name,Bluesky / A,me.example / B,none / C,none yet / Total,3",
+                    "Bluesky,Website,Email / me.example,friend.example,a@friend.example / ,friend.example,",
+                    "account,bio,groups,via,note / me.example" + String(repeating: ",@friend.example", count: 4),
+                    "Twitter,Bluesky / ,me.example", "Bluesky,Note / me.example,@friend.example",
+                ] {
+                    try Self.write(text, in: world)
+                    let rows = try await world.run("check @me.example @friend.example --except ~/asked.csv --json").rows
+                    #expect(rows.map { $0["account"] } == ["friend.example"], "\(text)")
+                }
+                try Self.write("Twitter / @ann", in: world)
+                #expect(try await world.run("check @me.example --except ~/asked.csv").said.contains("another platform"))
+            }
+        }
+
+        @Test(
+            "on X a word that may be an account is left out", arguments: ["Twitter / @p1 / me / @p2", "me / @p1 / @p2"])
+        func words(text: String) async throws {
+            try await RandomWorld.with(seed: 1, accounts: 2, onX: true) { world in
+                try Self.write(text, in: world)
+                let rows = try await world.run("check @me @friend @p1 --except ~/asked.csv \(Self.onX) --json").rows
+                #expect(rows.map { $0["currentName"] } == ["friend"])
+            }
+        }
+
+        @Test("a list on X is not read for a file that cannot be checked, or that has no account there")
+        func fileFirst() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                try Self.write("Bluesky / me.example", to: "people.csv", in: world)
+                let except = "--except x.com/i/lists/1 \(Self.onX)"
+                #expect(try await world.run("check ~/no.csv \(except)", status: 1).said.contains("no.csv"))
+                #expect(
+                    try await world.run("check ~/people.csv --column No \(except)", status: 1).said.contains("column"))
+                #expect(try await world.run("check ~/people.csv \(except)").said.contains("is not read"))
+            }
+        }
+
+        @Test("of a group, a small gap is noted and a large one refused, and an opted-out member is left out")
+        func group() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 16) { world in
+                for number in 1...16 { try await world.steer("/set?actor=did:plc:p\(number)&status=active") }
+                let members = try await world.members(of: nil)
+                let id = try #require(members.first?.string)
+                try await world.steer("/set?actor=\(id)&is_hidden=true")
+                try Self.write("Bluesky / \(id)", to: "people.csv", in: world)
+                let line = "check ~/people.csv --except \(Self.list)"
+                #expect(try await world.run(line + " --json").rows == [])
+                try await world.steer("/end?after=\(members.count - 1)")
+                #expect(try await world.run(line).said.contains("1 more are counted but not listed"))
+                for listed in [0, 2] {
+                    try await world.steer("/end?after=\(listed)")
+                    #expect(try await world.run(line, status: 1).said.contains("gave only \(listed) of"))
+                }
+            }
+        }
+    }
+}
