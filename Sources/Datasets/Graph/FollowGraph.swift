@@ -21,6 +21,8 @@ package struct FollowGraph: Sendable {
     private let dataset: DatasetRecord?
     /// Whether the graph keeps only the dataset's own accounts.
     package var isWithin: Bool = false
+    /// Which rows count as if the dataset did not have them.
+    package var omits: @Sendable (AccountAnswer) -> Bool = { _ in false }
 
     /// The graph of the whole cluster, or of one service.
     package init(service: ServiceName?, asOf: Timestamp?, with access: DatasetAccess) {
@@ -109,7 +111,7 @@ package struct FollowGraph: Sendable {
         var rows = DatasetRows(of: dataset, asOf: lists.asOf, contacts: .omitted, with: access)
         while let page = try await rows.next() {
             for (_, row) in page {
-                guard let answer = row.answer else { continue }
+                guard let answer = row.answer, !omits(answer) else { continue }
                 try collection.declare(answer, values: values(row, answer), lists: asked.filter(answer.hasList))
             }
         }

@@ -109,7 +109,7 @@ package struct GroupReport: Encodable, Sendable {
     /// Set if more members are missing than gone accounts explain. For an exclusion, that is a fault in a group of any size.
     var largeGap: String? {
         let listed: Int = members + hidden
-        guard let expected, listed == 0 ? expected > 1 : listed * 4 < expected * 3 && expected - listed >= 3 else {
+        guard let expected, listed == 0 ? expected > 1 : listed * 2 < expected && expected - listed >= 5 else {
             return nil
         }
         return "the platform gave only \(listed) of about \(expected) members; try again in a minute, or if the "

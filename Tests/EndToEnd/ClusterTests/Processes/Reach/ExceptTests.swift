@@ -61,6 +61,18 @@ extension RealNodes {
             }
         }
 
+        @Test("an account that only its look-up shows to be excluded is not in the graph")
+        func graph() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                try "did:plc:friend\n".write(toFile: world.path("x.csv"), atomically: true, encoding: .utf8)
+                try await world.run(
+                    "check @me.example @friend.example --except ~/x.csv --ask followings --graph ~/g.graphml --within")
+                let graph = Files.lines(world.path("g.graphml")).joined()
+                #expect(graph.contains("me.example"))
+                #expect(!graph.contains("friend.example"))
+            }
+        }
+
         @Test("a list on X is not read for a file that cannot be checked, or that has no account there")
         func fileFirst() async throws {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in
