@@ -87,8 +87,8 @@ extension RealNodes {
 
         @Test("of a group, a small gap is noted and a large one refused, and an opted-out member is left out")
         func group() async throws {
-            try await RandomWorld.with(seed: 1, accounts: 16) { world in
-                for number in 1...16 { try await world.steer("/set?actor=did:plc:p\(number)&status=active") }
+            try await RandomWorld.with(seed: 1, accounts: 24) { world in
+                for number in 1...24 { try await world.steer("/set?actor=did:plc:p\(number)&status=active") }
                 let members = try await world.members(of: nil)
                 let id = try #require(members.first?.string)
                 try await world.steer("/set?actor=\(id)&is_hidden=true")
