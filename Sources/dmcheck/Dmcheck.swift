@@ -19,7 +19,8 @@ struct Dmcheck: AsyncParsableCommand {
               dmcheck start --open
 
             check also takes a spreadsheet, or the addresses of lists, starter packs and a
-            post's likes. In a second campaign, --except FILE leaves out those in the file.
+            post's /liked-by. --only canWrite keeps those you can write to. In a second
+            campaign, --except FILE leaves out the accounts that you have copied into FILE.
             Exit: 0 done; 1 refused or failed, with the reason; 2 wrong usage.
             """,
         version: ProgramVersion.text,

@@ -22,8 +22,8 @@ struct CheckCommand: AsyncParsableCommand {
 
             The verdict is the answer for a stranger: dm if anybody can write to the account, and non_dm if not. With \
             --from, canWrite is the answer for you. Many accounts accept messages from those that they follow, so a row \
-            can have non_dm beside canWrite yes. To keep somebody off every --only list, type doNotContact into the \
-            column flags.
+            can have non_dm beside canWrite yes. If somebody refuses, type doNotContact into their cell of flags: \
+            that table then never offers them again. Other lists do, unless --except names them.
 
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
             x"), and X charges 0.01 USD for each account that is read, also in a list. The app owner's own followers \

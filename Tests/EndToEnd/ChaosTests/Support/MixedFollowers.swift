@@ -52,7 +52,7 @@ final class MixedFollowers {
 
     /// Runs a vouched volunteer until the table has every follower, and the right cells in every row.
     private func work(as version: MixedCluster.Version, at node: Int) async throws {
-        let volunteer = try cluster.start("work", version, at: node, bluesky: base)
+        let volunteer = try cluster.start("work --checker bluesky", version, at: node, bluesky: base)
         defer { volunteer.kill() }
         let accounts = try await steer("/truth?from=did:plc:me")
         let truth = Dictionary(uniqueKeysWithValues: accounts.map { ($0["accountID"], $0) })
