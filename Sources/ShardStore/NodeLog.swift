@@ -28,7 +28,8 @@ package final class NodeLog {
 
     /// Opens or creates the file, or a log in memory if `path` is `nil`.
     ///
-    /// - Parameter acceptingLoss: whether to open a log whose write-ahead file has lost its last transactions.
+    /// - Parameter acceptingLoss: whether to open a log whose write-ahead file has lost its last transactions. The
+    ///   log then looks whole, so the caller must note the loss first.
     /// - Complexity: O(size of the files), because every page is verified. A small file from an older version
     ///   is rewritten once.
     /// - Throws: ``StoreError`` if the file cannot be used. Its contents are unchanged then.
@@ -49,6 +50,9 @@ package final class NodeLog {
             var scrubber = try Scrubber(path, recovered: recovered)
             try scrubber.step(minimum: .max)
             self.scrubber = scrubber
+            if acceptingLoss, try connection.text("PRAGMA integrity_check(1)") != "ok" {
+                throw .corrupt(file: path, detail: "it holds only a part of its last transactions")
+            }
             try Self.makeShrinkable(connection)
             guard try connection.text("PRAGMA journal_mode = WAL") == "wal" else {
                 throw .cannotOpen(file: connection.file, detail: "its file system has no write-ahead logging")

@@ -52,12 +52,14 @@ extension StoreError: CustomStringConvertible {
     /// The way back that loses least, for a node that cannot copy the file from others.
     private static func remedy(forDamaged file: String) -> String {
         if file.hasSuffix(PageChecksums.suffix) {
-            return "stop the node, delete that file and start the node again, which loses nothing"
+            return "stop the node, delete that file and start the node again; the database then counts as right "
+                + "without proof, so use a backup instead if it may be damaged too"
         }
         let restore: String = "restore a backup with dmcheck restore"
         guard file.hasSuffix("/node.db-wal") else { return "if no other node has a good copy, \(restore)" }
         return "if no other node has a good copy, run dmcheck shard recover --accept-data-loss --data "
-            + "\(StoreFile.folder(of: file)), which loses at most the last writes; if that fails, \(restore)"
+            + "\(StoreFile.folder(of: file)), which can lose all writes since the log's last checkpoint; "
+            + "if that fails, \(restore)"
     }
 
     /// `SQLITE_IOERR_SHMSIZE`, a macro that Swift does not import.

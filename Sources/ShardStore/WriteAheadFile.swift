@@ -65,22 +65,27 @@ package enum WriteAheadFile {
         return contents
     }
 
-    /// Throws if a checkpoint that met the damage has copied pages of transactions that `contents` lacks. The database
-    /// would then be a mix of two moments, although each page matches its checksum.
+    /// Throws if a checkpoint that met the damage may have copied pages of transactions that `contents` lacks. The
+    /// database would then be a mix of two moments, although each page matches its checksum.
+    ///
+    /// A frame can equal its page in the database without any checkpoint. But a checkpoint copies pages in ascending
+    /// order, so it has not passed a page that equals none of its frames.
     static func refuseIfLostPagesAreCopied(after contents: Contents, of database: String) throws(StoreError) {
         guard Disk.exists(database + "-wal"), let file = FrameReader(try StoreFile.reading(database + "-wal")) else {
             return
         }
         let target: StoreFile = try .reading(database)
-        var position: Int = Int(contents.lastCommit?.frames ?? 0)
+        var isInDatabase: [Int: Bool] = [:]
+        var position: Int = 0
         while let frame = file.frame(position) {
             position += 1
             let page: Int = Int(FrameReader.number(frame, 0)) - 1
-            guard file.isCurrent(frame), page >= 0, contents.pages[page] == nil,
-                target.bytes(at: page * pageBytes, count: pageBytes) == Array(frame[pageStart...])
-            else { continue }
-            throw .corrupt(file: database, detail: "it holds only a part of its last transactions")
+            guard file.isCurrent(frame), page >= 0, isInDatabase[page] != true else { continue }
+            isInDatabase[page] = target.bytes(at: page * pageBytes, count: pageBytes) == Array(frame[pageStart...])
         }
+        let copied: [Int] = isInDatabase.keys.sorted().prefix { isInDatabase[$0] == true }
+        guard copied.contains(where: { contents.pages[$0] == nil }) else { return }
+        throw .corrupt(file: database, detail: "it may hold only a part of its last transactions")
     }
 }
 
@@ -103,31 +108,15 @@ extension WriteAheadFile {
         bytes(of: database) == 0 && Disk.size(of: database + spareSuffix) > 0
     }
 
-    /// Puts a deleted write-ahead file back. An outdated spare, which a run of an earlier release leaves, is not used.
+    /// Puts a deleted write-ahead file back, unless it is outdated or another program has added to it.
     static func restoreSpare(of database: String) throws(StoreError) {
         guard isOnlySpareLeft(of: database), Disk.size(of: database) > 0, Disk.exists(database + PageChecksums.suffix)
         else { return }
         let spare: String = database + spareSuffix
-        let contents: Contents = try read(fileAt: spare, isSyncedAtEachCommit: false)
-        guard let commit = contents.lastCommit else { return }
-        let isAwaited: Bool = try PageChecksums(of: database).awaitsCheckpoint(ofSalt: commit.salt)
-        if !isAwaited, try !isCopied(contents, from: spare, into: database) { return }
+        guard let commit = try read(fileAt: spare, isSyncedAtEachCommit: false).lastCommit,
+            try PageChecksums(of: database).awaitsCheckpoint(of: commit)
+        else { return }
         try Disk.move(spare, to: database + "-wal")
-    }
-
-    /// Whether replaying the frames would change nothing in the database.
-    private static func isCopied(_ contents: Contents, from path: String, into database: String) throws(StoreError)
-        -> Bool
-    {
-        let target: StoreFile = try .reading(database)
-        guard let source = FrameReader(try StoreFile.reading(path)), let count = contents.pageCount,
-            target.size == count * pageBytes
-        else { return false }
-        return contents.pages.allSatisfy { page, frame in
-            page >= count
-                || target.bytes(at: page * pageBytes, count: pageBytes)
-                    == source.frame(frame).map { Array($0[pageStart...]) }
-        }
     }
 }
 

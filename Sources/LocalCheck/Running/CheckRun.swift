@@ -126,7 +126,7 @@ struct CheckRun: Sendable {
             return try await RunningNode.start(
                 configuration, logger: Logger(label: "check") { _ in SwiftLogNoOpLogHandler() })
         } catch StoreError.corrupt(let file, _) where mayDiscard {
-            if mayMend, Self.mend(file, in: kept) { return try await startNode(in: kept, mayMend: false) }
+            if mayMend, mend(file, in: kept) { return try await startNode(in: kept, mayMend: false) }
             // Unlike --fresh, this keeps a group's pages, which may have cost money.
             if !plan.json {
                 Terminal.printError("the saved work in \(file) is damaged, so the look-ups start again")
@@ -139,8 +139,13 @@ struct CheckRun: Sendable {
     }
 
     /// Does what a node advises its operator for a damaged file, if that keeps answers. Returns whether it has.
-    private static func mend(_ file: String, in kept: KeptWork) -> Bool {
-        if file.hasSuffix("-sums") { return unlink(file) == 0 }
+    private func mend(_ file: String, in kept: KeptWork) -> Bool {
+        if file.hasSuffix("-sums"), unlink(file) == 0 {
+            if !plan.json {
+                Terminal.printError("\(file) is damaged, so the saved work is used without proof; --fresh starts again")
+            }
+            return true
+        }
         return file.hasSuffix("/node.db-wal")
             && (try? Recovery.run(kept.nodeFolder, gone: nil, at: Wording.time(Date()))) != nil
     }

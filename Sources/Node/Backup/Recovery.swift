@@ -16,6 +16,7 @@ package enum Recovery {
     /// Number of indexes and terms to skip. No replica can be that far ahead, and it is small compared with the range
     /// of 2^47.
     static let step: UInt64 = 1 << 20
+    private static let unfinished: String = "it has lost transactions, and its recovery is not complete"
 
     /// Recovers the folder's shards. The node must be stopped. An interrupted recovery can be run again.
     ///
@@ -34,10 +35,8 @@ package enum Recovery {
         try FirstReleaseFolder.refuse(folder)
         let lock = try FolderLock(path: folder.processNumber)
         defer { withExtendedLifetime(lock) {} }
-        // A log that has lost its end has also forgotten votes, so it must never meet the other replicas again.
         let isLastNode: Bool = gone == nil && shards.isEmpty
-        let wholeLog: NodeLog? = try? NodeLog(path: folder.log)
-        let log = try wholeLog ?? NodeLog(path: folder.log, acceptingLoss: isLastNode)
+        let (log, isShort): (NodeLog, Bool) = try openLog(in: folder, acceptingLoss: isLastNode)
         guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
             let cluster = try log.value(for: IdentityKey.cluster.rawValue)
         else { throw RecoveryError.noNode(folder: path) }
@@ -51,7 +50,7 @@ package enum Recovery {
             }
             return replica.key
         }
-        let isLogBehind: Bool = isLastNode && (wholeLog == nil || replicas.contains { isAheadOfLog($0, folder) })
+        let isLogBehind: Bool = isLastNode && (isShort || replicas.contains { isAheadOfLog($0, folder) })
         let chosen =
             try isLogBehind
             ? replicas.filter { !$0.isEmpty }
@@ -78,6 +77,24 @@ package enum Recovery {
             }, hasClusterSecret: registry.members.contains { !$0.secretDigest.isEmpty })
         try note(report, in: folder)
         return report
+    }
+
+    /// A log that has lost its end has also forgotten votes, so it must never meet the other replicas again. Once it is
+    /// opened, only the damage marker shows the loss. That marker stays until the recovery is complete.
+    private static func openLog(in folder: DataFolder, acceptingLoss: Bool) throws -> (log: NodeLog, isShort: Bool) {
+        do {
+            try refuseIfUnfinished(in: folder)
+            return (try NodeLog(path: folder.log), false)
+        } catch StoreError.corrupt(let file, _) where acceptingLoss && file.hasSuffix("-wal") {
+            try PrivateFile.write("node.db-wal: \(unfinished)".utf8, to: folder.damageMarker)
+            return (try NodeLog(path: folder.log, acceptingLoss: true), true)
+        }
+    }
+
+    /// Throws if a recovery has opened a log that has lost its end, and was then refused or interrupted.
+    static func refuseIfUnfinished(in folder: DataFolder) throws {
+        let marker = String(decoding: try PrivateFile.read(folder.damageMarker) ?? [], as: UTF8.self)
+        if marker.hasSuffix(unfinished) { throw StoreError.corrupt(file: folder.log + "-wal", detail: unfinished) }
     }
 
     /// Gives a member another key in the stored registry, of which `replica` must be the only voter.
@@ -324,7 +341,7 @@ package struct RecoveryReport: Codable, Hashable, Sendable {
     package var recovered: Int { groups.count { $0.outcome == .recovered } }
 }
 
-/// Why a folder's shards are not recovered. Nothing was changed. The description says what to do about it.
+/// Why a folder's shards are not recovered. The description says what to do about it.
 package enum RecoveryError: Error, Hashable, Sendable {
     /// There is no node in that folder.
     case noNode(folder: String)

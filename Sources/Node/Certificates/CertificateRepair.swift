@@ -66,7 +66,8 @@ struct CertificateRepair {
             throw StartError(
                 "\(files.path)/node.key is damaged or missing, and the other nodes know this one only by that key",
                 remedy: isSpare
-                    ? "\(StartError.replaceNode(member.name)). If those nodes are lost, \(recover) instead"
+                    ? "\(StartError.replaceNode(member.name)). That needs a majority: if too few nodes can start, run "
+                        + "dmcheck shard recover on one that can; if none can, \(recover)"
                     : "they have no majority without it, so stop them, \(recover), and follow its advice")
         }
         try Recovery.replaceKey(of: member.node, by: key.publicKey.fingerprint, in: replicas[0], log, folder)

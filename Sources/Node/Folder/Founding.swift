@@ -48,6 +48,7 @@ enum Founding {
         let known = configuration.isPrivate ? nil : try IdentityFile.read(folder.identity)
         let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
         let damage: String? = try repair.pendingDamage
+        if !repair.hasPeers { try Recovery.refuseIfUnfinished(in: folder) }
         if let damage {
             guard let known else {
                 throw StartError(
@@ -56,6 +57,7 @@ enum Founding {
             }
             try await StopSignal.exitingAtOnce(if: true) { try await repair.rejoin(as: known, after: damage) }
         }
+        PrivateFile.remove(folder.damageMarker)
         let names: [String] = PrivateFile.names(in: folder.path)
         let hasServed: Bool = NodeConfiguration.belongsToCluster(folder: folder.path)
         if hasServed, !names.contains("node.db") {
@@ -189,12 +191,15 @@ extension Logger {
     func noteRepairs(of database: String) {
         if WriteAheadFile.isOnlySpareLeft(of: database) {
             warning(
-                "another program has deleted a write-ahead file, so its spare is used unless that is outdated",
+                "another program has deleted a write-ahead file, so its spare is used unless that is outdated or changed",
                 metadata: ["file": "\(database)-wal"])
         }
         guard PageChecksums.areMissing(for: database) else { return }
         warning(
-            "a file has no checksums, so they are computed from its present contents; this is expected after an upgrade",
+            """
+            a file has no checksums, so its present contents count as right without proof; this is expected only after \
+            an upgrade, or if you have deleted them
+            """,
             metadata: ["file": "\(database)"])
     }
 }

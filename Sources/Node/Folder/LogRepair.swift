@@ -39,17 +39,28 @@ struct LogRepair {
         writer.async { try? PrivateFile.write(peers.encodedRows(), to: folder.peers) }
     }
 
-    /// What an earlier start has found wrong with `node.db`, if that is not repaired yet.
+    /// What an earlier start has found wrong with `node.db`, if that is not repaired yet. Damage in its checksums ends
+    /// when the operator deletes them.
     var pendingDamage: String? {
-        get throws { try PrivateFile.read(folder.damageMarker).map { String(decoding: $0, as: UTF8.self) } }
+        get throws {
+            let damage: String? = try PrivateFile.read(folder.damageMarker).map { String(decoding: $0, as: UTF8.self) }
+            let isOver: Bool =
+                damage.map(Self.isInChecksums) == true && !PrivateFile.names(in: folder.path).contains("node.db-sums")
+            return isOver ? nil : damage
+        }
     }
+
+    private static func isInChecksums(_ damage: String) -> Bool { damage.contains("node.db-sums: ") }
+
+    /// Whether the node knows other members that could replace its log.
+    var hasPeers: Bool { !peers.isEmpty }
 
     private var peers: [KnownPeer] { (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? [] }
 
     /// If the error is a damaged `node.db` and there are other members, restarts this program in the same process
     /// (`execv`). Otherwise it returns.
     func restart(after error: any Error) {
-        guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), !peers.isEmpty else {
+        guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), hasPeers else {
             return
         }
         guard (try? PrivateFile.write("\(file): \(detail)".utf8, to: folder.damageMarker)) != nil else { return }
@@ -75,6 +86,10 @@ struct LogRepair {
         let certificate = try NodeCertificate.proof(of: key, now: Date())
         let members: [KnownPeer] = peers
         let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
+        let lastResort: String =
+            Self.isInChecksums(damage)
+            ? "stop this node, delete \(folder.log)-sums and start again; the log then counts as right without proof"
+            : "run dmcheck shard recover on one that is, and restore a backup only if none is"
         for round in 0... {
             var refusal: String = "no member that runs this release answers"
             for address in addresses + configuration.join.filter({ !addresses.contains($0) }) {
@@ -92,7 +107,7 @@ struct LogRepair {
                 logger.warning(
                     """
                     waiting for a healthy majority to replace the damaged log: start the other nodes; if too few are \
-                    intact, run dmcheck shard recover on one that is, and restore a backup only if none is
+                    intact, \(lastResort)
                     """,
                     metadata: ["reason": "\(refusal)"])
             }
@@ -106,6 +121,7 @@ struct LogRepair {
         guard let node = NodeID(identity.node), let replica = registry.replica(of: .registry, on: node) else {
             throw StartError("the cluster's answer does not list this node as a member", remedy: "start the node again")
         }
+        // The database goes first, so that it is never left without its checksums.
         for name in PrivateFile.names(in: folder.path) where name.hasPrefix("node.db") {
             PrivateFile.remove("\(folder.path)/\(name)")
         }

@@ -76,6 +76,8 @@ final class WriteAheadLayer: FileLayer {
             if start >= WriteAheadFile.pageStart {
                 remember(bytes.count == pageBytes ? checksum(ofPage: bytes) : nil, of: frame)
             } else if let commit = CommitMark(frameHeader: bytes, frame: frame) {
+                let code: Int32 = resultCode { () throws(StoreError) in try checksums.announce(commit) }
+                guard code == SQLITE_OK else { return code }
                 unsyncedCommit = commit
             }
         } else {

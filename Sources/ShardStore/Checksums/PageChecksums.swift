@@ -29,7 +29,8 @@ func checksum(ofPage page: UnsafeRawBufferPointer) -> UInt64 {
 package struct PageChecksums: Sendable {
     static let suffix: String = "-sums"
     /// The positions in the file of the commit mark's fields and of the first checksum, in 8-byte words.
-    private static let words: (salt: Int, frames: Int, isCheckpointed: Int, firstPage: Int) = (0, 1, 2, 3)
+    /// `progress` is 0 after a sync, all ones after a checkpoint, and else the end of the last commit, in frames.
+    private static let words: (salt: Int, frames: Int, progress: Int, firstPage: Int) = (0, 1, 2, 3)
 
     /// Two checksums that differ in at most this many bits are of the same page, except once in 2^44 cases.
     private static let flippedBits: Int = 4
@@ -67,16 +68,28 @@ package struct PageChecksums: Sendable {
         try write((commit.salt, commit.frames, UInt64(0)), at: Self.words.salt)
     }
 
+    /// Notes a commit that is about to be written, to tell it from those of other programs. The note survives a kill.
+    func announce(_ commit: CommitMark) throws(StoreError) {
+        let synced: UInt64 = try word(at: Self.words.salt) == commit.salt ? word(at: Self.words.frames) : 0
+        try write((commit.salt, synced, commit.frames), at: Self.words.salt)
+    }
+
     func truncate(toPages count: Int) throws(StoreError) { try file.truncate(to: (Self.words.firstPage + count) * 8) }
 
     func finishCheckpoint() throws(StoreError) {
-        try write(UInt64.max, at: Self.words.isCheckpointed)
+        try write(UInt64.max, at: Self.words.progress)
         try file.sync()
     }
 
-    /// Whether the last synced commit is only in the write-ahead file that has this salt.
-    func awaitsCheckpoint(ofSalt salt: UInt64) throws(StoreError) -> Bool {
-        try (word(at: Self.words.salt), word(at: Self.words.isCheckpointed)) == (salt, 0)
+    private var isCheckpointed: Bool {
+        get throws(StoreError) { try word(at: Self.words.progress) > UInt32.max }
+    }
+
+    /// Whether this program has written the commit, and has not finished a checkpoint since.
+    func awaitsCheckpoint(of commit: CommitMark) throws(StoreError) -> Bool {
+        guard try word(at: Self.words.salt) == commit.salt, try !isCheckpointed else { return false }
+        let (synced, written): (UInt64, UInt64) = try (word(at: Self.words.frames), word(at: Self.words.progress))
+        return commit.frames <= synced || commit.frames == written
     }
 
     /// Words after the end of the file are 0.
@@ -99,24 +112,25 @@ package struct PageChecksums: Sendable {
     /// for a snapshot with a trailer, because the trailer is a checksum of all pages.
     package static func areMissing(for database: String) -> Bool {
         let size: Int = Disk.size(of: database)
-        return size > 0 && size.isMultiple(of: pageBytes) && Disk.size(of: database + suffix) == 0
+        return size > 0 && size.isMultiple(of: pageBytes) && !Disk.exists(database + suffix)
     }
 
     /// Computes the checksums of a database that has none. If it has checksums, verifies that its write-ahead file
     /// still contains the last synced commit.
     ///
-    /// - Parameter acceptingLoss: whether to go on without that commit.
+    /// - Parameter acceptingLoss: whether to go on without that commit. Later calls do not miss it either.
     static func prepare(_ database: String, writeAhead: WriteAheadFile.Contents, acceptingLoss: Bool = false)
         throws(StoreError)
     {
-        guard Disk.size(of: database + suffix) > 0, Disk.size(of: database) > 0 else {
-            return try create(for: database)
+        guard Disk.exists(database + suffix), Disk.size(of: database) > 0 else { return try create(for: database) }
+        guard Disk.size(of: database + suffix) > 0 else {
+            throw .corrupt(file: database + suffix, detail: "the checksums are gone")
         }
         let stored = try PageChecksums(of: database)
         let isSameFile: Bool = try writeAhead.lastCommit?.salt == stored.word(at: words.salt)
         let frames: UInt64 = isSameFile ? writeAhead.lastCommit?.frames ?? 0 : 0
         guard try frames < stored.word(at: words.frames) else { return }
-        guard try stored.word(at: words.isCheckpointed) != 0 else {
+        guard try stored.isCheckpointed else {
             if acceptingLoss { return try stored.write(UInt64(0), at: words.frames) }
             throw .corrupt(file: database + "-wal", detail: "it has lost transactions that were on the disk")
         }

@@ -74,9 +74,10 @@ extension ClusterClient {
     /// Throws if a node has damage that is not repaired. A stream that breaks off cannot give that reason itself, and
     /// neither can a shard without a leader.
     func throwIfDamaged(after failure: String = "the download is incomplete") async throws {
-        guard let cluster: Cluster = try? await send(.cluster()),
-            let damage = ClusterReport(cluster).damage(includingReplaced: false).first
-        else { return }
-        throw CommandFailure("\(failure); \(damage)")
+        guard let cluster: Cluster = try? await send(.cluster()) else { return }
+        let damage: [String] = ClusterReport(cluster).damage(includingReplaced: false)
+        guard let first = damage.first else { return }
+        let others: String = damage.count > 1 ? ". dmcheck node list shows all \(damage.count) findings" : ""
+        throw CommandFailure("\(failure); \(first)\(others)")
     }
 }

@@ -11,7 +11,8 @@ struct ShardRecoverCommand: ParsableCommand {
             Stop the node first. Its replicas become the only voters of each group that has lost its majority. \
             Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
             Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
-            a shard are damaged, give --shard: they then stay members, and copy that shard from this node.
+            a shard are damaged, give --shard: they then stay members. Their replicas of that shard are \
+            overwritten with this node's, even if they are healthy and newer: this command cannot see them.
             """)
 
     @Flag(help: "Confirm that writes missing on this node are lost.")
@@ -25,7 +26,7 @@ struct ShardRecoverCommand: ParsableCommand {
             "A permanently lost member; may be repeated (all other members).", valueName: "name"))
     var gone: [String] = []
 
-    @Option(help: ArgumentHelp("Recover only this shard; may be repeated.", valueName: "id"))
+    @Option(help: ArgumentHelp("Overwrite this shard on all other nodes; may be repeated.", valueName: "id"))
     var shard: [String] = []
 
     @Flag(help: "Print JSON.")
@@ -64,7 +65,10 @@ struct ShardRecoverCommand: ParsableCommand {
     }
 
     private func nextSteps(after report: RecoveryReport) -> String {
-        guard shard.isEmpty else { return "start this node; the other nodes replace their replicas by themselves" }
+        guard shard.isEmpty else {
+            return "start this node. Its copy then OVERWRITES the other nodes' replicas, even healthy and newer ones. "
+                + "If dmcheck node list shows no damage there, do not start it: treat it as a lost node"
+        }
         guard !report.gone.isEmpty else { return "start this node" }
         // Advise no removal by name here: soon after the start, the name belongs to the healthy replacement.
         guard !report.hasClusterSecret else {

@@ -64,9 +64,10 @@ package struct ClusterReport: Sendable {
         if !cluster.healthy {
             lines.append(orphans.isEmpty ? "not healthy" : "not healthy: no leader for \(Wording.shards(orphans))")
         }
-        if cluster.minority == true || !orphans.isEmpty && members.count(where: { $0.health == "dead" }) > 1 {
+        let missing: Int = members.count { $0.health != "alive" }
+        if cluster.minority == true || !orphans.isEmpty && (missing > 1 || missing * 2 == members.count) {
             lines.append(
-                "if the missing nodes have lost their disks, recover with dmcheck shard recover: "
+                "if the missing nodes cannot return, stop a remaining node and run dmcheck shard recover on it: "
                     + "see \"A majority is lost\" in Runbooks.md")
         }
         for member in members where member.health != "alive" {
@@ -111,23 +112,25 @@ package struct ClusterReport: Sendable {
         return "survives no failure of a node" + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
     }
 
-    /// One line for each finding of damage.
+    /// One line for each finding of damage. Damaged checksums come first, because their way back keeps all writes.
     package func damage(includingReplaced: Bool) -> [String] {
-        members.flatMap { member in
-            (member.damage ?? []).filter { includingReplaced || !$0.replaced }.map { damage in
-                let part: String = damage.shard.map { "shard \($0)" } ?? "the log"
-                let next: String = damage.replaced ? "it was replaced, but check that disk" : remedy(for: damage)
-                return "damaged: \(part) on \(member.name) (\(damage.detail)); \(next)"
-            }
+        let all: [Finding] = findings.filter { includingReplaced || !$0.damage.replaced }
+        return (all.filter(\.damage.isInChecksums) + all.filter { !$0.damage.isInChecksums }).map { node, damage in
+            let part: String = damage.shard.map { "shard \($0)" } ?? "the log"
+            let next: String = damage.replaced ? "it was replaced, but check that disk" : remedy(for: damage)
+            return "damaged: \(part) on \(node) (\(damage.detail)); \(next)"
         }
     }
+
+    private typealias Finding = (node: String, damage: Cluster.Damage)
+
+    private var findings: [Finding] { members.flatMap { member in (member.damage ?? []).map { (member.name, $0) } } }
 
     /// The way back that loses least.
     private func remedy(for damage: Cluster.Damage) -> String {
         let shard: Cluster.Shard? = cluster.shards.first { $0.id == damage.shard }
-        let damaged: [String] = members.filter { member in
-            (member.damage ?? []).contains { !$0.replaced && $0.shard == damage.shard }
-        }.map(\.name)
+        let related: [Finding] = findings.filter { !$0.damage.replaced && $0.damage.shard == damage.shard }
+        let damaged: [String] = related.map(\.node)
         let holders: [String] = shard?.replicas.map(\.node) ?? members.map(\.name)
         let intact: [String] = holders.filter { !damaged.contains($0) }
         let absent: [String] = intact.filter { health[$0] != "alive" }
@@ -139,8 +142,12 @@ package struct ClusterReport: Sendable {
             return "the other nodes replace it"
         }
         if !absent.isEmpty { return "start \(absent.joined(separator: " and ")), so that it can be replaced" }
-        if damage.detail.contains("-sums: ") {
-            return "stop the node, delete that file and start the node again, which loses nothing"
+        if damage.isInChecksums {
+            return "stop that node, delete that file and start the node again; the database then counts as right "
+                + "without proof"
+        }
+        if let whole = related.first(where: \.damage.isInChecksums) {
+            return "first follow the advice for \(whole.node), whose copy may be whole"
         }
         guard let shard else { return "run dmcheck backup now, while the node runs, and then dmcheck restore" }
         guard let best = shard.replicas.filter({ intact.contains($0.node) }).max(by: { $0.applied < $1.applied }) else {
@@ -148,8 +155,11 @@ package struct ClusterReport: Sendable {
         }
         // A damaged leader would go on acknowledging writes that the good copy does not get.
         let stopped: String = isServed ? holders.joined(separator: " and ") : best.node
-        return "\(best.node) has a good copy: stop \(stopped), run dmcheck shard recover --accept-data-loss --shard "
-            + "\(shard.id) --data DIR with the folder of \(best.node), and start \(stopped) again"
+        // A replica that has stopped does not report how far it got.
+        let lag: String = shard.replicas.contains { $0.applied > best.applied } ? "is" : "may be"
+        return "\(best.node) has a good copy, but it \(lag) behind the damaged ones, and the writes that it lacks are "
+            + "lost. To overwrite the others with it, stop \(stopped), run dmcheck shard recover --accept-data-loss "
+            + "--shard \(shard.id) --data DIR with the folder of \(best.node), and start \(stopped) again"
     }
 
     /// One line for each shard whose replicas have different digests.
@@ -273,6 +283,10 @@ package struct ClusterReport: Sendable {
         let absent = health[replica.node].map { $0 == "alive" ? "" : "(\($0))" } ?? "(unknown)"
         return "\(replica.node)\(absent):\(replica.role)@\(replica.applied)" + (replica.digest.map { "=\($0)" } ?? "")
     }
+}
+
+extension Cluster.Damage {
+    fileprivate var isInChecksums: Bool { detail.contains("-sums: ") }
 }
 
 extension Wording {

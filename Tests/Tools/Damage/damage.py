@@ -365,7 +365,13 @@ class Trial:
         self.users = len(self.rows)
         earlier = chance.choice([self.earlier, node.files()])
         node.start()
-        require(self.write_and_count(node)[0] == 200, "the intact node does not serve")
+        # A stop makes a checkpoint, so the first write must survive any loss of a write-ahead file.
+        for write in range(4):
+            require(self.write_and_count(node)[0] == 200, "the intact node does not serve")
+            if write == 0:
+                node.stop(signal.SIGTERM)
+                node.start()
+                checkpointed = self.users
         path, state = self.damage(node, earlier, chance)
         ways: list[str] = []
         while error := self.first_error(node):
@@ -373,7 +379,7 @@ class Trial:
             require(ways or path.name.partition("-wal")[0].partition("-sums")[0] in error, f"the file is not named: {error}")
             ways.append(self.follow(error, node))
             if ways[-1] in ("recovered", "restored"):
-                self.check_loss(node, ways[-1], path, state)
+                self.check_loss(node, ways[-1], path, state, checkpointed)
         node.stop(signal.SIGTERM)
         return ", ".join(ways) or "harmless"
 
@@ -405,7 +411,7 @@ class Trial:
                 return errors[0]
         return None
 
-    def check_loss(self, node: Node, way: str, path: Path, state: str) -> None:
+    def check_loss(self, node: Node, way: str, path: Path, state: str, checkpointed: int) -> None:
         """A way may lose writes only if the damaged file held them, or if nothing shows whether it is right."""
         is_stale_checksum = path.suffix == ".db-sums" and "stale page" in self.description
         if way == "restored":
@@ -415,9 +421,9 @@ class Trial:
             self.users = len(self.rows)
         elif path.name == "node.db-wal" and node.is_running():
             users = json.loads(node.call("/v1/stats")[1])["users"]
-            require(self.users - 10 <= users <= self.users, f"more than the last write is lost: {users} of {self.users} users")
-            # That write is repeated next.
-            self.users -= 10
+            require(checkpointed <= users <= self.users, f"{users} users are left, and the last checkpoint had {checkpointed}")
+            lost = [{"screenName": f"u{n}"} for n in range(checkpointed, self.users)]
+            require(node.call("/v1/users", {"users": lost})[0] == 200, "the lost writes cannot be repeated")
 
 
 def run_job(options: argparse.Namespace, job: int) -> Counter[str]:

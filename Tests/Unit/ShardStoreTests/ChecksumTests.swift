@@ -222,8 +222,32 @@ struct ChecksumTests {
         try kill(isLog: false)
         try readWithShell()
         if isDamaged { try flip("copy.db", fromEnd: 9) }
-        #expect(isDamage { try open("copy.db").check() } == isDamaged)
-        if !isDamaged { #expect(try letters(open("copy.db")) == ["b"]) }
+        // The spare has that page too.
+        try open("copy.db").check()
+        #expect(try letters(open("copy.db")) == ["b"])
+        try flip("copy.db", fromEnd: 9)
+        #expect(isDamage { try open("copy.db").check() })
+    }
+
+    @Test("what another program writes after a kill is damage", arguments: [true, false])
+    func I15_foreignWrite(isLog: Bool) throws {
+        try kill(isLog: isLog)
+        try readWithShell(isLog ? "DELETE FROM records" : "UPDATE t SET text = upper(text)")
+        #expect(isDamage { if isLog { _ = try recordsOfCopy() } else { _ = try letters(open("copy.db")) } })
+    }
+
+    @Test("a lost transaction that changes a page back is not taken for a checkpoint")
+    func changedBack() throws {
+        let log: NodeLog = try foundedLog(folder.file("1.db"))
+        try log.setStarts("1")
+        try log.checkpoint()
+        try log.write([LogWrite(group: GroupID(rawValue: 1), records: records(1...9, bytes: 1000))])
+        for starts in ["2", "1"] { try log.setStarts(starts) }
+        try copy("1.db", to: "copy.db")
+        try flip("copy.db-wal", fromEnd: folder.size("copy.db-wal") - 200)
+        #expect(isDamage { _ = try recordsOfCopy() })
+        _ = try NodeLog(path: folder.file("copy.db"), acceptingLoss: true)
+        #expect(try recordsOfCopy() == 0)
     }
 
     @Test("an outdated spare brings no old pages back")
@@ -240,9 +264,11 @@ struct ChecksumTests {
         try fill(open(), with: "a")
         if areCut { try put(bytes("1.db-sums").dropLast(8), "1.db-sums") } else { try flip("1.db-sums", fromEnd: 3) }
         for error in [storeError { _ = try letters(open()) }, storeError { try open().check() }] {
-            #expect(error?.description.contains(#/1\.db-sums is damaged.*delete that file/#) == true)
+            #expect(error?.description.contains(#/1\.db-sums is damaged.*delete that file.*without proof/#) == true)
         }
         try put(Data(), "1.db-sums")
+        #expect(isDamage { _ = try open() })
+        try FileManager.default.removeItem(atPath: folder.file("1.db-sums"))
         #expect(try letters(open()) == ["a"])
         try flip("1.db", fromEnd: 9)
         #expect(storeError { try open().check() }?.description.contains(#/1\.db is damaged.*restore/#) == true)

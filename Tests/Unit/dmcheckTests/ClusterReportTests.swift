@@ -42,17 +42,28 @@ struct ClusterReportTests {
             ("damaged alive alive", "the other nodes replace it"),
             ("damaged alive dead", "start n3, so that it can be replaced"),
             ("damaged alive damaged", "stop n2, run dmcheck shard recover --accept-data-loss --shard 1 --data DIR"),
+            ("damaged alive damaged", "may be behind the damaged ones, and the writes that it lacks are lost"),
+            ("damaged sums alive", "delete that file and start the node again; the database then counts as right"),
             ("damaged damaged damaged", "restore a backup"), ("damaged", "restore a backup"),
         ])
     func remedy(states: String, advice: String) throws {
         let damage = #","damage":[{"shard":"1","detail":"0001-1.db: it is cut short","replaced":false}]}"#
         let members = states.split(separator: " ").enumerated().map { place, state in
             let text = member("n\(place + 1)", health: state == "dead" ? "dead" : "alive")
+            if state == "sums" { return String(text.dropLast()) + damage.replacing(".db:", with: ".db-sums:") }
             return state == "damaged" ? String(text.dropLast()) + damage : text
         }
         let shard = shard(1, leader: nil, on: members.indices.map { "n\($0 + 1)" })
         let lines = ClusterReport(try cluster(members, [shard], healthy: false)).damage(includingReplaced: false)
         #expect(lines.first?.contains(advice) == true, "\(lines)")
+        #expect(lines.last?.contains("first follow the advice for n2") == states.contains("sums"))
+    }
+
+    @Test("without a majority the recovery is named, also before the missing nodes count as dead")
+    func noMajority() throws {
+        let members = [member("n1"), member("n2", health: "suspect"), member("n3", health: "suspect")]
+        let cluster = try cluster(members, [shard(1, leader: nil, on: ["n1", "n2", "n3"])], healthy: false)
+        #expect(ClusterReport(cluster).summary.contains { $0.contains("run dmcheck shard recover") })
     }
 
     @Test("a healthy cluster is summarised in one line")

@@ -103,6 +103,29 @@ struct RecoveryTests {
         }
     }
 
+    @Test("a log that has lost its end is not used until a recovery is complete")
+    func refusedRecovery() async throws {
+        try await withScratchFolder { scratch in
+            let folder = scratch + "/n1"
+            try await FolderNode.run(in: folder) { try await $0.add(10, prefix: "user") }
+            // The checksums remember a commit, and its write-ahead file is gone.
+            let sums = URL(filePath: folder + "/node.db-sums")
+            var mark = try Data(contentsOf: sums)
+            mark.resetBytes(in: 16..<24)
+            try mark.write(to: sums)
+            let shardSums = URL(filePath: "\(folder)/shards/\(ShardFolder.name(shard: 1, generation: 1))-sums")
+            try Data().write(to: shardSums)
+            #expect(throws: StoreError.self) { try Recovery.run(folder, gone: nil, at: Self.moment) }
+            try FileManager.default.removeItem(at: shardSums)
+
+            let error = await #expect(throws: StoreError.self) { try await FolderNode.run(in: folder) { _ in } }
+            #expect(error?.description.contains(#/recovery is not complete.*shard recover/#) == true)
+            #expect(throws: StoreError.self) { try Recovery.run(folder, gone: nil, shards: ["1"], at: Self.moment) }
+            #expect(try Recovery.run(folder, gone: nil, at: Self.moment).recovered == 3)
+            #expect(try await FolderNode.run(in: folder) { try await $0.export() }.count == 10)
+        }
+    }
+
     /// Simulates two more voters, with which this node has acknowledged one more entry of shard 1.
     static func loseMajority(of folder: String) throws {
         let log = try NodeLog(path: folder + "/node.db")

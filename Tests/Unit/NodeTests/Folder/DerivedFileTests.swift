@@ -27,7 +27,7 @@ struct DerivedFileTests {
             let authority = try certificates(in: folder).authority
             for name in [
                 "node.json", "certs/ca.pem", "certs/ca.key", "certs/node.pem", "certs/node.new", "certs/node.key",
-                "certs", "node.db-sums",
+                "certs",
             ] {
                 let file = URL(filePath: "\(folder)/\(name)")
                 if name == "certs" { try FileManager.default.removeItem(at: file) } else { try Data().write(to: file) }
@@ -36,6 +36,19 @@ struct DerivedFileTests {
                 #expect(made.authority == authority, "\(name)")
                 #expect(try registeredKeys(in: folder) == [made.node.key.publicKey.fingerprint], "\(name)")
             }
+        }
+    }
+
+    @Test("a node that waits because of its log's checksums starts once they are deleted")
+    func deletedChecksums() async throws {
+        try await withScratchFolder { scratch in
+            let folder = scratch + "/n1"
+            try await FolderNode.run(in: folder) { try await $0.add(10, prefix: "user") }
+            try Data("\(folder)/node.db-sums: the checksums are gone".utf8)
+                .write(to: URL(filePath: folder + "/node.damaged"))
+            try FileManager.default.removeItem(atPath: folder + "/node.db-sums")
+            #expect(try await FolderNode.run(in: folder) { try await $0.export() }.count == 10)
+            #expect(!FileManager.default.fileExists(atPath: folder + "/node.damaged"))
         }
     }
 
