@@ -72,9 +72,10 @@ struct StoredCells: Hashable, PackedRecord {
 struct UploadRow: PackedRecord {
     let user: NamedAccount?
     var contact: FiledContact
-    var cells: StoredCells
     /// Its cell in the column `groups`, if the dataset renews that.
     let groups: String
+    /// It is encoded last, because it has trailing fields.
+    var cells: StoredCells
 
     /// The row as all nodes can read it while this state version is in force.
     func stored(as number: Int, version: UInt32) -> DatasetRow {
@@ -92,18 +93,16 @@ struct UploadRow: PackedRecord {
 
     static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
         try Self(
-            user: coder.next(\.user), contact: coder.next(\.contact), cells: coder.next(\.cells),
-            groups: coder.next(\.groups))
+            user: coder.next(\.user), contact: coder.next(\.contact), groups: coder.next(\.groups),
+            cells: coder.next(\.cells))
     }
 }
 
 extension UploadRow {
     init(_ row: TableRow, contact: FiledContact = FiledContact(note: RowNote(), isMarked: false, author: nil)) {
         self.init(
-            user: row.user, contact: contact,
-            cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look),
-            groups: row.lasting.groups
-        )
+            user: row.user, contact: contact, groups: row.lasting.groups,
+            cells: StoredCells(cells: row.cells, earlier: row.earlier, look: row.look))
         if row.isDoubtful { cells.markDoubtful() }
         cells.keep(row.mergedValues)
     }
