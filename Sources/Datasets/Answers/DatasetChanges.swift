@@ -74,11 +74,12 @@ package struct DatasetChanges: Sendable {
         try add("name", history.nameChanges, within: times(for: record.questions))
         let start: Timestamp = startOfPrivateChanges(of: member.row, history, within: times(for: record.questions))
         for change in member.row.privateChanges where change.at >= start {
-            if change.change == AnswerColumn.canWrite.rawValue,
-                !isInPeriod(canWriteAt: change.at, of: member.row, history, within: times(for: [.dm]))
-            {
-                continue
-            }
+            // Only the dataset's own reading finds who has joined or left, whichever dataset has looked the account up.
+            guard
+                change.change == AnswerColumn.canWrite.rawValue
+                    ? isInPeriod(canWriteAt: change.at, of: member.row, history, within: times(for: [.dm]))
+                    : change.at >= period.lastStart
+            else { continue }
             try changes.add(change.change, of: member.number, from: change.from, to: change.to, at: change.at)
         }
         for question in record.questions where question != .dm {
@@ -88,7 +89,7 @@ package struct DatasetChanges: Sendable {
         }
     }
 
-    /// The time from which the changes `canWrite`, `joined` and `left` count for the period. They come from the
+    /// The time from which the changes of `canWrite` count for the period. They come from the
     /// dataset's last check, or from an earlier check that another dataset started.
     private func startOfPrivateChanges(of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>)
         -> Timestamp
