@@ -3,7 +3,7 @@ import Node
 import TestSupport
 import Testing
 
-@Suite("A change of canWrite is listed for one period only, also if datasets overlap")
+@Suite("A change of canWrite or of membership is listed for one period only, also if datasets overlap")
 struct CanWriteChangeTests {
     /// Answers the private leases: the sender exists, and nobody follows it.
     ///
@@ -60,6 +60,42 @@ struct CanWriteChangeTests {
             try await recheck("press")
             try await readTies(office, isBlocked: false)
             #expect(try await changes() == ["no"])
+        }
+    }
+
+    @Test("a member returns after the other dataset has had it looked up")
+    func returning() async throws {
+        try await TestNode.run(shards: 1) { node in
+            var sky = Sky(count: 2)
+            let office = try await Office(node)
+            let members: [JSON] = sky.people.map { ["accountID": .string($0.id)] }
+            func month(with listed: ArraySlice<JSON>) async throws -> [JSON] {
+                for name in ["fans", "other"] {
+                    office.pass(seconds: 5)
+                    try await office.call(.POST, "datasets/\(name)/rechecks", [:])
+                    try await office.work(in: &sky)
+                }
+                office.pass(seconds: 5)
+                let token = office.volunteer.token
+                let lease = try await node.api.call(.POST, "/v1/private-leases", token: token).json["lease"]
+                let report: JSON = ["members": .array(Array(listed)), "ending": "whole"]
+                let answer = try await node.api.call(
+                    .POST, "/v1/private-leases/\(lease.id)/results", token: token, body: report)
+                try #require(answer.status == 204, "\(answer.text)")
+                office.pass(seconds: 5)
+                try await office.work(in: &sky)
+                return try await office.lines("datasets/fans/changes?format=ndjson").map { $0["change"] }
+            }
+            try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
+            let lines = sky.people.map { "\($0.handle ?? ""),\($0.id)" }
+            try await office.add(
+                "fans?source=https://bsky.app/profile/did:plc:me/lists/key", lines, header: "handle,did")
+            try await office.add("other", lines, header: "handle,did")
+            try await office.work(in: &sky)
+
+            #expect(try await month(with: members.prefix(1)) == ["left"])
+            #expect(try await month(with: members[...]) == ["joined"])
+            #expect(try await month(with: members[...]) == [])
         }
     }
 }
