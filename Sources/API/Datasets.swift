@@ -235,11 +235,6 @@ extension Call {
         changeDataset(dataset, ChangeDataset(source: link ?? "none"))
     }
 
-    /// Sets up to 20 groups on Bluesky, which each recheck reads again as one list. An empty list removes them.
-    public static func setSources(_ links: [String], of dataset: String) -> Self where Answer == Dataset {
-        setSource(links.isEmpty ? nil : links.joined(separator: " "), of: dataset)
-    }
-
     package static func changeDataset(_ name: String, _ change: ChangeDataset) -> Self where Answer == Dataset {
         var call = Self(change, waitSeconds: secondsForAllRows) { $0.$name = name }
         call.body = call.body ?? [String: Int]()

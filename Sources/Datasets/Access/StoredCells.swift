@@ -74,7 +74,7 @@ struct UploadRow: PackedRecord {
     var contact: FiledContact
     /// Its cell in the column `groups`, if the dataset renews that.
     let groups: String
-    /// It is encoded last, because it has trailing fields.
+    /// Must be encoded last, because its optional trailing fields would swallow a later field.
     var cells: StoredCells
 
     /// The row as all nodes can read it while this state version is in force.

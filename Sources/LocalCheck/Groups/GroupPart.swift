@@ -75,7 +75,7 @@ actor GroupPart {
 struct PageForm: Sendable {
     var withAnswers: Bool = false
     var withDetails: Bool = false
-    /// Set if the pages say whom the sender can write to. Only X's pages do.
+    /// Set only on X, where a page also says whether the sender can write to each member.
     var senders: Senders?
     /// Set if the lines have the column `groups`.
     var titles: GroupTitles?

@@ -106,7 +106,7 @@ package struct GroupReport: Encodable, Sendable {
             "\(group) is cut short: the platform gave \(read); the others may be gone, or come if you try again in a minute"
     }
 
-    /// Set if more members are missing than gone accounts explain. For an exclusion, that is a fault in a group of any size.
+    /// The error for `--except` if the platform has listed far fewer members than it counts, even in a small group.
     var largeGap: String? {
         let listed: Int = members + hidden
         guard let expected, listed == 0 ? expected > 1 : listed * 2 < expected && expected - listed >= 5 else {

@@ -10,7 +10,7 @@ struct Exclusions: Sendable {
     private var ids: Set<AccountID> = []
     /// The names of all accounts, and of those that have no id.
     private var names: Set<ScreenName> = [], namesWithoutID: Set<ScreenName> = []
-    /// The hashes of the ids in groups with members that have opted out, of whom nothing else is kept.
+    /// Hashed ids from excluded groups. A member that has opted out is saved only as this hash, so it is matched by it.
     private var hashes: Set<UInt64> = []
     /// What the files and groups have that excludes nobody.
     private(set) var notes: [String] = []

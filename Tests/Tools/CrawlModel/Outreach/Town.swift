@@ -27,7 +27,7 @@ package struct Town: Sendable {
     static let residents: Range<Int> = 0..<14
     /// Each month, one follows or unfollows the host, and one joins or leaves the first list.
     private static let fickle: Int = 0, restless: Int = 1
-    /// A member of every group, whom the operator deletes.
+    /// The operator deletes this person, who is in every group.
     static let mortal: Int = 2
     /// They are in no group at first. Each month, one of them joins a list.
     private static let newcomers: Range<Int> = 10..<14
