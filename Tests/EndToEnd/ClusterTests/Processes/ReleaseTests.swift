@@ -6,6 +6,7 @@ import ShardMessages
 import Synchronization
 import TestSupport
 import Testing
+import Values
 
 extension RealNodes {
     /// `Tests/Fixtures/Releases/README.md` describes the recordings.
@@ -15,6 +16,9 @@ extension RealNodes {
             .appending(path: "../../../Fixtures/Releases").standardized.path
         private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: recordings)) ?? [])
             .filter { FileManager.default.fileExists(atPath: "\(recordings)/\($0)/answers.tsv") }.sorted()
+        /// Those in which a dataset knew nothing of marks, of several groups, and of the ticks in other datasets.
+        private static let beforeContacts = ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]
+        private static let withContacts = releases.filter { !beforeContacts.contains($0) }
         private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
             .standardized.path
         private static let secret = "recording-recording-recording-recording-recording"
@@ -41,7 +45,7 @@ extension RealNodes {
 
         @Test("all releases are recorded")
         func recorded() {
-            #expect(Set(Self.releases).isSuperset(of: ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]))
+            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + ["3a332fa"]))
         }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
@@ -57,7 +61,9 @@ extension RealNodes {
                     let lines = try await api.operate(.GET, row[0]).text.split(separator: "\n")
                     let values = try lines.map { try JSON(text: String($0)) }
                     let found = values.count == 1 ? values[0] : .array(values)
-                    #expect(try found.extends(JSON(text: row[1])), "\(row[0]) gives \(found)")
+                    let isWhole = try found.extends(
+                        JSON(text: row[1]), mayAddTicks: Self.beforeContacts.contains(release))
+                    #expect(isWhole, "\(row[0]) gives \(found)")
                 }
                 if release == "655db8a" {
                     let rows = try await api.operate(.GET, "/v1/datasets/replaced/rows").json["items"].array
@@ -112,7 +118,6 @@ extension RealNodes {
             arguments: releases.filter { !["b5d8cf4", "1b3b64f", "84331f4", "2122aee"].contains($0) },
             ["folder.tar.gz", "backup.gz"])
         func nextMonth(release: String, file: String) async throws {
-            func id(_ letter: Character) -> String { "did:plc:" + String(repeating: letter, count: 24) }
             try await unpack(file, of: release, daysLater: 31)
             try await serve { api in
                 #expect(try await api.operate(.POST, "/v1/datasets/followers/rechecks", [:]).status == 200)
@@ -126,6 +131,74 @@ extension RealNodes {
                 #expect(leases["members"]?["source"].string == "https://bsky.app/profile/\(id("s"))/followers")
                 let note = try await api.operate(.PUT, "/v1/datasets/followers/notes/\(id("n"))", ["contacted": true])
                 #expect(note.json["note"] == "not yet")
+            }
+        }
+
+        @Test(
+            "its marks, and the ticks and notes of two datasets, hold a month later and in a new dataset",
+            arguments: withContacts, ["folder.tar.gz", "backup.gz"])
+        func contacts(release: String, file: String) async throws {
+            try await unpack(file, of: release, daysLater: 31)
+            try await serve { api in
+                let marks = try await Self.cells(["accountID", "markedBy"], of: "do-not-contact", at: api)
+                #expect(marks == [[id("y"), "admin"], [id("v"), "anna"]])
+                // The last row has no id.
+                let spring = try await Self.cells(
+                    ["flags", "contactedAt", "note"], of: "datasets/spring/rows", at: api)
+                #expect(
+                    spring == [
+                        ["contactedElsewhere", "2026-03-04T05:06:07.000Z", "pitched"], ["doNotContact", "", ""],
+                        ["contactedElsewhere", "", ""], ["doNotContact", "2026-03-05T00:00:00.000Z", "no id"],
+                    ])
+                let rest = try await Self.cells(["accountID"], of: "datasets/autumn/rows?notContacted=true", at: api)
+                #expect(rest == [[id("x")]])
+
+                let path = "/v1/datasets/autumn/notes/\(id("u"))"
+                let note = try await api.operate(.GET, path).json
+                #expect([note["note"], note["revision"], note["contactedBy"]] == ["zweite Grüße", 2, "admin"])
+                let other: JSON = [
+                    "dataset": "spring", "contactedAt": "2026-03-04T05:06:07.000Z", "contactedBy": "anna",
+                    "note": "pitched",
+                ]
+                #expect(note["elsewhere"].extends([other], mayAddTicks: false))
+                #expect(try await api.operate(.PUT, path, ["note": "unseen", "revision": 1]).status == 409)
+                #expect(try await api.operate(.PUT, path, ["note": "third", "revision": 2]).json["revision"] == 3)
+
+                try await api.addDataset(
+                    "later", query: "&maxAgeSeconds=\(60 * 86_400)",
+                    ["handle"] + ["uma", "vic", "wes", "xan", "yan"].map { "\($0).example.org" })
+                let flags = try await Self.cells(["flags"], of: "datasets/later/rows", at: api).map { $0[0] }
+                #expect(flags == ["contactedElsewhere", "doNotContact", "contactedElsewhere", "", "doNotContact"])
+            }
+        }
+
+        @Test(
+            "its datasets of several groups know who is in which, and their next month reads them all",
+            arguments: withContacts, ["folder.tar.gz", "backup.gz"])
+        func severalGroups(release: String, file: String) async throws {
+            let (owner, likes) = ("https://bsky.app/profile/\(id("z"))", "likes of zoe.example.org/news")
+            try await unpack(file, of: release, daysLater: 31)
+            try await serve { api in
+                let field = try await Self.cells(["groups", "flags", "why"], of: "datasets/field/rows", at: api)
+                #expect(
+                    field == [
+                        ["Energy; \(likes)", "", "open"], ["", "left", "open"],
+                        [likes, "doNotContact", "doNotContact"],
+                        ["Energy; \(likes)", "new", "open"],
+                    ])
+                // The pack was cut short, so its member is the file's, and nobody has left.
+                let echo = try await Self.cells(["groups", "flags"], of: "datasets/echo/rows", at: api)
+                #expect(echo == [["", ""], ["Climate", ""], ["reposts of zoe.example.org/news", "new"]])
+
+                #expect(try await api.operate(.POST, "/v1/datasets/field/rechecks", [:]).status == 200)
+                var lease: JSON = .null
+                try await eventually("the vouched volunteer is to read the groups") {
+                    let grant = try await Self.client(5, at: api).call(.POST, "/v1/private-leases?allGroups=true", [:])
+                    lease = grant.json["lease"]
+                    return lease["kind"] == "members"
+                }
+                #expect(
+                    lease["sources"].array.map(\.string) == ["\(owner)/lists/energy", "\(owner)/post/news/liked-by"])
             }
         }
 
@@ -268,6 +341,16 @@ extension RealNodes {
             Volunteer(api, id - 1_000_000, secret: secret)
         }
 
+        /// The id of the recorded account whose name begins with this letter.
+        private func id(_ letter: Character) -> String { "did:plc:" + String(repeating: letter, count: 24) }
+
+        /// These fields of each item of a page.
+        private static func cells(_ fields: [String], of path: String, at api: API) async throws -> [[String]] {
+            try await api.operate(.GET, "/v1/\(path)").json["items"].array.map { item in
+                fields.map { item[$0].string ?? "(none)" }
+            }
+        }
+
         private static func table(_ file: String, of release: String) throws -> [[String]] {
             let rows = Files.lines("\(recordings)/\(release)/\(file)").map { $0.components(separatedBy: "\t") }
             try #require(!rows.isEmpty)
@@ -310,21 +393,22 @@ extension RealNodes {
 
 extension JSON {
     /// Whether it equals an older answer, apart from added fields.
-    fileprivate func extends(_ old: JSON) -> Bool {
+    ///
+    /// - Parameter mayAddTicks: whether a row may gain the flag `contactedElsewhere`.
+    fileprivate func extends(_ old: JSON, mayAddTicks: Bool) -> Bool {
         switch (self, old) {
         case (.object(let fields), .object(let old)):
             old.allSatisfy { key, value in
-                // Up to release 655db8ab, a dataset knew nothing of the ticks in other datasets.
-                if key == "flags", let flags = fields[key]?.string, flags.contains("contactedElsewhere") {
+                if mayAddTicks, key == "flags", let flags = fields[key]?.string, flags.contains("contactedElsewhere") {
                     let others = flags.split(separator: " ").filter { $0 != "contactedElsewhere" }
                     return flags == value.string || others.joined(separator: " ") == value.string
                 }
                 // Release 84331f4 gave a row the newest of its checks, and the manual corrects that to the oldest.
                 return key == "checkedAt" && value != ""
                     ? fields[key] != "" && fields[key]?.string ?? "~" <= value.string ?? ""
-                    : fields[key]?.extends(value) == true
+                    : fields[key]?.extends(value, mayAddTicks: mayAddTicks) == true
             }
-        case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1) }
+        case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1, mayAddTicks: mayAddTicks) }
         default: self == old
         }
     }
