@@ -195,10 +195,7 @@ extension RealNodes {
         @Test("pages that release 655db8a has saved are taken up, and are no proof of a follow today")
         func pagesOfRelease() async throws {
             try await RandomWorld.with(seed: 9, accounts: 200) { world in
-                let archive = URL(filePath: #filePath).appending(
-                    path: "../../../../../Fixtures/SavedPages/655db8a.tar.gz")
-                let unpack = "tar -xmf '\(archive.standardized.path)' -C '\(world.folder)'"
-                try #require(try await CommandRun.script(unpack, scratch: world.folder).status == 0)
+                try await Self.unpackPages(of: "655db8a", in: world)
                 let followers = try await world.steer("/truth?from=\(Self.me)").filter { $0["isFollower"] == true }
                 let leaver = try #require(followers.first { $0["why"] == "followsYou" })
                 // The cursor is a position, so the sender takes the free place on the first page.
@@ -211,6 +208,50 @@ extension RealNodes {
                 #expect(rows.allSatisfy { $0["bio"].string?.hasPrefix("The bio of") == true })
                 #expect(try await world.wrongRows(rows, from: Self.me) == [])
             }
+        }
+
+        /// The archive has all likes, the first page of the other two groups, the owner's follows, and 150 ties with the
+        /// other sender.
+        @Test("pages and ties that release 3a332fa has saved of several groups are taken up")
+        func groupsOfRelease() async throws {
+            try await RandomWorld.with(seed: 9, accounts: 300) { world in
+                try await Self.unpackPages(of: "3a332fa", in: world)
+                let links = ["lists/members", "post/news/liked-by", "followers"].map {
+                    "https://bsky.app/profile/me.example/\($0)"
+                }
+                let line = "check \(links.joined(separator: " ")) --from friend.example,me.example --json"
+                let rows = try await world.run(line).rows
+                let asked = try await Requests.new(in: world)
+                #expect(asked.pages("getList").map { $0.contains("cursor=100") } == [true])
+                #expect(asked.of("getFollowers").map { $0.contains("cursor=") } == [true, true])
+                #expect(asked.of("getLikes") + asked.of("getFollows") == [])
+                #expect(asked.ties(with: Self.friend).count == rows.count - 150)
+
+                let senders = "\(Self.friend),\(Self.me)"
+                let truth = try await world.truth(from: senders)
+                let groups: [(title: String, members: [JSON])] = [
+                    ("members", try await world.members(of: nil)),
+                    ("likes of me.example/news", try await world.steer("/members?group=likes")),
+                    ("followers of me.example", try await world.members(of: "me.example")),
+                ]
+                var seen: Set<JSON> = []
+                let ids = groups.flatMap(\.members).filter { truth[$0]?["isShown"] == true && seen.insert($0).inserted }
+                let cells = ids.map { id in
+                    groups.filter { $0.members.contains(id) }.map(\.title).joined(separator: "; ")
+                }
+                #expect(rows.map { $0["accountID"] } == ids)
+                #expect(rows.map { $0["groups"].string } == cells)
+                #expect(rows.allSatisfy { $0["bio"].string?.hasPrefix("The bio of") == true })
+                #expect(try await world.wrongRows(rows, from: senders) == [])
+            }
+        }
+
+        /// The files get the present time, so that they have not expired.
+        private static func unpackPages(of release: String, in world: RandomWorld) async throws {
+            let archive = URL(filePath: #filePath).appending(
+                path: "../../../../../Fixtures/SavedPages/\(release).tar.gz")
+            let unpack = "tar -xmf '\(archive.standardized.path)' -C '\(world.folder)'"
+            try #require(try await CommandRun.script(unpack, scratch: world.folder).status == 0)
         }
     }
 }
