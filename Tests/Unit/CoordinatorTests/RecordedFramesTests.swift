@@ -6,6 +6,7 @@ import HashRing
 import Membership
 import ShardMessages
 import Testing
+import Values
 
 /// A round trip cannot show that two fields have changed places. Bytes that the previous version wrote can.
 /// `Tests/Fixtures/PreviousVersion/README.md` describes the recording.
@@ -154,6 +155,8 @@ struct RecordedFramesTests {
             .registry(entry: nil), .registry(entry: [1, 2]), .sources(shard, [tally, tally]), .sources(shard, []),
             .drain(toward: shard), .report, .query(shard, .dataset(.reach(.activity([dataset])))),
             .command(shard, .dataset(.reach(.lease(ClientID(rawValue: 7)))), admits: false),
+            .command(shard, .dataset(.reach(.lease(ClientID(rawValue: 7), allGroups: true))), admits: false),
+            .query(shard, .dataset(.contacts(.tallies([dataset])))),
         ]
         let ids = (1...4).map { [ReplicaID($0)] }
         let leadership = NodeReport.Leadership(
@@ -178,7 +181,7 @@ struct RecordedFramesTests {
                 .outcome(.refused(.throttled(retryAfterSeconds: 300))), .found(.refused(.notYours)), .room(300),
                 .drained, .report(NodeReport(replicas: replicas, clockOffsetMilliseconds: -9)),
                 .lost(Loss(reason: .overloaded, outcome: .unknown)), .notLeader(node), .notLeader(nil),
-                .report(troubled),
+                .report(troubled), .outcome(.refused(.noteChanged)),
             ]
         let leads: [Announcement.LedGroup] = [
             .init(group: .registry, term: 1, ready: [], jobs: false, confirmed: nil),

@@ -2,8 +2,10 @@ import Coding
 import Foundation
 import HashRing
 import Shard
+import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 /// During a rolling upgrade, replicas of two versions apply one log and answer each other's queries.
 /// `Tests/Fixtures/PreviousVersion/README.md` describes the recording and how to renew it.
@@ -61,7 +63,9 @@ struct PreviousVersionTests {
     }
 
     @Test("all versions are recorded")
-    func found() { #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: ["1d2dc0b", "2122aee", "655db8a"])) }
+    func found() {
+        #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: ["1d2dc0b", "2122aee", "655db8a", "3a332fa"]))
+    }
 
     @Test("record this version", .enabled(if: RecordedVersion.new != nil))
     func record() throws {
@@ -128,15 +132,18 @@ private struct Recording: Codable {
         let world = try ReachWorld(["amy": .init(), "ben": .init(setting: "all"), "cleo": .init()], shards: 1)
         try checkUsers(in: world)
         try checkFollowers(in: world)
-        let snapshotIndex = log(of: world.shards).count
         try checkFollowersAgain(in: world)
+        try checkGroups(in: world)
+        try noteContacts(in: world)
+        let snapshotIndex = log(of: world.shards).count
+        try checkGroupsAgain(in: world)
         let entries = log(of: world.shards)
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome
             recording.log.append(Exchange(request: Data(entry), answer: Data(outcome.encoded())))
             if index == snapshotIndex { try Data(machine.snapshot()).write(to: version.file("shard.db")) }
         }
-        recording.reads = try (userQueries + datasetQueries(in: world)).map {
+        recording.reads = try (userQueries + datasetQueries(in: world) + contactQueries(in: world)).map {
             Exchange(request: Data($0.encoded()), answer: Data(try machine.query($0).encoded()))
         }
         let encoder = JSONEncoder()
@@ -170,8 +177,8 @@ private struct Recording: Codable {
         }
     }
 
-    /// Two vouched volunteers that have no part in the random work.
-    private static let readers = [Volunteer(8), Volunteer(9)]
+    /// Vouched volunteers that have no part in the random work.
+    private static let readers = [Volunteer(8), Volunteer(9), Volunteer(10)]
 
     /// Two months of a dataset with senders, a group and notes.
     private static func checkFollowers(in world: ReachWorld) throws {
@@ -210,6 +217,76 @@ private struct Recording: Codable {
         try world.readTies(as: reader)
     }
 
+    private static let titles = ["Energy", "likes of zoe.example/news"]
+    private static let rowsWithIDs = ["amy", "cleo", "fay"].map { "\($0).example=did:plc:\($0)" }
+
+    /// Replaces that dataset by one of two groups, whose file has contacts, and reads them. One row has no id yet.
+    private static func checkGroups(in world: ReachWorld) throws {
+        let kinds: [AccountGroup.Kind] = [
+            .list(owner: "did:plc:me", key: "energy"), .likes(owner: "did:plc:zoe", key: "news"),
+        ]
+        let note = RowNote(contactedAt: Sample.moment, text: "pitched")
+        let filed = [
+            0: FiledContact(note: note, isMarked: false, author: "anna"),
+            3: FiledContact(note: note, isMarked: true, author: nil),
+        ]
+        for account in ["gus", "hal"] { world.accounts[account] = .init() }
+        try world.add(
+            cells: rowsWithIDs + ["gus.example"], filed: filed, groups: DatasetGroup(kinds: kinds, titles: titles),
+            filedTitles: titles)
+        try world.checkVerdicts(as: readers[0])
+        try world.readTies(as: readers[0])
+        try readGroups([["amy", "hal"], ["hal", "cleo"]], in: world, as: readers[0])
+    }
+
+    /// Ticks, notes and marks in two more datasets with the same accounts.
+    private static func noteContacts(in world: ReachWorld) throws {
+        for dataset in ["spring", "winter"] { try world.shards.addDataset(rowsWithIDs, as: dataset) }
+        try world.settle()
+        try edit("amy", in: "winter", NoteEdit(contacted: true, text: "first", revision: 0), of: world)
+        try edit("amy", in: "winter", NoteEdit(text: "second", revision: 1), of: world)
+        try edit("cleo", in: "spring", NoteEdit(contacted: true, text: "no more", isMarked: true), of: world)
+        try edit("fay", in: "winter", NoteEdit(isMarked: true), of: world)
+        try edit("hal", in: "people", NoteEdit(contacted: true, isMarked: true), of: world)
+    }
+
+    /// Goes on with all three: the last row gets its id, a reading is reverted, one is cut short, contacts are taken back
+    /// and erased, and a corrected file keeps the groups.
+    private static func checkGroupsAgain(in world: ReachWorld) throws {
+        world.findsIDs = true
+        try readGroups([["fay"], ["amy", "hal"]], in: world, as: readers[0])
+        try readGroups([["cleo"], ["amy", "fay"]], in: world, as: readers[2])
+        try world.revert(readers[2])
+        try readGroups([["amy", "cleo"], []], endings: [.whole, .cutShort], in: world, as: readers[0])
+        #expect(throws: CheckRefusal.noteChanged) {
+            try edit("amy", in: "winter", NoteEdit(text: "unseen", revision: 1), of: world)
+        }
+        try world.perform(.unmark(ReachWorld.id("fay")))
+        try world.delete("hal")
+        try world.shards.step(.remove(#require(DatasetName("spring"))))
+        try world.settle()
+        try world.add(cells: rowsWithIDs, keepingGroup: true)
+        try world.checkVerdicts(as: readers[0])
+        try world.readTies(as: readers[0])
+        try edit("amy", in: "people", NoteEdit(text: ""), of: world)
+    }
+
+    private static func readGroups(
+        _ members: [[String]], endings: [DatasetGroup.Ending?]? = nil, in world: ReachWorld, as reader: Volunteer
+    ) throws {
+        try world.recheck()
+        try world.readGroups(members, endings: endings, optedOut: 2, as: reader) { position, _ in titles[position] }
+        try world.checkVerdicts(as: reader)
+        try world.readTies(as: reader)
+    }
+
+    private static func edit(_ account: String, in dataset: String, _ edit: NoteEdit, of world: ReachWorld) throws {
+        var signed = edit
+        signed.author = "bo"
+        let name = try #require(DatasetName(dataset))
+        try world.perform(.edit(name, ReachWorld.id(account), signed))
+    }
+
     /// The log so far, with a digest after every tenth entry.
     private static func log(of shards: Shards) -> [[UInt8]] {
         let digest = CommandEnvelope(stamp: Timestamp(milliseconds: 0), seed: RandomSeed(rawValue: 1), command: .digest)
@@ -227,6 +304,23 @@ private struct Recording: Codable {
             .reach(.notes(name, ["amy", "ben"].map(ReachWorld.id))),
         ]
         return queries.map { .dataset($0) } + [.appliedIndex]
+    }
+
+    private static func contactQueries(in world: ReachWorld) throws -> [Query] {
+        let (id, name) = (world.id, try world.record.name)
+        let accounts = try ["amy", "cleo", "fay", "gus", "hal"].map(ReachWorld.id)
+        let candidates: [ContactQuery.Candidate] = try world.shards.table(id).compactMap { row in
+            guard let user = row.users.first, let account = row.answer?.user.accountID else { return nil }
+            return ContactQuery.Candidate(user: user, account: account)
+        }
+        let contacts: [ContactQuery] = [
+            .contacts(accounts, in: name, .init(withHistory: false, waitsForFiles: false)),
+            .contacts(accounts, in: nil, .init(withHistory: true, waitsForFiles: false)),
+            .marks(before: Int(UInt32.max), limit: 10), .changes(after: 0), .tallies([id]),
+            .standings(of: candidates, in: [id]),
+        ]
+        let others: [DatasetQuery] = [.chosenRows(id, [0, 2]), .reach(.offer(readers[0].id, allGroups: true))]
+        return (contacts.map(DatasetQuery.contacts) + others).map { .dataset($0) }
     }
 
     private static var userQueries: [Query] {

@@ -1,8 +1,10 @@
+import AnswerRules
 import HashRing
 import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 /// Shards with a dataset of accounts on Bluesky, an ordinary volunteer, and two that are vouched for.
 ///
@@ -256,6 +258,43 @@ final class ReachWorld {
         shards.advance(seconds: 1)
         var end = PrivateReport()
         end.ending = ending
+        try report(end, on: lease, by: reader)
+    }
+
+    /// Reads several groups as a volunteer and a node do together.
+    ///
+    /// - Parameters:
+    ///   - endings: without them, every group is whole.
+    ///   - title: gets a group's position and its kind.
+    func readGroups(
+        _ members: [[String]], endings: [DatasetGroup.Ending?]? = nil, optedOut: Int? = nil,
+        as volunteer: Volunteer? = nil, title: (Int, AccountGroup.Kind) -> String
+    ) throws {
+        let reader = volunteer ?? trusted
+        var lease = try #require(try lease(reader, allGroups: true))
+        if lease.kind == .senders {
+            try report(findings(for: lease), on: lease, by: reader)
+            lease = try #require(try self.lease(reader, allGroups: true))
+        }
+        var end = PrivateReport()
+        end.optedOut = optedOut
+        for (position, members) in members.enumerated() {
+            let answer = try perform(.continueReading(lease.id, reader.id, newRows: members.count))
+            for (number, member) in zip(answer.firstRow..., members) {
+                let user = try UserReference(screenName: name("\(member).example"), accountID: Self.id(member))
+                let row = DatasetRow(number: number, user: user, cells: [])
+                try perform(
+                    .addMembers(
+                        id, reader.id, reading: answer.reading, [row], uids: [0], group: answer.groupKeys[position]),
+                    at: shards.shard(of: user.screenName))
+            }
+            let kind = lease.groups[position]
+            let ending = (endings ?? lease.groups.map { _ in .whole })[position]
+            end.groups.append(
+                ending == .refused
+                    ? .init(ending: ending) : .init(kind: kind, title: title(position, kind), ending: ending))
+        }
+        shards.advance(seconds: 1)
         try report(end, on: lease, by: reader)
     }
 }

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A dataset follows several groups as one list")
 struct SeveralSourcesTests {
@@ -44,31 +45,7 @@ struct SeveralSourcesTests {
         _ world: ReachWorld, _ members: [[String]], endings: [DatasetGroup.Ending?]? = nil, titles: [String]? = nil
     ) throws -> [String] {
         try world.recheck()
-        let reader = world.trusted
-        var lease = try #require(try world.lease(reader, allGroups: true))
-        if lease.kind == .senders {
-            try world.report(world.findings(for: lease), on: lease, by: reader)
-            lease = try #require(try world.lease(reader, allGroups: true))
-        }
-        var end = PrivateReport()
-        for (position, members) in members.enumerated() {
-            let answer = try world.perform(.continueReading(lease.id, reader.id, newRows: members.count))
-            for (number, member) in zip(answer.firstRow..., members) {
-                let user = try UserReference(screenName: name("\(member).example"), accountID: ReachWorld.id(member))
-                try world.perform(
-                    .addMembers(
-                        world.id, reader.id, reading: answer.reading,
-                        [DatasetRow(number: number, user: user, cells: [])],
-                        uids: [0], group: answer.groupKeys[position]), at: world.shards.shard(of: user.screenName))
-            }
-            let kind = lease.groups[position]
-            let ending = (endings ?? lease.groups.map { _ in .whole })[position]
-            let title = titles?[position] ?? Self.titles[kind] ?? ""
-            end.groups.append(
-                ending == .refused ? .init(ending: ending) : .init(kind: kind, title: title, ending: ending))
-        }
-        world.shards.advance(seconds: 1)
-        try world.report(end, on: lease, by: reader)
+        try world.readGroups(members, endings: endings) { titles?[$0] ?? Self.titles[$1] ?? "" }
         try world.work()
         return try table(world)
     }
