@@ -4,6 +4,7 @@ import NIOHTTP1
 import ShardMessages
 import TestSupport
 import Testing
+import Values
 
 private let oldProgram = ProcessInfo.processInfo.environment["DMCHECK_PREVIOUS_BIN"]
 private let folder = ProcessInfo.processInfo.environment["DMCHECK_UPGRADE_DIR"]
@@ -16,6 +17,8 @@ final class UpgradeTests {
     private var lastClient = 100
     /// Rows of `/v1/export` with a verdict, from the time when all nodes were old.
     private var oldResults: [JSON] = []
+    /// The accounts that were marked while the cluster had old nodes, newest first.
+    private var marked: [JSON] = []
 
     @Test("nodes of both versions serve together, and the new features work on the old data afterwards")
     func rollingUpgrade() async throws {
@@ -178,14 +181,16 @@ final class UpgradeTests {
         try await node.call(.PUT, "/v1/datasets/other?maxAgeSeconds=0", csv: file, status: [409])
     }
 
-    /// Nodes of both versions change notes alike. Marks, and what needs the ticks of other datasets, must wait.
+    /// Nodes of both versions change notes alike. If the old ones lack contacts, marks and what needs the ticks of other
+    /// datasets must wait.
     private func checkOldNotes(at node: Member) async throws {
         let file = "handle,did,sent\nnoted.example,did:plc:noted,yes\n"
         let note = "/v1/datasets/noted/notes/did:plc:noted"
         try await node.call(.PUT, "/v1/datasets/noted?replace=true", csv: file, status: [200, 201])
         try await node.call(.PUT, note, ["contacted": true, "note": "kept"]) { $0["note"] == "kept" }
         try await node.call(.GET, "/v1/datasets/noted/view") { $0["rows"][0]["cells"].array.last == "kept" }
-        guard node.version == .new, oldStateVersion < StateVersion.contacts else { return }
+        if oldStateVersion >= StateVersion.contacts { return try await checkOldContacts(at: node) }
+        guard node.version == .new else { return }
         let calls: [(HTTPMethod, String, JSON?)] = [
             (.PUT, note, ["doNotContact": true]), (.PUT, note, ["note": "other", "revision": 1]), (.GET, note, nil),
             (.GET, "/v1/datasets/noted/export?notContacted=true", nil), (.GET, "/v1/datasets/noted/view?rows=0", nil),
@@ -204,8 +209,40 @@ final class UpgradeTests {
         try await node.call(.PUT, "/v1/datasets/other", csv: marked, status: [409])
     }
 
-    /// A note of the old nodes has its revision, is counted, and shows in a later dataset.
+    /// Nodes of both versions take ticks from a file, revisions, marks and several groups alike. Only the mark stays.
+    private func checkOldContacts(at node: Member) async throws {
+        let id = "did:plc:marked\(marked.count)"
+        let file = "handle,did,sent\nmarked\(marked.count).example,\(id),yes\n"
+        let profile = "https://bsky.app/profile/did:plc:me"
+        let sources = ["\(profile)/lists/members", "\(profile)/post/news/liked-by"]
+        let note = "/v1/datasets/groups/notes/\(id)"
+        try await node.call(.PUT, "/v1/datasets/ticked?contactedColumn=sent", csv: file, status: [201]) {
+            $0["contacted"] == 1
+        }
+        try await node.call(
+            .PUT, "/v1/datasets/groups?source=\(sources.joined(separator: "+"))", csv: file, status: [201]
+        ) { $0["sources"] == .array(sources.map(JSON.string)) }
+        try await node.call(.PUT, note, ["note": "first", "revision": 0, "doNotContact": true]) {
+            $0["revision"] == 1 && $0["elsewhere"][0]["dataset"] == "ticked"
+        }
+        try await node.call(.PUT, note, ["note": "unseen", "revision": 0], status: [409])
+        try await node.call(.GET, "/v1/datasets/groups/rows") {
+            $0["items"][0]["flags"] == "notChecked contactedElsewhere doNotContact"
+        }
+        for name in ["ticked", "groups"] { try await node.call(.DELETE, "/v1/datasets/\(name)", status: [204]) }
+        marked.insert(.string(id), at: 0)
+        try await checkMarks(at: node)
+    }
+
+    private func checkMarks(at node: Member) async throws {
+        try await node.call(.GET, "/v1/do-not-contact?limit=1000") { page in
+            page["items"].array.map { $0["accountID"] } == marked
+        }
+    }
+
+    /// The old nodes' marks are there. Their note has its revision, is counted, and shows in a later dataset.
     private func checkContacts(at node: Member) async throws {
+        try await checkMarks(at: node)
         try await node.call(.GET, "/v1/datasets/noted") { $0["contacted"] == 1 }
         try await node.call(.PUT, "/v1/datasets/noted/notes/did:plc:noted", ["doNotContact": true]) {
             $0["revision"] == 1 && $0["note"] == "kept"
