@@ -1,39 +1,174 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// All targets use Swift 6, write `any` for existentials, and import every module whose members they use.
-let language: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
+// The modules stand from the bottom layer to the top, each with every module that it imports. They import only those
+// that stand earlier. Tests/EndToEnd/Scripts/test_manifest.py compares both claims with the sources.
+
+/// The package of each library module that is imported.
+let packages: [String: String] = [
+    "ArgumentParser": "swift-argument-parser", "AsyncHTTPClient": "async-http-client",
+    "Configuration": "swift-configuration", "DequeModule": "swift-collections", "Logging": "swift-log",
+    "Metrics": "swift-metrics", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio", "NIOHTTP1": "swift-nio",
+    "NIOHTTPCompression": "swift-nio-extras", "NIOPosix": "swift-nio", "NIOSSL": "swift-nio-ssl", "NIOTLS": "swift-nio",
+    "ServiceLifecycle": "swift-service-lifecycle", "Subprocess": "swift-subprocess", "SystemPackage": "swift-system",
+    "UnixSignals": "swift-service-lifecycle",
 ]
 
-/// Limits the package to these targets and their dependencies. `Scripts/test SUITE`, `sanitize` and `fuzz` use it.
-let part = Context.environment["DMCHECK_PART"]?.split(separator: " ").map { String($0) }
+/// The files of the pages, which are compiled into the program.
+let assets: [Resource] = [
+    "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js", "client.js",
+    "common.js", "console.css", "console.js", "curve.js", "dataset.css", "duties.js", "followers.js", "group.js",
+    "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js", "notes.js", "picture.css",
+    "picture.js", "private.js", "progress.js", "rows.js", "senders.js", "style.css", "table.js", "thanks.html",
+    "thanks.js", "ties.js", "timer.js", "upload.js", "volunteer.html", "volunteer.js", "words.js",
+].map { .embedInCode("Assets/\($0)") }
 
-/// libFuzzer needs to see which edges and comparisons an input reaches.
-let isFuzzing = part == ["Fuzzer"]
-let instrumentation = isFuzzing ? ["-sanitize=fuzzer,address"] : []
+// swift-format-ignore
+let product: [Target] = [
+    // The system's C libraries.
+    system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
+    system("COpenSSL", pkgConfig: "libcrypto", apt: "libssl-dev"),
+    system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
+    system("CUchardet", pkgConfig: "uchardet", apt: "libuchardet-dev"),
+    system("CXXHash", pkgConfig: "libxxhash", apt: "libxxhash-dev"),
+    system("CZip", pkgConfig: "libzip", apt: "libzip-dev"),
+    system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
 
-let strict = language + (isFuzzing ? [.unsafeFlags(instrumentation)] : [])
+    // Foundations.
+    module("Coding"),
+    module("Cryptography", imports: ["COpenSSL"]),
+    module("Files", imports: ["SystemPackage"]),
+    module("SeededRandom"),
 
-/// For tests whose own code only makes calls and compares. Optimizing it would take far longer than running it.
-let unoptimized: [SwiftSetting] = strict + [.unsafeFlags(["-Onone", "-gnone"], .when(configuration: .release))]
+    // The cluster's protocols, without I/O.
+    module("HashRing", imports: ["SeededRandom"]),
+    module("Membership", imports: ["SeededRandom", "DequeModule"]),
+    module("Consensus", imports: ["SeededRandom", "DequeModule"]),
+    module("Wire", imports: ["Coding", "Consensus", "Cryptography", "Membership"]),
 
-func nio(_ name: String) -> Target.Dependency { .product(name: name, package: "swift-nio") }
-let tls: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
+    // What a shard stores and decides, and the coordinator that replicates it.
+    module("Values", imports: ["Coding", "HashRing"]),
+    module("TrustRules", imports: ["Coding", "Values"]),
+    module("AnswerRules", imports: ["Coding", "Values"]),
+    module("ShardMessages", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "TrustRules",
+        "Values"]),
+    module("ShardStore", imports: ["CSQLite", "CXXHash", "Files"]),
+    module("Shard", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "ShardMessages",
+        "ShardStore", "TrustRules", "Values"]),
+    module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "ShardMessages",
+        "Values", "Wire", "DequeModule"]),
+
+    // A node: its two ports, and what it serves.
+    module("Tables", imports: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"]),
+    module("API", imports: ["Coding", "HashRing", "Values"]),
+    module("Networking", imports: ["Logging", "NIOCore", "NIOSSL"]),
+    module("PeerNetwork", imports: ["Cryptography", "Files", "HashRing", "Membership", "Networking", "Values",
+        "Logging", "Metrics", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ServiceLifecycle"]),
+    module("HTTPServer", imports: ["API", "Coding", "Cryptography", "Networking", "Values", "Logging", "NIOCore",
+        "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle"]),
+    // It works once for a page, and never for each account.
+    module("Pages", imports: ["API", "Cryptography", "HTTPServer", "Values"], resources: assets).neverOptimised(),
+    module("Datasets", imports: ["AnswerRules", "API", "Coding", "Coordinator", "HashRing", "HTTPServer", "Pages",
+        "ShardMessages", "ShardStore", "Tables", "Values"]),
+    module("Routes", imports: ["AnswerRules", "API", "Coding", "Coordinator", "Cryptography", "Datasets", "HashRing",
+        "HTTPServer", "Networking", "Pages", "PeerNetwork", "ShardMessages", "ShardStore", "Tables", "Values",
+        "Logging", "Metrics", "NIOCore", "NIOHTTP1", "NIOPosix"]),
+    module("Node", imports: ["API", "Coding", "Consensus", "Coordinator", "Cryptography", "Datasets", "Files",
+        "HashRing", "HTTPServer", "Membership", "Networking", "Pages", "PeerNetwork", "Routes", "Shard",
+        "ShardMessages", "ShardStore", "Values", "Wire", "Logging", "Metrics", "NIOCore", "NIOPosix", "NIOSSL",
+        "ServiceLifecycle", "UnixSignals"]),
+
+    // The client library and the command line.
+    module("CheckClient", imports: ["API", "Cryptography", "SeededRandom", "Values", "AsyncHTTPClient", "NIOCore",
+        "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
+    module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
+    module("LocalCheck", imports: ["AnswerRules", "CheckClient", "Coding", "CommandIO", "Cryptography", "Datasets",
+        "Files", "Node", "Routes", "ShardMessages", "ShardStore", "Tables", "Values", "Logging"]),
+    module("LocalCluster"),
+    program("dmcheck", imports: ["AnswerRules", "CheckClient", "CommandIO", "Cryptography", "Datasets", "Files",
+        "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables", "Values",
+        "ArgumentParser", "Configuration", "Logging", "Subprocess"]),
+]
+
+/// What the tests share, and the programs that only test. Their folders are in `Tests`.
+// swift-format-ignore
+let testTools: [Target] = [
+    module("TestConditions", in: "Tools/TestConditions"),
+    module("Packing", in: "Tools/Packing", imports: ["CZlib"]),
+    module("CrawlModel", in: "Tools/CrawlModel", imports: ["SeededRandom"]),
+    module("ChaosChecker", in: "Tools/ChaosChecker", imports: ["CrawlModel"]),
+    module("PacketFaults", in: "Tools/PacketFaults", imports: ["SeededRandom", "NIOCore", "NIOPosix"]),
+    module("PlantedFaults", in: "Simulation/PlantedFaults", imports: ["Consensus", "Coordinator", "HashRing", "Shard",
+        "ShardMessages", "ShardStore", "Values"]),
+    module("ClusterSimulation", in: "Simulation/ClusterSimulation", imports: ["AnswerRules", "Coding", "Consensus",
+        "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults", "SeededRandom", "Shard",
+        "ShardMessages", "ShardStore", "Values"]),
+    module("FuzzedDecoders", in: "Tools/Fuzzers/Decoders", imports: ["API", "Coding", "Coordinator", "Cryptography",
+        "Datasets", "Files", "HTTPServer", "Membership", "Node", "Packing", "PeerNetwork", "Routes", "ShardMessages",
+        "Tables", "Values", "Wire", "Logging", "NIOCore", "NIOEmbedded", "NIOHTTP1"]),
+    module("TestSupport", in: "EndToEnd/TestSupport", imports: ["LocalCluster", "AsyncHTTPClient", "NIOCore",
+        "NIOHTTP1", "NIOSSL"]).neverOptimised(),
+    // Compiled as another package would compile it: it sees only public names.
+    module("ReleasedNames", in: "Fixtures/Releases/Names", imports: ["CheckClient"],
+        packageAccess: false).neverOptimised(),
+    program("dmcheck-bench", in: "Tools/Benchmarks", imports: ["CSQLite", "LocalCluster", "SeededRandom",
+        "ArgumentParser", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    program("dmcheck-chaos", in: "Tools/Chaos", imports: ["ChaosChecker", "CrawlModel", "LocalCluster", "PacketFaults",
+        "SeededRandom", "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+]
+
+/// These contain simulations of their own, which need the optimiser.
+// swift-format-ignore
+let protocolTests: [Target] = [
+    tests("Unit/HashRingTests", imports: ["HashRing", "SeededRandom", "TestConditions"]),
+    tests("Unit/MembershipTests", imports: ["Membership"]),
+    tests("Unit/ConsensusTests", imports: ["Consensus", "SeededRandom", "TestConditions"],
+        resources: [.copy("Scenarios")]),
+]
+
+/// These only make calls and compare. Optimising them would take far longer than running them.
+// swift-format-ignore
+let otherTests: [Target] = [
+    tests("Unit/CodingTests", imports: ["Coding"]),
+    tests("Unit/CryptographyTests", imports: ["Cryptography"]),
+    tests("Unit/WireTests", imports: ["Coding", "Consensus", "Membership", "SeededRandom", "TestConditions", "Wire"]),
+    tests("Unit/TrustRulesTests", imports: ["Coding", "TrustRules", "Values"]),
+    tests("Unit/AnswerRulesTests", imports: ["AnswerRules", "Values"]),
+    tests("Unit/ShardStoreTests", imports: ["ShardStore"]),
+    tests("Unit/ShardTests", imports: ["AnswerRules", "Coding", "HashRing", "SeededRandom", "Shard", "ShardMessages",
+        "ShardStore", "TrustRules", "Values"]),
+    tests("Unit/CoordinatorTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing",
+        "Membership", "SeededRandom", "ShardMessages", "Values"]),
+    tests("Unit/TablesTests", imports: ["Files", "Packing", "SeededRandom", "Tables", "Values"]),
+    tests("Unit/NodeTests", imports: ["API", "CheckClient", "Coding", "Coordinator", "Cryptography", "Datasets",
+        "HashRing", "HTTPServer", "Networking", "Node", "Pages", "PeerNetwork", "Routes", "SeededRandom",
+        "ShardMessages", "ShardStore", "Tables", "TestConditions", "Values", "Logging", "Metrics", "NIOCore",
+        "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle"], exclude: ["Corpus"]),
+    tests("Unit/CheckClientTests", imports: ["CheckClient", "Values", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    tests("Unit/dmcheckTests", imports: ["AnswerRules", "CheckClient", "CommandIO", "dmcheck", "Node", "Pages",
+        "ShardMessages", "Tables", "Values"]),
+    tests("Unit/FuzzerTests", imports: ["FuzzedDecoders", "HashRing", "HTTPServer", "Routes", "ShardMessages",
+        "Values"]),
+    tests("Unit/ChaosCheckerTests", imports: ["ChaosChecker", "CrawlModel"]),
+    tests("Unit/ChaosScheduleTests", imports: ["dmcheck-chaos"]),
+    tests("Unit/PacketFaultsTests", imports: ["PacketFaults", "NIOCore", "NIOPosix"]),
+    tests("Simulation/ClusterSimulationTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator",
+        "CrawlModel", "HashRing", "PlantedFaults", "ShardMessages", "TestConditions", "Values"]),
+    tests("EndToEnd/ClusterTests", imports: ["Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster",
+        "Node", "Packing", "PeerNetwork", "Routes", "SeededRandom", "ShardMessages", "ShardStore", "TestConditions",
+        "TestSupport", "Values", "AsyncHTTPClient", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    tests("EndToEnd/ChaosTests", imports: ["LocalCluster", "SeededRandom", "ShardMessages", "ShardStore",
+        "TestConditions", "TestSupport", "Values", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
+].map { $0.neverOptimised() }
 
 let package = Package(
     name: "dmcheck",
     platforms: [.macOS(.v15)],
     products: [
-        .executable(name: "dmcheck", targets: ["dmcheck"]),
-        .library(name: "CheckClient", targets: ["CheckClient"]),
+        .executable(name: "dmcheck", targets: ["dmcheck"]), .library(name: "CheckClient", targets: ["CheckClient"]),
     ],
     traits: [
-        .trait(
-            name: "PlantedFaults",
-            description: "Adds the deliberate bugs that DMCHECK_PLANTED_FAULT selects. For tests only.")
+        .trait(name: "PlantedFaults", description: "For tests: adds the bugs that DMCHECK_PLANTED_FAULT selects.")
     ],
     // Ranges, so that a package that depends on `CheckClient` can choose its own versions.
     dependencies: [
@@ -50,362 +185,90 @@ let package = Package(
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     ],
-    targets: [
-        // System libraries, which are only linked.
-        .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-        .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CXXHash", providers: [.apt(["libxxhash-dev"])]),
-        .systemLibrary(name: "CZip", providers: [.apt(["libzip-dev"])]),
-        .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
-        .systemLibrary(name: "CUchardet", providers: [.apt(["libuchardet-dev"])]),
-        .target(name: "Values", dependencies: ["Coding", "HashRing"], swiftSettings: strict),
-        .target(name: "API", dependencies: ["Coding", "HashRing", "Values"], swiftSettings: strict),
-        .target(name: "Cryptography", dependencies: ["COpenSSL"], swiftSettings: strict),
-        .target(
-            name: "Membership",
-            dependencies: ["SeededRandom", .product(name: "DequeModule", package: "swift-collections")],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Files", dependencies: [.product(name: "SystemPackage", package: "swift-system")],
-            swiftSettings: strict),
-        .target(name: "Coding", swiftSettings: strict),
-        .target(name: "SeededRandom", swiftSettings: strict),
-        .target(name: "HashRing", dependencies: ["SeededRandom"], swiftSettings: strict),
-        .target(
-            name: "Consensus",
-            dependencies: ["SeededRandom", .product(name: "DequeModule", package: "swift-collections")],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Wire",
-            dependencies: [
-                "Coding", "Consensus", "Cryptography", "Membership",
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "ShardStore",
-            dependencies: ["CSQLite", "CXXHash", "Files"],
-            swiftSettings: strict
-        ),
-        .target(name: "TrustRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
-        .target(name: "AnswerRules", dependencies: ["Coding", "Values"], swiftSettings: strict),
-        .target(
-            name: "ShardMessages",
-            dependencies: ["AnswerRules", "Coding", "Cryptography", "HashRing", "TrustRules", "Values"],
-            swiftSettings: strict
-        ),
-        .target(name: "Shard", dependencies: ["SeededRandom", "ShardMessages", "ShardStore"], swiftSettings: strict),
-        .target(
-            name: "Tables", dependencies: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"],
-            swiftSettings: strict),
-        .target(
-            name: "Coordinator",
-            dependencies: [
-                "Coding", "Consensus", "HashRing", "Membership", "ShardMessages", "Wire",
-                .product(name: "DequeModule", package: "swift-collections"),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Networking",
-            dependencies: [.product(name: "Logging", package: "swift-log"), nio("NIOCore"), tls],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "HTTPServer",
-            dependencies: [
-                "API", "Coding", "Cryptography", "Networking", "Values",
-                .product(name: "Logging", package: "swift-log"), nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "PeerNetwork",
-            dependencies: [
-                "Cryptography", "Files", "HashRing", "Membership", "Networking", "Values",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"), nio("NIOCore"), nio("NIOPosix"), nio("NIOTLS"),
-                tls,
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Pages", dependencies: ["API", "Cryptography", "HTTPServer", "Values"],
-            resources: [
-                "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js",
-                "client.js", "common.js", "console.css", "console.js", "curve.js", "dataset.css", "duties.js",
-                "followers.js", "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js",
-                "notes.js", "picture.css", "picture.js", "private.js", "progress.js", "rows.js", "senders.js",
-                "style.css", "table.js", "thanks.html", "thanks.js", "ties.js", "timer.js", "upload.js",
-                "volunteer.html", "volunteer.js", "words.js",
-            ].map { Resource.embedInCode("Assets/\($0)") },
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Datasets", dependencies: ["API", "Coordinator", "HTTPServer", "Pages", "ShardStore", "Tables"],
-            swiftSettings: strict),
-        .target(
-            name: "Routes",
-            dependencies: [
-                "Datasets", "HTTPServer", "Pages", "PeerNetwork", .product(name: "Metrics", package: "swift-metrics"),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Node",
-            dependencies: [
-                "Coordinator", "Datasets", "PeerNetwork", "Routes", "Shard", "ShardStore",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-                nio("NIOTLS"), .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "UnixSignals", package: "swift-service-lifecycle"),
-                .byName(name: "PlantedFaults", condition: .when(traits: ["PlantedFaults"])),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "CheckClient",
-            dependencies: [
-                "API", "Cryptography", "SeededRandom", "Values",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "NIOHTTPCompression", package: "swift-nio-extras"),
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "ClusterSimulation",
-            dependencies: [
-                "Shard", "Coding", "Consensus", "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults",
-                "ShardStore",
-            ],
-            path: "Tests/Simulation/ClusterSimulation",
-            swiftSettings: strict
-        ),
-        .target(name: "LocalCluster", swiftSettings: strict),
-        .target(
-            name: "CommandIO",
-            dependencies: ["CheckClient", "Files", "Tables", .product(name: "Logging", package: "swift-log")],
-            swiftSettings: strict),
-        .target(
-            name: "LocalCheck", dependencies: ["CheckClient", "CommandIO", "Datasets", "Node"], swiftSettings: strict),
-        .executableTarget(
-            name: "dmcheck",
-            dependencies: [
-                "CheckClient", "CommandIO", "LocalCheck", "LocalCluster", "Node",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Configuration", package: "swift-configuration"),
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "Subprocess", package: "swift-subprocess"),
-            ],
-            swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "dmcheck-bench",
-            dependencies: [
-                "LocalCluster", "SeededRandom",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                "CSQLite",
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-            ],
-            path: "Tests/Tools/Benchmarks",
-            swiftSettings: strict
-        ),
-        .target(
-            name: "PlantedFaults", dependencies: ["Consensus", "Coordinator", "HashRing", "Shard", "ShardStore"],
-            path: "Tests/Simulation/PlantedFaults", swiftSettings: strict),
-        // Compiled as another package would compile it: it sees only public names.
-        .target(
-            name: "ReleasedNames", dependencies: ["CheckClient"], path: "Tests/Fixtures/Releases/Names",
-            packageAccess: false,
-            swiftSettings: unoptimized),
-        .target(name: "Packing", dependencies: ["CZlib"], path: "Tests/Tools/Packing", swiftSettings: strict),
-        .target(
-            name: "CrawlModel", dependencies: ["SeededRandom"], path: "Tests/Tools/CrawlModel", swiftSettings: strict),
-        .target(
-            name: "ChaosChecker", dependencies: ["CrawlModel"], path: "Tests/Tools/ChaosChecker", swiftSettings: strict),
-        .target(
-            name: "PacketFaults",
-            dependencies: [
-                "SeededRandom",
-                nio("NIOCore"), nio("NIOPosix"),
-            ],
-            path: "Tests/Tools/PacketFaults",
-            swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "dmcheck-chaos",
-            dependencies: [
-                "ChaosChecker", "CrawlModel", "LocalCluster", "PacketFaults", "SeededRandom",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-            ],
-            path: "Tests/Tools/Chaos",
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "ChaosCheckerTests", dependencies: ["ChaosChecker", "CrawlModel"],
-            path: "Tests/Unit/ChaosCheckerTests", swiftSettings: unoptimized),
-        .testTarget(
-            name: "ChaosScheduleTests", dependencies: ["dmcheck-chaos"], path: "Tests/Unit/ChaosScheduleTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "PacketFaultsTests",
-            dependencies: [
-                "PacketFaults",
-                nio("NIOCore"), nio("NIOPosix"),
-            ], path: "Tests/Unit/PacketFaultsTests",
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "CodingTests", dependencies: ["Coding"], path: "Tests/Unit/CodingTests", swiftSettings: unoptimized),
-        .testTarget(
-            name: "CryptographyTests", dependencies: ["Cryptography"], path: "Tests/Unit/CryptographyTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "MembershipTests", dependencies: ["Membership"], path: "Tests/Unit/MembershipTests",
-            swiftSettings: strict),
-        .testTarget(
-            name: "CoordinatorTests",
-            dependencies: [
-                "Shard", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "Membership",
-                "SeededRandom",
-            ], path: "Tests/Unit/CoordinatorTests",
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "ClusterSimulationTests",
-            dependencies: [
-                "Shard", "ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing", "PlantedFaults",
-            ], path: "Tests/Simulation/ClusterSimulationTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "WireTests", dependencies: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "Wire"],
-            path: "Tests/Unit/WireTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "ShardStoreTests", dependencies: ["ShardStore"], path: "Tests/Unit/ShardStoreTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "TrustRulesTests", dependencies: ["Coding", "TrustRules", "Values"],
-            path: "Tests/Unit/TrustRulesTests", swiftSettings: unoptimized),
-        .testTarget(
-            name: "AnswerRulesTests", dependencies: ["AnswerRules"], path: "Tests/Unit/AnswerRulesTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "ShardTests",
-            dependencies: ["Shard", "Coding", "HashRing", "SeededRandom", "ShardStore", "TrustRules"],
-            path: "Tests/Unit/ShardTests",
-            swiftSettings: unoptimized),
-        .testTarget(
-            name: "TablesTests", dependencies: ["Files", "Packing", "SeededRandom", "Tables", "Values"],
-            path: "Tests/Unit/TablesTests", swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "HashRingTests", dependencies: ["HashRing", "SeededRandom"], path: "Tests/Unit/HashRingTests",
-            swiftSettings: strict),
-        .testTarget(
-            name: "ConsensusTests", dependencies: ["Consensus"], path: "Tests/Unit/ConsensusTests",
-            resources: [.copy("Scenarios")],
-            swiftSettings: strict),
-        .testTarget(
-            name: "NodeTests",
-            dependencies: [
-                "API", "Shard", "Coding", "Coordinator", "Cryptography", "HashRing", "HTTPServer", "Networking",
-                "CheckClient", "Node", "Pages", "PeerNetwork", "SeededRandom", "Values",
-                "ShardStore", "Tables",
-                .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            ], path: "Tests/Unit/NodeTests",
-            exclude: ["Corpus"],
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "CheckClientTests",
-            dependencies: [
-                "CheckClient", "Values",
-                nio("NIOCore"), nio("NIOHTTP1"), nio("NIOPosix"), tls,
-            ], path: "Tests/Unit/CheckClientTests",
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "dmcheckTests", dependencies: ["dmcheck", "CheckClient", "Shard", "Node"],
-            path: "Tests/Unit/dmcheckTests", swiftSettings: unoptimized
-        ),
-        .target(
-            name: "FuzzedDecoders",
-            dependencies: [
-                "API", "Shard", "Coding", "Coordinator", "Cryptography", "HTTPServer", "Membership", "Node",
-                "Files", "Packing", "PeerNetwork", "Tables", "Values", "Wire",
-                .product(name: "Logging", package: "swift-log"),
-                nio("NIOCore"), nio("NIOEmbedded"), nio("NIOHTTP1"),
-            ],
-            path: "Tests/Tools/Fuzzers/Decoders",
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "FuzzerTests", dependencies: ["Shard", "FuzzedDecoders", "HashRing", "Node"],
-            path: "Tests/Unit/FuzzerTests",
-            swiftSettings: unoptimized),
-        .target(
-            name: "TestSupport",
-            dependencies: [
-                "LocalCluster",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nio("NIOCore"), nio("NIOHTTP1"),
-            ],
-            path: "Tests/EndToEnd/TestSupport",
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "ClusterTests",
-            dependencies: [
-                "Shard", "Coding", "Coordinator", "Cryptography", "HashRing", "LocalCluster", "Node", "SeededRandom",
-                "Packing", "ShardStore", "TestSupport",
-                nio("NIOPosix"), .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                .product(name: "Logging", package: "swift-log"),
-                nio("NIOCore"), nio("NIOHTTP1"), tls,
-            ], path: "Tests/EndToEnd/ClusterTests",
-            swiftSettings: unoptimized
-        ),
-        .testTarget(
-            name: "ChaosTests",
-            dependencies: [
-                "Shard", "dmcheck", "LocalCluster", "SeededRandom", "ShardStore", "TestSupport",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
-                nio("NIOCore"), nio("NIOHTTP1"), tls,
-            ], path: "Tests/EndToEnd/ChaosTests",
-            swiftSettings: unoptimized
-        ),
-    ]
+    targets: product + testTools + protocolTests + otherTests
 )
 
-if isFuzzing {
-    package.targets.append(
-        .executableTarget(
-            name: "Fuzzer", dependencies: ["FuzzedDecoders"], path: "Tests/Tools/Fuzzers/Fuzzer", swiftSettings: strict,
-            // The other linkers of the toolchain cannot handle the instrumentation's sections.
-            linkerSettings: [.unsafeFlags(instrumentation + ["-use-ld=lld"], .when(platforms: [.linux]))]))
+// The one import of a test tool by the product. It exists only in a build with that trait.
+package["Node"].dependencies.append(.byName(name: "PlantedFaults", condition: .when(traits: ["PlantedFaults"])))
+
+// MARK: What the scripts ask for
+
+// The quick build passes -Onone to all modules, and names the few that it wants optimised. An option for the compiler's
+// frontend takes precedence. To their own code, the others look like a debug build.
+if !names(in: "DMCHECK_OPTIMISED_MODULES").isEmpty {
+    for target in package.targets {
+        let isOptimised = names(in: "DMCHECK_OPTIMISED_MODULES").contains(target.name)
+        target.swiftSettings?.append(isOptimised ? .unsafeFlags(["-Xfrontend", "-O"]) : .define("DEBUG"))
+    }
 }
 
-if let part {
-    let targets = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
+// libFuzzer needs to see which edges and comparisons an input reaches.
+if names(in: "DMCHECK_PART") == ["Fuzzer"] {
+    package.targets.append(program("Fuzzer", in: "Tools/Fuzzers/Fuzzer", imports: ["FuzzedDecoders"]))
+    for target in package.targets { target.swiftSettings? += [.unsafeFlags(["-sanitize=fuzzer,address"])] }
+    // The other linkers of the toolchain cannot handle the instrumentation's sections.
+    package["Fuzzer"].linkerSettings = [.unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld"])]
+}
+
+// Only these targets and what they import, so that one suite does not wait for the build of all.
+if !names(in: "DMCHECK_PART").isEmpty {
     var kept: Set<String> = []
-    var wanted = part
+    var wanted = names(in: "DMCHECK_PART")
     while let name = wanted.popLast() {
-        guard let target = targets[name], kept.insert(name).inserted else { continue }
-        wanted += target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+        guard kept.insert(name).inserted else { continue }
+        for case .byNameItem(let imported, _) in package[name].dependencies { wanted.append(imported) }
     }
     package.targets.removeAll { !kept.contains($0.name) }
-    package.products.removeAll { _ in true }
+    package.products = []
+}
+
+// MARK: Helpers
+
+func names(in variable: String) -> [String] {
+    Context.environment[variable, default: ""].split(separator: " ").map(String.init)
+}
+
+func system(_ name: String, pkgConfig: String, apt: String) -> Target {
+    .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([apt])])
+}
+
+func module(
+    _ name: String, in folder: String? = nil, imports: [String] = [], resources: [Resource]? = nil,
+    packageAccess: Bool = true
+) -> Target {
+    .target(name: name, path: folder.map { "Tests/\($0)" }, resources: resources, packageAccess: packageAccess)
+        .importing(imports)
+}
+
+func program(_ name: String, in folder: String? = nil, imports: [String]) -> Target {
+    .executableTarget(name: name, path: folder.map { "Tests/\($0)" }).importing(imports)
+}
+
+func tests(_ folder: String, imports: [String], exclude: [String] = [], resources: [Resource]? = nil) -> Target {
+    let name = String(folder.split(separator: "/")[1])
+    return .testTarget(name: name, path: "Tests/\(folder)", exclude: exclude, resources: resources).importing(imports)
+}
+
+extension Package {
+    subscript(name: String) -> Target {
+        guard let target = targets.first(where: { $0.name == name }) else { preconditionFailure("no target \(name)") }
+        return target
+    }
+}
+
+extension Target {
+    func importing(_ modules: [String]) -> Target {
+        dependencies = modules.map { name in
+            packages[name].map { .product(name: name, package: $0) } ?? .byName(name: name)
+        }
+        // With the second, a file must import every module whose members it uses. So the lists above are complete.
+        swiftSettings = [.enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("MemberImportVisibility")]
+        return self
+    }
+
+    /// Assertions stay off, as in the modules that are optimised.
+    func neverOptimised() -> Target {
+        swiftSettings? += [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
+        return self
+    }
 }

@@ -28,7 +28,7 @@ jobs:
       # Ends before the job does, so that its files can still be uploaded.
       - name: test
         timeout-minutes: 210
-        run: Scripts/test
+        run: .ci/run
       - name: files of a failed chaos run
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
@@ -37,5 +37,3 @@ jobs:
           path: .cluster-chaos-*/
           include-hidden-files: true
           if-no-files-found: ignore
-      - name: run the main job
-        run: Scripts/run

@@ -48,6 +48,27 @@ jobs:
           path: .cluster-chaos-*/
           include-hidden-files: true
           if-no-files-found: ignore
+  # The README's first command and the tests, with each build system, and then Swift's own commands.
+  newest-swift:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Empty is the scripts' own choice.
+        build-system: ["", swiftbuild]
+    runs-on: ubuntu-latest
+    container:
+      image: swift:latest
+      options: --privileged
+    env:
+      DMCHECK_BUILD_SYSTEM: ${{ matrix.build-system }}
+      DMCHECK_OPTIMISED: ""
+    steps:
+      - uses: actions/checkout@v4
+      - run: Scripts/run --nodes 3
+      - run: Scripts/test --filter .
+      - run: Scripts/install
+      - if: matrix.build-system == ''
+        run: swift build && swift test
   chaos:
     runs-on: ubuntu-latest
     container:

@@ -1,115 +1,182 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154  # root is set by common.sh
-# The part of common.sh that builds. There are two builds:
+# The part of common.sh that builds. It uses only SwiftPM's documented options, and asks it where the programs are.
+# There are three kinds of build, and none replaces the files of another:
 #
-#   quick      .build/debug: almost without optimisation, for the first answer and the tests
-#   optimised  .build/release: what is installed, packaged and measured. DMCHECK_OPTIMISED=yes makes every script use it
+#   optimised  what is installed, packaged and measured. DMCHECK_OPTIMISED=yes makes every script use it
+#   quick      the least work that gives a program: for the first answer and the tests
+#   plain      that of `swift build`, file by file and for a debugger: for work on one suite
+#
+# DMCHECK_BUILD_SYSTEM=swiftbuild selects Swift Build. The default is the native build system while the toolchain offers it,
+# because it is faster.
 
 # The small modules in which `dmcheck check` spends most of its time without optimisation. The quick build optimises them.
 hot_modules=(Coding Cryptography HashRing SeededRandom Values)
+# What the simulations run millions of times. With the tests, it optimises these too.
+simulated_modules=(
+    AnswerRules ClusterSimulation Consensus ConsensusTests Coordinator CrawlModel HashRingTests Membership MembershipTests
+    PlantedFaults Shard ShardMessages ShardStore TestConditions TrustRules Wire
+)
 # The largest modules, with their shares of the quick and of the optimised build's time.
 module_shares=(
-    NIOCore:4:6 NIOPosix:3:6 NIOHTTP2:3:2 ArgumentParser:3:1 Tables:5:7 CheckClient:5:6 Pages:4:1 ShardMessages:3:5 Shard:5:14
+    NIOCore:4:6 NIOPosix:3:6 NIOHTTP2:3:4 ArgumentParser:3:3 Tables:5:7 CheckClient:5:6 Pages:4:1 ShardMessages:3:5 Shard:5:14
     Coordinator:5:12 Datasets:3:4 Routes:4:8 Node:3:7 LocalCheck:2:4 dmcheck:4:9
 )
-# The same for BoringSSL, and the number of its object files.
-boringssl_shares=(24 16) boringssl_objects=400
+# The same for BoringSSL, and the number of its C++ files.
+boringssl_shares=(32 16) boringssl_files=280
+# What the scripts remember of their builds: where the programs are, when each was begun, and the output.
+build_notes=$root/.build/notes
 
-# Builds the program, and other products that are named: build [PRODUCT ...]. Sets `binary`. It takes the optimised build if
-# that is current. DMCHECK_BIN=FILE names a program that is built already: then nothing is built.
+# Builds the program, and other products that are named: build [PRODUCT ...]. Sets `binary`. It takes an optimised or a plain
+# build if that is current. DMCHECK_BIN=FILE names a program that is built already: then nothing is built.
 # shellcheck disable=SC2120  # most scripts need the program alone
 build() {
-    local product configuration=release
-    if [[ -z ${DMCHECK_BIN:-} ]]; then
-        for product in dmcheck "$@"; do
-            [[ -n ${DMCHECK_OPTIMISED:-} ]] || is_current release "$product" || configuration=debug
-        done
-        for product in dmcheck "$@"; do build_product "$configuration" "$product"; done
+    local product kind
+    if [[ -n ${DMCHECK_BIN:-} ]]; then
+        binary=$DMCHECK_BIN
+    else
+        kind=$(usual_kind dmcheck "$@")
+        for product in dmcheck "$@"; do build_product "$kind" "$product"; done
+        binary=$(programs_of "$kind")/dmcheck
     fi
-    binary=${DMCHECK_BIN:-$root/.build/$configuration/dmcheck}
     [[ -x $binary ]] || fail "no program at $binary"
 }
 
 # shellcheck disable=SC2120  # most scripts need the program alone
 build_optimised() { DMCHECK_OPTIMISED=yes build "$@"; }
 
+# usual_kind PRODUCT...: the fastest kind of build in which these are current, or else the one to make.
+usual_kind() {
+    local kind
+    [[ -z ${DMCHECK_OPTIMISED:-} ]] || { echo optimised && return; }
+    for kind in optimised quick plain; do
+        if is_current $kind "$@"; then echo $kind && return; fi
+    done
+    echo quick
+}
+
 # Prints the programs that are built: a current optimised one, and then the newest.
 built_programs() {
-    ! is_current release dmcheck || echo "$root/.build/release/dmcheck"
-    ls -t "$root"/.build/{release,debug}/dmcheck 2>/dev/null || true
+    local kind programs=()
+    ! is_current optimised dmcheck || echo "$(programs_of optimised)/dmcheck"
+    for kind in optimised quick plain; do programs+=("$(programs_of $kind)/dmcheck"); done
+    ls -t "${programs[@]}" 2>/dev/null || true
 }
 
 require_swift() {
     command -v swift >/dev/null || fail "no swift on the PATH: install Swift 6.3 or later (https://www.swift.org/install/linux)"
 }
 
-# swift_build debug|release [OPTION ...]: `swift build` with the settings that all scripts share, so that none of them builds
-# again what another has built. `wishes` goes to Scripts/lib/swiftc. `build_limit`: the seconds that it may take.
-swift_build() {
-    local configuration=$1 toolchain=$root/.build/toolchain libraries module folder unset=() name
-    shift
-    # SwiftPM looks for the toolchain's libraries beside its compiler.
-    libraries=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/swift".*|\1|p')
-    mkdir -p "$toolchain/bin"
-    ln -sfn "$libraries" "$toolchain/lib"
-    for name in clang swiftc; do
-        cmp -s "$root/Scripts/lib/$name" "$toolchain/bin/$name" || cp "$root/Scripts/lib/$name" "$toolchain/bin/$name"
-    done
-    echo "${hot_modules[*]} ${wishes:-}" >"$toolchain/bin/wishes"
-    # SwiftPM compiles a module again if its interface is missing.
-    for module in ${wishes:-}; do
-        folder=$root/.build/$configuration
-        [[ -e $folder/$module.build/optimised || $configuration == release ]] || rm -f "$folder/Modules/$module.swiftmodule"
-    done
-    # SwiftPM compiles the manifests of all dependencies again whenever any variable differs, which takes a minute.
-    for name in "${!DMCHECK_@}" CI OLDPWD PWD SHLVL _; do unset+=(-u "$name"); done
+# swiftpm KIND build|test [OPTION ...]: runs `swift build` or `swift test` with the settings that all scripts share, so that none
+# of them builds again what another has built. The caller may set these:
+#
+#   sources_at  the package's folder, if it is not this one
+#   part        the targets to which the package is limited
+#   launcher    an array: the command that runs swift, such as `timeout 60`
+swiftpm() {
+    local kind=$1 command=$2 folder=${sources_at:-$root} options=() variables=() optimised=("${hot_modules[@]}") name
+    shift 2
+    # A release build compiles a whole module at once and writes no index, which takes the least processor time. With the last
+    # option, types are not checked again for the module's interface.
+    [[ $kind == plain ]] || options=(-c release -debug-info-format none -Xswiftc -no-emit-module-separately-wmo)
+    case $kind in
+        # With line tables, a backtrace names lines. Full debug information would take much longer.
+        optimised) options+=(-Xswiftc -gline-tables-only) ;;
+        # Assertions stay off, as in the optimised build.
+        quick) options+=(--scratch-path "$folder/.build/quick" -Xcc -O0 -Xswiftc -Onone -Xswiftc -assert-config -Xswiftc Release) ;;
+    esac
+    if [[ -n ${DMCHECK_BUILD_SYSTEM:-} ]]; then
+        options+=(--build-system "$DMCHECK_BUILD_SYSTEM")
+    elif [[ $(swift build --help) == *' native '* ]]; then
+        options+=(--build-system native)
+    fi
+    # SwiftPM compiles the manifests of all dependencies again whenever any variable differs, which takes a minute. So it
+    # gets none that change from run to run. Only tests need those of the program.
+    for name in CI DMCHECK_BUILD_SYSTEM DMCHECK_LEFT_OUT DMCHECK_OPTIMISED OLDPWD PWD SHLVL _; do variables+=(-u "$name"); done
+    [[ $command == test ]] || for name in "${!DMCHECK_@}"; do variables+=(-u "$name"); done
+    variables+=(DMCHECK_SLOW_TESTS=yes)
+    [[ $command != test && $* != *--build-tests* ]] || optimised+=("${simulated_modules[@]}")
+    [[ $kind != quick ]] || variables+=("DMCHECK_OPTIMISED_MODULES=${optimised[*]}")
+    [[ -z ${part:-} ]] || variables+=("DMCHECK_PART=$part")
     # A plan that is kept from a build with `--product` would build every product of every dependency.
-    timeout --foreground "${build_limit:-0}" env "${unset[@]}" ${part:+"DMCHECK_PART=$part"} \
-        CC="$toolchain/bin/clang" SWIFT_EXEC="$toolchain/bin/swiftc" SWIFT_EXEC_MANIFEST="$(command -v swiftc)" \
-        swift build --package-path "$root" -c "$configuration" -debug-info-format none --disable-index-store \
-        --disable-build-manifest-caching "$@"
+    "${launcher[@]}" env "${variables[@]}" swift "$command" --package-path "$folder" --disable-build-manifest-caching \
+        "${options[@]}" "$@"
 }
 
-# is_current debug|release PRODUCT: whether no source has changed since it was built.
+# swift_build KIND [OPTION ...]: builds, and notes where the programs are.
+swift_build() {
+    mkdir -p "$build_notes"
+    swiftpm "$1" build --show-bin-path 2>/dev/null >"$build_notes/$1.folder" || true
+    swiftpm "$1" build "${@:2}"
+}
+
+# build_tests KIND: builds all programs and tests.
+build_tests() {
+    local product note=$build_notes/$1
+    mkdir -p "$build_notes"
+    touch "$note-tests.begun"
+    swift_build "$1" --build-tests || return
+    [[ -z ${part:-} ]] || return 0
+    for product in dmcheck dmcheck-bench dmcheck-chaos; do touch -r "$note-tests.begun" "$note-$product.built"; done
+}
+
+# run_tests KIND [OPTION ...]: runs tests that are built, also those that a plain `swift test` skips.
+# SwiftPM stops them if it gets SIGINT, but leaves them running after SIGTERM.
+run_tests() { swiftpm "$1" test --skip-build --disable-xctest "${@:2}"; }
+
+# programs_of KIND: the folder of that build's programs. SwiftPM is asked only once, since scripts should start at once.
+programs_of() {
+    local note=$build_notes/$1.folder
+    if [[ ! -s $note && -d $root/.build ]] && command -v swift >/dev/null && mkdir -p "$build_notes" 2>/dev/null; then
+        { swiftpm "$1" build --show-bin-path >"$note.$BASHPID" && mv "$note.$BASHPID" "$note"; } 2>/dev/null || true
+    fi
+    cat "$note" 2>/dev/null || echo "$build_notes/none"
+}
+
+# is_current KIND PRODUCT...: whether no source has changed since they were built.
 is_current() {
-    # Package.resolved is not a source: the first build writes it.
-    local stamp=$root/.build/$1/built-$2 sources=("$root/Package.swift" "$root/Sources")
-    [[ $2 == dmcheck ]] || sources+=("$root/Tests")
-    # Scripts/test and a build by hand leave no stamp. What is shipped or measured must have one.
-    [[ -f $stamp || -n ${DMCHECK_OPTIMISED:-} ]] || stamp=$root/.build/$1/$2
-    [[ -f $root/.build/$1/$2 || -f $root/.build/$1/$2.xctest ]] \
-        && [[ -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]]
+    local kind=$1 folder product stamp sources
+    folder=$(programs_of "$kind")
+    for product in "${@:2}"; do
+        # Package.resolved is not a source: the first build writes it.
+        stamp=$build_notes/$kind-$product.built sources=("$root/Package.swift" "$root/Sources")
+        [[ $product == dmcheck ]] || sources+=("$root/Tests")
+        # A build by hand leaves no stamp. What is shipped or measured must have one.
+        [[ -f $stamp || -n ${DMCHECK_OPTIMISED:-} ]] || stamp=$folder/$product
+        [[ -f $folder/$product && -f $stamp && -z $(find "${sources[@]}" -newer "$stamp" -print -quit) ]] || return 1
+    done
 }
 
-# Builds only if a source has changed, because even an empty build reads all packages first.
+# build_product KIND PRODUCT: builds only if a source has changed, because even an empty build reads all packages first.
 build_product() {
     ! is_current "$1" "$2" || return 0
     require_swift
     install_missing
-    mkdir -p "$root/.build"
-    touch "$root/.build/begun-$1-$2"
-    local first=''
-    if [[ ! -e $root/.build/$1/dmcheck ]]; then
+    mkdir -p "$build_notes"
+    local note=$build_notes/$1-$2 first=''
+    touch "$note.begun"
+    if [[ ! -e $(programs_of "$1")/dmcheck ]]; then
         first=$1
         say "The first build takes some minutes, and soon shows how many. Later runs start at once."
     fi
-    swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$root/.build/$2.log" "$first" \
-        || fail "the build failed; its output is in $root/.build/$2.log"
-    mv "$root/.build/begun-$1-$2" "$root/.build/$1/built-$2"
+    swift_build "$1" --product "$2" 2>&1 | show_build "$2" "$note.log" "$first" \
+        || fail "the build failed; its output is in $note.log"
+    mv "$note.begun" "$note.built"
 }
 
-# build_percent debug|release: how much of a first build is done. SwiftPM's count of steps is no measure of that: the last
-# tenth of them takes over half of the time.
+# build_percent quick|optimised FILE: how much of a first build is done, judged by its output. SwiftPM's count of steps is no
+# measure of that: the last tenth of them takes over half of the time. Swift Build names no finished steps, so it stays at 0.
 build_percent() {
-    local column=1 entry shares finished total objects
-    [[ $1 == debug ]] || column=2
-    objects=$(find "$root"/.build/*/"$1"/CNIOBoringSSL.build -name '*.o' 2>/dev/null | wc -l) || true
+    local column=1 entry shares finished total files compiled
+    [[ $1 == quick ]] || column=2
+    compiled=$(sed -n 's/^\[[0-9/]*\] Compiling //p' "$2")
+    files=$(grep -c '\.cc$' <<<"$compiled") || true
     total=$((100 * boringssl_shares[column - 1]))
-    finished=$((objects < boringssl_objects ? total * objects / boringssl_objects : total))
+    finished=$((files < boringssl_files ? total * files / boringssl_files : total))
     for entry in "${module_shares[@]}"; do
         IFS=: read -ra shares <<<"$entry"
         total=$((total + 100 * shares[column]))
-        ! compgen -G "$root/.build/*/$1/Modules/${shares[0]}.swiftmodule" >/dev/null || finished=$((finished + 100 * shares[column]))
+        [[ $'\n'$compiled != *$'\n'"${shares[0]} "* ]] || finished=$((finished + 100 * shares[column]))
     done
     echo $((100 * finished / total))
 }
@@ -122,17 +189,17 @@ time_left() {
     if ((minutes > 1)); then echo ", about $minutes minutes left"; else echo ', about a minute left'; fi
 }
 
-# show_build PRODUCT FILE [debug|release]: shows a build's time and errors, and saves its whole output in FILE. For the first
-# build of a configuration, it also shows the time left.
+# show_build PRODUCT FILE [quick|optimised]: shows a build's time and errors, and saves its whole output in FILE. For the first
+# build of a kind, it also shows the time left.
 show_build() {
-    local terminal='' part line='' status began=$SECONDS shown=-1 seconds text left='' percent first=()
+    local terminal='' piece line='' status began=$SECONDS shown=-1 seconds text left='' percent first=()
     [[ ! -t 2 || ${TERM:-} == dumb ]] || terminal=yes
     : >"$2"
     while true; do
         seconds=$((SECONDS - began))
         if [[ -n ${3:-} ]] && ((seconds / 5 != shown / 5)); then
             # The pace is counted from the first progress on, without the fetching of packages.
-            percent=$(build_percent "$3")
+            percent=$(build_percent "$3" "$2")
             ((${#first[@]} || percent == 0)) || first=("$seconds" "$percent")
             ((${#first[@]} == 0 || first[1] == 100)) \
                 || left=$(time_left $((seconds - first[0])) $((100 * (percent - first[1]) / (100 - first[1]))))
@@ -146,8 +213,8 @@ show_build() {
         shown=$seconds
         # A large module is silent for minutes. After a time-out, whose status is above 128, the line is not complete.
         status=0
-        IFS= read -r -t 1 part || status=$?
-        line+=$part
+        IFS= read -r -t 1 piece || status=$?
+        line+=$piece
         ((status <= 128)) || continue
         [[ -z $line ]] || printf '%s\n' "$line" >>"$2"
         if [[ $line == *'error: '* ]]; then

@@ -47,8 +47,8 @@ find_tool() {
 exec_local() {
     if ! find_tool "$1"; then
         [[ ! $1 =~ kill-node|cluster-down|cluster-status ]] || fail "dmcheck is not built; build it, or set DMCHECK_BIN"
-        build_product debug dmcheck
-        tool=$root/.build/debug/dmcheck
+        build_product quick dmcheck
+        tool=$(programs_of quick)/dmcheck
     fi
     DMCHECK_BIN=${binary:-${DMCHECK_BIN:-$tool}} exec "$tool" local "$@"
 }

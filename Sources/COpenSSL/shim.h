@@ -3,6 +3,10 @@
 // SHA-256 by its own functions takes no look-up for each hash. OpenSSL 3 marks them deprecated and keeps them.
 #define OPENSSL_SUPPRESS_DEPRECATED
 
+#if !__has_include(<openssl/evp.h>)
+#error "dmcheck needs OpenSSL's libcrypto. On Debian or Ubuntu: apt-get install libssl-dev"
+#endif
+
 #include <openssl/crypto.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>

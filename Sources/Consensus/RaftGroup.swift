@@ -1,3 +1,5 @@
+import SeededRandom
+
 /// One replica of a Raft group, as a state machine without I/O or a clock.
 ///
 /// After any call, call ``takeReady()`` until it returns `nil`, and do the work in each ``Ready``. Times are monotonic

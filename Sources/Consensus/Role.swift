@@ -1,3 +1,5 @@
+import SeededRandom
+
 /// A replica's role, with the state of that role.
 enum Role: Sendable {
     case follower(Follower)

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// The decision logic of a node: a synchronous state machine that takes inputs with the time and returns effects.
 ///

@@ -3,6 +3,7 @@ import Consensus
 import HashRing
 import Membership
 import ShardMessages
+import Values
 
 /// The two clocks, read once for each input by the runtime.
 package struct Moment: Hashable, Sendable {

@@ -1,5 +1,6 @@
 import Consensus
 import ShardMessages
+import Values
 
 /// The rules of a node that a test cannot break through its inputs and effects. The extension below defines them.
 ///

@@ -3,6 +3,7 @@ import Consensus
 import HashRing
 import Membership
 import ShardMessages
+import Values
 
 /// The parts of a node, and the inputs and timers that drive them.
 ///

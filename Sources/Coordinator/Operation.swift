@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Identifies an operation on this node. Never reused.
 struct OperationID: Hashable, Comparable, Sendable {

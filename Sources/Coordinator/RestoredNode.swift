@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// The state that a node loads from disk at startup.
 package struct RestoredNode: Sendable {

@@ -1,3 +1,5 @@
+import Values
+
 /// The sizes that a shard accepts.
 package enum Limits {
     package static var rowsPerEntry: Int { CommonLimits.rowsPerEntry }

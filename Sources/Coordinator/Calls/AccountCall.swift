@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// The account that a name or `id:ID` means.
 package struct AccountLocation: Hashable, Sendable {

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// The identity that a bearer token claims, not yet verified.
 package enum Caller: Hashable, Sendable {

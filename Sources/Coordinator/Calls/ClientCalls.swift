@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// A record that a call has made or changed.
 package struct Upserted<Record: Sendable>: Sendable {

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// Builds the cluster view from the members' reports.
 ///

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Something that a caller asks of a node, in domain types. It carries the type of its answer.
 ///

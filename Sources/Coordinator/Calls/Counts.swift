@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Sums the counts of a service over all shards.
 package struct CountsCall: OperatorCall {

@@ -2,6 +2,7 @@ import Coding
 import DequeModule
 import HashRing
 import ShardMessages
+import Values
 
 /// Stores rows of a dataset, each in its account's shard. It splits them into commands that fit a log entry, and keeps
 /// a few in flight for each shard.

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Starts a durable job over all users in every shard. It answers with the number of affected users when the jobs end
 /// or ``Limits/jobWait`` has passed. The jobs continue after the answer.

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Shows, renews or gives back one of the caller's leases.
 package struct LeaseCall<Answer: Sendable>: CoordinatorCall {

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Executes a ``LeaseOrder`` (see the Protocols page).
 ///

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// A client's request for leases.
 package struct LeaseOrder: Hashable, CoordinatorCall {

@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// A request for one page of a listing over all shards. `cursor` comes from the previous page and is opaque.
 package struct PageRequest: Hashable, Sendable {

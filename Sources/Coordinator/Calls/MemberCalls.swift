@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// A node that wants to become a member.
 package struct JoiningNode: Hashable, Sendable {

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Asks the shards of some names and ids which users may answer to each. The answer has their order.
 package struct NamedUsersCall: OperatorCall {

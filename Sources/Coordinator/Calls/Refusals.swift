@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// Why a request was refused; each maps to one problem of the interface.
 package enum Refusal: Error, Hashable, Sendable {

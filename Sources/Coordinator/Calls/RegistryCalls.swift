@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Changes the registry. A change of services or settings is applied by every shard before the caller is answered, so
 /// it is then in force everywhere.

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Reports results under one of the caller's leases.
 package struct ReportCall: CoordinatorCall {

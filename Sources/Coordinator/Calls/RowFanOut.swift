@@ -1,6 +1,7 @@
 import DequeModule
 import HashRing
 import ShardMessages
+import Values
 
 /// An operator's call with many users, at most ``CommonLimits/usersPerRequest``. A ``RowFanOut`` executes it.
 protocol RowsCall: CoordinatorCall {

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// Adds users, and marks them if asked. A longer import comes as several calls.
 package struct AddUsersCall: RowsCall {

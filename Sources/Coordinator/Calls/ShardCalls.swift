@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 // Calls that send a single command or query. Most endpoints need only these.
 //

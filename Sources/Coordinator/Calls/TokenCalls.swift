@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// A new secret. It is returned only once, after the registry has committed its digest.
 package struct IssuedToken<Secret: Sendable>: Sendable {

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// Unregisters the caller, or anyone for an operator.
 package struct UnregisterCall: CoordinatorCall {

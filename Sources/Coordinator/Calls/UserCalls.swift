@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Reads a user. If the cluster has lists, it adds the newest relations from all shards.
 package struct UserCall: OperatorCall {

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// Commands for home shards that no request waits for. They are delayed, so that they share a disk write.
 struct HomeBatches: Sendable {

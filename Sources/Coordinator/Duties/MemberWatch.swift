@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// The registry leader's supervision of members. Joining members become active when they have caught up. Members that
 /// are dead for too long become lost, and active again when they return. Leaving members are removed when they hold no

@@ -1,6 +1,7 @@
 import DequeModule
 import HashRing
 import ShardMessages
+import Values
 
 /// Hints about the grantable work of each shard, and the long polls that wait for work.
 ///

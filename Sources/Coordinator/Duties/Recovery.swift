@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// The first steps of a new leader of group 0: it commits the founding registry if there is none, or its own addresses
 /// if they changed.

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// What a shard's leader does without a request: it expires leases, steps durable jobs and purges old data. All of this
 /// state ends with the leadership.

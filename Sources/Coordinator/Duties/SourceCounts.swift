@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// An update of a network's usage, sent to the leader that counts it.
 package struct SourceTally: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 // The commands and calls that the duties cause. A part says what is due, and these steps send it to its shard.
 

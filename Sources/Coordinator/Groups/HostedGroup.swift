@@ -3,6 +3,7 @@ import Consensus
 import DequeModule
 import HashRing
 import ShardMessages
+import Values
 
 /// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isOnlyVoter``
 /// depends on the number of voters.

@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 // How a node finds that one of its replicas differs from the others, and how a damaged replica is replaced.
 //

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 // Handles the messages and links of other nodes, and sends this node's announcements.
 

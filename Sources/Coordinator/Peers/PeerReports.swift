@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 import Wire
 
 /// The groups that a node leads. Sent to all peers about once a second and after changes.

@@ -1,5 +1,6 @@
 import Coding
 import ShardMessages
+import Values
 
 extension Registry {
     /// The field of a member's key.

@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 extension Registry {
     /// The registry of a new cluster: one member, the built-in services, a paused sample service, and the first

@@ -1,5 +1,6 @@
 import Coding
 import ShardMessages
+import Values
 
 extension Registry {
     /// A right to register while enrollment is by invite; only the digest of its text is kept.

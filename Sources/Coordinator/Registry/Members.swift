@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 import Wire
 
 extension Registry {

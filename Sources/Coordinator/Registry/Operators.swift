@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// A change to the set of operators. It contains only a hash of the secret, so it can be stored until it is committed.
 package enum OperatorChange: Hashable, Sendable {

@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// The state of group 0: members, replicas, services, settings, operators, invites, join tokens and secrets.
 ///

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Joining by the cluster secret. The node that takes the request has checked the proof. The registry knows only digests.
 extension Registry {

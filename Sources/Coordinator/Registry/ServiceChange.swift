@@ -1,5 +1,6 @@
 import Coding
 import ShardMessages
+import Values
 
 /// A partial update of a service. Omitted settings keep their values, or get the defaults in a new service.
 package struct ServiceChange: Hashable, Sendable, NumberedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import ShardMessages
+import Values
 
 /// A service as the registry stores it. Each setting is stored with its name, so a new one needs no change here.
 struct StoredService: NumberedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import ShardMessages
+import Values
 
 extension Registry {
     /// A sign-in link that was opened, or a session that was ended. Those in force are stored nowhere.

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 // Admission control. A leader does not log a client's command that the shard would refuse, because anybody could
 // otherwise fill every replica's disk. Apply repeats the check, because the shard may change in between.

@@ -1,6 +1,7 @@
 import Consensus
 import DequeModule
 import HashRing
+import SeededRandom
 import ShardMessages
 
 /// The time, and everything that is to happen next: effects, timers, events for operations and groups to flush.

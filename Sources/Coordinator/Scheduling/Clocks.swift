@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// Compares this node's wall clock with the clocks of its peers.
 ///

@@ -1,6 +1,7 @@
 import Foundation
 import ShardMessages
 import ShardStore
+import Values
 
 /// A temporary database that resolves mentions (names and ids) to accounts, and chooses the name under which the graph
 /// and the changes show each account.

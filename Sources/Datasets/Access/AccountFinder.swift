@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// Finds the users of many accounts at once, wherever they are stored, and reads what their checks have found.
 struct AccountFinder: Sendable {

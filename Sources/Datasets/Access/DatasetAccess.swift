@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// One caller's access to the datasets of a cluster. The routes and `dmcheck check` both work through it.
 ///

@@ -1,7 +1,9 @@
 import API
+import AnswerRules
 import Coordinator
 import ShardMessages
 import Tables
+import Values
 
 /// Makes a dataset of a file, in bounded memory. ``DatasetCommand`` explains the steps.
 package struct DatasetUpload: Sendable {

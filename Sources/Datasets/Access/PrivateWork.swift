@@ -2,6 +2,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Tables
+import Values
 
 /// Finds work on senders, ties and groups for a vouched client, and passes its reports on to the shards. The shards
 /// decide who is vouched for.

@@ -1,5 +1,7 @@
+import AnswerRules
 import ShardMessages
 import Tables
+import Values
 
 /// A value of `from` or `source` that cannot be used. The commands and the routes both read these options here.
 package struct InvalidReachOption: Error, CustomStringConvertible {

@@ -1,7 +1,9 @@
+import AnswerRules
 import Coding
 import Coordinator
 import ShardMessages
 import ShardStore
+import Values
 
 /// Finds the users that the cluster already has for the rows of an upload. A row is then stored with that user, so its account
 /// keeps one state and one history, under whichever name it comes.

@@ -1,7 +1,9 @@
+import AnswerRules
 import Coding
 import Coordinator
 import ShardMessages
 import Tables
+import Values
 
 /// What a dataset keeps of a row besides its account. This encoding is stored: only append to it.
 struct StoredCells: Hashable, PackedRecord {

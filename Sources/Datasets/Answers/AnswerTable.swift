@@ -1,7 +1,9 @@
+import AnswerRules
 import Coding
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 import struct API.AccountProfile
 

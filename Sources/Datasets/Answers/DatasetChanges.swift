@@ -1,6 +1,7 @@
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 /// Writes the changes to a dataset's accounts that the checks of a period have found, oldest first. Accounts have the
 /// names that they have in the present graph.

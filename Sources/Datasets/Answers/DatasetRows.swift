@@ -1,6 +1,7 @@
 import Coordinator
 import ShardMessages
 import Tables
+import Values
 
 /// Reads the rows of a dataset in their order, by merging those of all shards.
 ///

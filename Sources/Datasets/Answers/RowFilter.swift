@@ -1,7 +1,9 @@
+import AnswerRules
 import Coordinator
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 /// Which rows of an answer table are wanted.
 package struct RowFilter: Sendable {

@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// A cache of the most recently viewed answer tables.
 ///

@@ -1,8 +1,10 @@
 import API
+import AnswerRules
 import Coding
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 /// A dataset's answer table in a temporary database. Going through it is far faster than asking the shards again.
 package actor AnswerCopy {

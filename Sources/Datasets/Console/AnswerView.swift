@@ -1,8 +1,10 @@
 import API
+import AnswerRules
 import Foundation
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 /// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
 package struct AnswerView: Sendable {

@@ -1,6 +1,7 @@
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 /// Where a file has ticks, notes and marks, and what its cells say.
 package struct ContactColumns: Sendable {

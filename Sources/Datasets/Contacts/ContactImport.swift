@@ -2,6 +2,7 @@ import Coding
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 /// Takes the ticks, notes and marks out of the rows of an upload.
 ///

@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import ShardMessages
+import Values
 
 /// The ticks, notes and marks of a cluster.
 extension DatasetAccess {

@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import ShardStore
+import Values
 
 /// A temporary database of what lists say about follows. Where two lists disagree, the newer one wins.
 final class FollowCollection {

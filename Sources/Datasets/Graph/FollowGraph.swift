@@ -2,6 +2,7 @@ import Coordinator
 import Pages
 import ShardMessages
 import Tables
+import Values
 
 import struct API.DatasetNetwork
 

@@ -1,8 +1,10 @@
 import API
+import AnswerRules
 import Coding
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 /// Reduces a dataset's graph to what a picture can show. It counts in a temporary database, so memory stays bounded.
 ///

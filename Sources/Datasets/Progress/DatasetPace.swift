@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import ShardMessages
+import Values
 
 /// The progress of one dataset over time, and the reasons why its remaining accounts wait.
 package struct DatasetPace {

@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import ShardMessages
+import Values
 
 /// A dataset as the API shows it: its description, its counts, and why it waits.
 extension DatasetAccess {

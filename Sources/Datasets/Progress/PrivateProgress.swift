@@ -1,7 +1,9 @@
 import API
+import AnswerRules
 import Coordinator
 import ShardMessages
 import Tables
+import Values
 
 /// The progress of reading a dataset's senders, ties and group, and the reasons why it waits.
 struct PrivateProgress {

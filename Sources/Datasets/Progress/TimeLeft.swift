@@ -1,5 +1,6 @@
 import API
 import ShardMessages
+import Values
 
 /// A dataset's work in requests to the platform, and from that its time left.
 ///

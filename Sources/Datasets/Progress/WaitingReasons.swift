@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// Says why the tasks of a service do not move, and what to do about it.
 package struct WaitingReasons {

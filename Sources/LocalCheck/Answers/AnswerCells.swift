@@ -3,6 +3,7 @@ import Files
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 /// One row's answers for one column of accounts, as they are written.
 struct AnswerCells {

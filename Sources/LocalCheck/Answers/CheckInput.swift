@@ -1,9 +1,11 @@
+import AnswerRules
 import CommandIO
 import Cryptography
 import Files
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 import struct CheckClient.GroupReading
 

@@ -4,6 +4,7 @@ import Files
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 /// Writes the answers of a check beside the rows of its file: as a new table, or into a copy of the file.
 struct CheckOutput: Sendable {

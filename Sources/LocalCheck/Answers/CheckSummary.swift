@@ -1,8 +1,10 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 import enum Values.Question
 import enum Values.Verdict

@@ -1,5 +1,6 @@
 import ShardMessages
 import Tables
+import Values
 
 /// The accounts that a file marks `doNotContact`. A mark holds for every row of its account, and for every account in
 /// its row.

@@ -1,6 +1,8 @@
+import AnswerRules
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 import struct CheckClient.AccountProfile
 

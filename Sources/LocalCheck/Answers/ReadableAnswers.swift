@@ -1,7 +1,9 @@
+import AnswerRules
 import CommandIO
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 import struct CheckClient.AccountProfile
 

@@ -1,7 +1,9 @@
+import AnswerRules
 import CommandIO
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 /// Gives each row of a check its answer: the one that was looked up, or else that of the group's page or of the file.
 struct RowAnswers {

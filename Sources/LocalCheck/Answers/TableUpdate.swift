@@ -1,9 +1,11 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Datasets
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 import struct Values.GroupList
 

@@ -1,5 +1,7 @@
+import AnswerRules
 import ShardMessages
 import Tables
+import Values
 
 import struct Values.AccountGroup
 

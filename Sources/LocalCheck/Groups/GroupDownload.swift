@@ -1,3 +1,4 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Datasets
@@ -6,6 +7,7 @@ import Node
 import ShardMessages
 import Synchronization
 import Tables
+import Values
 
 import enum Values.Platform
 
@@ -171,7 +173,8 @@ final class GroupDownload {
         let handlers: [sig_t?] = StopSignal.numbers.map { signal($0) { _ in endAtOnce() } }
         defer { for (number, handler) in zip(StopSignal.numbers, handlers) { signal(number, handler) } }
         try await sideBySide(excepted) { [progress] _, part, reading in
-            try await part.read(with: &reading, as: PageForm()) { _, entries in progress.add(entries) }
+            try await part.resume(&reading)
+            while let page = try await part.readPage(with: &reading, as: PageForm()) { progress.add(page.entries) }
         }
         try await takeExceptedMembers(interruptedBy: nil)
         try await takeSavedMembers()
@@ -180,10 +183,11 @@ final class GroupDownload {
             if await ties?.begin(found, at: position, isFirstPage: !part.hasPages) == true { break }
         }
         try await sideBySide(parts) { [progress, form, roster] position, part, reading in
-            try await part.read(with: &reading, as: form) { members, entries in
-                let firstSeen: [Member] = try await roster.add(members, of: position)
+            try await part.resume(&reading)
+            while let page = try await part.readPage(with: &reading, as: form) {
+                let firstSeen: [Member] = try await roster.add(page.members, of: position)
                 try await ties?.add(firstSeen)
-                progress.add(entries)
+                progress.add(page.entries)
             }
         }
         guard let ties else { return }

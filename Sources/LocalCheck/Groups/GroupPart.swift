@@ -1,14 +1,23 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Datasets
 import Foundation
 import ShardMessages
 import Tables
+import Values
 
 /// One of the groups that are read together, with its saved pages.
 ///
 /// The pages are saved as an answer table, which an interrupted run reads again.
 actor GroupPart {
+    /// What a page has added to the group.
+    struct Page {
+        let members: [Member]
+        /// Also counts the accounts that have opted out.
+        let entries: Int
+    }
+
     let group: AccountGroup
     let path: String
     let wasDamaged: Bool
@@ -37,23 +46,25 @@ actor GroupPart {
         progress = pages.progress ?? beginning
     }
 
-    /// Reads and saves the pages that are left. Call it after ``find(with:)``.
+    /// Lets `reading` go on after the saved pages. Call it after ``find(with:)``.
+    func resume(_ reading: inout GroupReading) throws { reading.seen = Set(try hashes()) }
+
+    /// Reads and saves the next page. Call it after ``resume(_:)``, until it returns `nil`.
     ///
-    /// - Parameter take: gets each page's new members, and the number of its new entries.
-    func read(
-        with reading: inout GroupReading, as form: PageForm, take: @Sendable ([Member], Int) async throws -> Void
-    ) async throws {
+    /// The loop over the pages stands in the caller. If it stood here and took its body as a closure, the optimiser of
+    /// Swift 6.3.1 would crash when it specialises this function for that closure.
+    func readPage(with reading: inout GroupReading, as form: PageForm) async throws -> Page? {
         guard var reached = progress else { preconditionFailure("the group has been found") }
-        reading.seen = Set(try hashes())
-        defer { reading.seen = [] }
-        while let (entries, hashes) = try await reading.next(&reached, withVerdicts: form.withAnswers) {
-            let now = Timestamp(Date())
-            let members: [Member] = entries.compactMap { Member($0, readAt: now, withVerdict: form.withAnswers) }
-            try pages.add(form.lines(of: members), hashes, reaching: reached)
+        guard let step = try await reading.next(&reached, withVerdicts: form.withAnswers) else {
             progress = reached
-            try await take(members, hashes.count)
+            reading.seen = []
+            return nil
         }
+        let now = Timestamp(Date())
+        let members: [Member] = step.members.compactMap { Member($0, readAt: now, withVerdict: form.withAnswers) }
+        try pages.add(form.lines(of: members), step.checksums, reaching: reached)
         progress = reached
+        return Page(members: members, entries: step.checksums.count)
     }
 
     /// The hashes of all its entries so far, also of those that have opted out.

@@ -1,6 +1,8 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import ShardMessages
+import Values
 
 /// How much of a group was read, or of several groups together.
 package struct GroupReport: Encodable, Sendable {

@@ -1,9 +1,11 @@
+import AnswerRules
 import CheckClient
 import Coding
 import Datasets
 import ShardMessages
 import ShardStore
 import Tables
+import Values
 
 import struct Values.AccountID
 import enum Values.Platform

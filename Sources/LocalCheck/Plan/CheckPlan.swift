@@ -2,6 +2,7 @@ import CommandIO
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 /// Where rows come from, how they are read, and what is asked about their accounts.
 package struct SourceOptions: Sendable {

@@ -2,6 +2,7 @@ import CommandIO
 import Files
 import ShardMessages
 import Tables
+import Values
 
 import struct CheckClient.GroupReading
 

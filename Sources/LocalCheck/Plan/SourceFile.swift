@@ -1,3 +1,4 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Foundation

@@ -1,6 +1,7 @@
 import Datasets
 import ShardMessages
 import Tables
+import Values
 
 /// The rows of one column of accounts, stored in the check's private node.
 ///

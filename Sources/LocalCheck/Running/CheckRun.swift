@@ -6,6 +6,7 @@ import Logging
 import Node
 import ShardMessages
 import Tables
+import Values
 
 import enum ShardStore.StoreError
 

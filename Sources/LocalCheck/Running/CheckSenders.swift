@@ -1,3 +1,4 @@
+import AnswerRules
 import CheckClient
 import CommandIO
 import Datasets
@@ -5,6 +6,7 @@ import Foundation
 import Routes
 import ShardMessages
 import Synchronization
+import Values
 
 import enum Values.CommonLimits
 import enum Values.Platform

@@ -4,6 +4,7 @@ import Coordinator
 import Foundation
 import HashRing
 import Shard
+import ShardMessages
 import ShardStore
 import Wire
 

@@ -8,7 +8,9 @@ import Foundation
 import HashRing
 import Routes
 import Shard
+import ShardMessages
 import ShardStore
+import Values
 import Wire
 
 /// The result of a restore.

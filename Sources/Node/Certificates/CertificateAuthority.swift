@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import PeerNetwork
 import ShardMessages
+import Values
 
 /// The cluster's certificate authority, with a P-256 key (see the Operating page). It is created when the cluster
 /// is founded and replaced whenever a node is removed. Clients trust it; nodes authenticate each other by their member

@@ -8,6 +8,7 @@ import Logging
 import Routes
 import ShardMessages
 import ShardStore
+import Values
 import Wire
 
 import enum API.ProgramVersion

@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import HashRing
 import ShardMessages
+import Values
 
 /// `node.json`: the node's identity and its addresses at the last start.
 ///

@@ -2,6 +2,7 @@ import Coordinator
 import HTTPServer
 import Pages
 import Shard
+import Values
 
 /// The settings of a node. The defaults give a single-node cluster on this machine.
 package struct NodeConfiguration: Sendable {

@@ -13,6 +13,7 @@ import Routes
 import ServiceLifecycle
 import ShardMessages
 import ShardStore
+import Values
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials

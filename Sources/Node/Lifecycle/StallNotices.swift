@@ -4,6 +4,7 @@ import Logging
 import Routes
 import ServiceLifecycle
 import ShardMessages
+import Values
 
 /// Says in the log when results wait for a confirmation that nobody gives. Only the first shard's leader looks.
 struct StallNotices: ServiceLifecycle.Service {

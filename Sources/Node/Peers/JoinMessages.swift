@@ -7,6 +7,7 @@ import HashRing
 import PeerNetwork
 import Routes
 import ShardMessages
+import Values
 
 /// A node's request to join the cluster, sent as JSON.
 package struct JoinRequest: Codable, Hashable, Sendable {

@@ -9,6 +9,7 @@ import PeerNetwork
 import Routes
 import ShardMessages
 import ShardStore
+import Values
 
 /// The peer network of a starting node: listening, and initialized from the stored registry.
 struct NodeNetwork {

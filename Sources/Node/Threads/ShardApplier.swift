@@ -6,7 +6,9 @@ import NIOCore
 import NIOPosix
 import Routes
 import Shard
+import ShardMessages
 import ShardStore
+import Values
 
 /// Runs the state machine of one shard. It applies entries in order and answers queries between them.
 ///

@@ -7,6 +7,7 @@ import HashRing
 import NIOCore
 import ShardMessages
 import ShardStore
+import Values
 
 /// The routes of `dmcheck backup`. Any node serves the manifest, and each shard's leader serves its snapshot. The
 /// calls are forwarded as usual, so the command sends its token only to addresses that the operator gave.

@@ -3,6 +3,7 @@ import Coordinator
 import Datasets
 import HTTPServer
 import ShardMessages
+import Values
 
 /// Registering, showing and managing clients.
 extension Endpoints {

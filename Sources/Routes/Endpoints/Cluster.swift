@@ -3,6 +3,7 @@ import Coordinator
 import Cryptography
 import HashRing
 import ShardMessages
+import Values
 
 /// Membership and shard placement. Drain, remove and move continue in the background.
 extension Endpoints {

@@ -4,6 +4,7 @@ import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// The routes behind a dataset's page in the console: its filtered table, its network and its progress.
 extension Endpoints {

@@ -6,6 +6,7 @@ import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// Datasets: adding them, and reading their progress, their answer tables and their graphs.
 extension Endpoints {

@@ -6,6 +6,7 @@ import HTTPServer
 import HashRing
 import ShardMessages
 import Tables
+import Values
 
 /// The handlers of the operations that the module `API` describes, in files of the same names. A handler gets a
 /// validated operation, runs calls of the coordinator and fills the answer. The coordinator makes all decisions.

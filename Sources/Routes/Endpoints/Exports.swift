@@ -4,6 +4,7 @@ import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// The export endpoint. It streams page by page and reads the next page only after writing the previous one.
 extension Endpoints {

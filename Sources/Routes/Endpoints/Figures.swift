@@ -5,6 +5,7 @@ import HTTPServer
 import ShardMessages
 import Synchronization
 import Tables
+import Values
 
 /// The cluster's statistics, limits and metrics.
 extension Endpoints {

@@ -4,6 +4,7 @@ import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// Adding users, as JSON or as a file of any length.
 extension Endpoints {

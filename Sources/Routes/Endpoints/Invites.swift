@@ -3,6 +3,7 @@ import Coordinator
 import Cryptography
 import HTTPServer
 import ShardMessages
+import Values
 
 /// Making, listing and withdrawing invites.
 extension Endpoints {

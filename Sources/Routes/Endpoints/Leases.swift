@@ -5,6 +5,7 @@ import Datasets
 import HTTPServer
 import NIOHTTP1
 import ShardMessages
+import Values
 
 /// Taking, showing, renewing and giving back leases.
 extension Endpoints {

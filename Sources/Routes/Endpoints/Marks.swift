@@ -4,6 +4,7 @@ import Datasets
 import HTTPServer
 import ShardMessages
 import Tables
+import Values
 
 /// Marking users for a service, rechecking them, and counting.
 extension Endpoints {

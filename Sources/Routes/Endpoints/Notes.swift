@@ -4,6 +4,7 @@ import Coordinator
 import Datasets
 import HTTPServer
 import ShardMessages
+import Values
 
 /// Ticks, notes and the mark `doNotContact`.
 extension Endpoints {

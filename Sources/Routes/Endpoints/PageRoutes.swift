@@ -5,6 +5,7 @@ import HTTPServer
 import NIOHTTP1
 import Pages
 import ShardMessages
+import Values
 
 /// The routes of the module `Pages`.
 extension Endpoints {

@@ -1,8 +1,10 @@
 import API
+import AnswerRules
 import Coordinator
 import Datasets
 import HTTPServer
 import ShardMessages
+import Values
 
 /// The work of vouched clients: senders, ties and groups.
 extension Endpoints {

@@ -1,6 +1,7 @@
 import API
 import HTTPServer
 import ShardMessages
+import Values
 
 /// One of `CheckResult.detailFields`, ready to validate values.
 package struct DetailField: Sendable {

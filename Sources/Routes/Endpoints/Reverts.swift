@@ -2,6 +2,7 @@ import API
 import Coordinator
 import HTTPServer
 import ShardMessages
+import Values
 
 /// The origin of a verdict, a client's observations, and reverts.
 extension Endpoints {

@@ -2,6 +2,7 @@ import API
 import Coordinator
 import HTTPServer
 import ShardMessages
+import Values
 
 /// The cluster's settings.
 extension Endpoints {

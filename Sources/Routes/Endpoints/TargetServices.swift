@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// The services that a call applies to: the one that it names, or else those that answer a question, one for each platform.
 struct TargetServices: Sendable {

@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// Lists users, each with its state in the service of its own platform. A shard lists for one service at a time.
 struct UserListing {

@@ -3,6 +3,7 @@ import Coordinator
 import Datasets
 import HashRing
 import ShardMessages
+import Values
 
 /// Listing users; and the record, events, relations and deletion of one.
 extension Endpoints {

@@ -4,6 +4,7 @@ import Foundation
 import Metrics
 import ShardMessages
 import Synchronization
+import Values
 
 import enum API.ProgramVersion
 

@@ -5,6 +5,7 @@ import Metrics
 import ShardMessages
 import ShardStore
 import Synchronization
+import Values
 
 /// Collects the runtime's statistics, alarms, current settings and fatal fault for the rest of the node.
 package final class RuntimeObserver: Sendable {

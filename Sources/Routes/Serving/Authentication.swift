@@ -3,6 +3,7 @@ import Coordinator
 import Cryptography
 import ShardMessages
 import Synchronization
+import Values
 
 /// Parses the identity that a caller claims with `Bearer ID.SECRET`. Only the secret's hash is kept.
 extension Caller {

@@ -4,6 +4,7 @@ import NIOHTTP1
 import ShardMessages
 import Synchronization
 import Tables
+import Values
 
 /// The result of reading a body. A problem is returned, not thrown, because the caller must be authenticated first.
 package enum ReadBody {

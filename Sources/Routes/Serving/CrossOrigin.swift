@@ -2,6 +2,7 @@ import Coordinator
 import HTTPServer
 import NIOHTTP1
 import ShardMessages
+import Values
 
 /// Cross-origin resource sharing (CORS) between the nodes of a cluster. It lets a volunteer's tab continue at another node
 /// when the node that served its page is down.

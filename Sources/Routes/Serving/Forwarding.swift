@@ -3,6 +3,7 @@ import HTTPServer
 import HashRing
 import NIOHTTP1
 import ShardMessages
+import Values
 
 /// Which node serves a route's calls. The head of a request is enough to tell.
 ///

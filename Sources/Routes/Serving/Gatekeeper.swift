@@ -6,6 +6,7 @@ import NIOCore
 import NIOHTTP1
 import Networking
 import ShardMessages
+import Values
 
 /// The state of one request.
 struct Exchange {

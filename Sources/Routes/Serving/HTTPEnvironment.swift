@@ -4,6 +4,7 @@ import HashRing
 import Logging
 import Pages
 import ShardMessages
+import Values
 
 /// The dependencies of the HTTP server.
 package struct HTTPEnvironment: Sendable {

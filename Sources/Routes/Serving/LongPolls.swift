@@ -3,6 +3,7 @@ import HTTPServer
 import Networking
 import ShardMessages
 import Synchronization
+import Values
 
 /// Limits the long polls on this node. Each source has a quota, and each client a smaller one. Beyond a quota, the
 /// oldest poll is ended.

@@ -1,6 +1,7 @@
 import Coordinator
 import NIOCore
 import ShardMessages
+import Values
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials

@@ -7,6 +7,7 @@ import NIOHTTP1
 import Pages
 import ShardMessages
 import ShardStore
+import Values
 
 /// Answers a request: admits it from its head, finds the shard that it concerns, and then forwards its bytes or decodes
 /// them here.

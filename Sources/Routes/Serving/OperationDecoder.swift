@@ -2,6 +2,7 @@ import API
 import Foundation
 import HTTPServer
 import ShardMessages
+import Values
 
 /// Fills an operation from the path, the query and the body of a call. They have passed validation already.
 struct OperationDecoder: Decoder, SingleValueDecodingContainer {

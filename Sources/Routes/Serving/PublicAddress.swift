@@ -3,6 +3,7 @@ import HTTPServer
 import Pages
 import ShardMessages
 import Synchronization
+import Values
 
 /// Where people reach this node. It writes invite links: `https://HOST:PORT/volunteer#invite=CODE,ca=FINGERPRINT,node=HOST:PORT,...`.
 ///

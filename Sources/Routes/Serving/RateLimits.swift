@@ -2,6 +2,7 @@ import Coordinator
 import Networking
 import ShardMessages
 import Synchronization
+import Values
 
 /// A node's rate limits: registrations and unknown tokens per source, requests per client.
 ///

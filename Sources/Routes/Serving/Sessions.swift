@@ -5,6 +5,7 @@ import HTTPServer
 import NIOHTTP1
 import Pages
 import ShardMessages
+import Values
 
 /// An operator's token, sealed so that only the cluster's nodes can read it: a browser's cookie, or a sign-in link.
 ///

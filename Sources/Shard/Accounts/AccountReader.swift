@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Answers the queries that resolve a name to an account.
 struct AccountReader: ShardPart {
     /// How many of a name's newest occurrences in lists are searched for its id.

@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// Identifies accounts by their ids. It stores the ids that checks find, removes them after a revert, and links the
 /// users that have the same id as aliases.

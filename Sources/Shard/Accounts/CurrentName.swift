@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// Chooses the name under which an account is shown: the last one that a check of the user, or of an alias, has found.
 struct CurrentName: ShardPart {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Updates a user's id and its `renamed` mark from what its checks have found.
 struct FoundIdentities: ShardPart {
     let stores: Stores

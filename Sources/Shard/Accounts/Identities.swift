@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// Stores a shard's pointers and aliases, and collects the changes of names and ids during a log entry.
 ///

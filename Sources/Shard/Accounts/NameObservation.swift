@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The id and name that the observations behind one verdict have found. Each counts only if all observations agree on
 /// it.
 struct NameObservation {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Answers a ``PastQuery``. The work for one answer is bounded.
 struct PastReader: ShardPart {
     let stores: Stores

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Decides under which key an account is stored when its name is, or was, another user's.
 struct UserKeys: ShardPart {
     let stores: Stores

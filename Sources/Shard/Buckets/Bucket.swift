@@ -1,4 +1,6 @@
+import ShardMessages
 import ShardStore
+import Values
 
 /// A range of one queue's tasks that is handed out as a whole: one row, whatever its size.
 struct Bucket {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Builds a held or mixed bucket from tasks of other buckets. The tasks stay `bucketed` and keep their observations.
 struct BucketBuilder {
     private let store: BucketStore

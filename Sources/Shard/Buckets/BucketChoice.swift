@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Chooses the bucket for a grant. It forms or splits one if no ready bucket fits.
 struct BucketChoice: ShardPart {
     let stores: Stores

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Makes buckets of the tasks that wait in a queue.
 struct BucketForming: ShardPart {
     let stores: Stores

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The buckets of a shard, with an index of those that can be granted and a cache of their users.
 ///
 /// Both can be rebuilt from the tables, and always lead to the same decisions as they do.

@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// Tasks that a client must not be given: those of a bucket that it gave back (during the cool-down), and those that it
 /// has already observed (while the bucket is open). Exclusions are ranges of a queue, so they survive a bucket split.

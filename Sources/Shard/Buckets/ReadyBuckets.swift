@@ -1,3 +1,5 @@
+import Values
+
 /// An in-memory index of the grantable buckets of one queue, oldest epoch first. It is loaded from the table when the
 /// shard is opened.
 struct ReadyBuckets {

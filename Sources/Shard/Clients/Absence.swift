@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A period in which a client was silent while its leases expired, as when a laptop sleeps.
 ///

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The activity log of clients, for operators. Actions that a client can repeat freely are counted in one entry per
 /// hour. Only a client's newest ``Limits/activityPerClient`` entries are kept.

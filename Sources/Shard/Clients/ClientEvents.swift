@@ -1,4 +1,6 @@
+import ShardMessages
 import TrustRules
+import Values
 
 /// Handles events from user shards about this shard's clients. Each event takes effect exactly once.
 extension ClientStore {

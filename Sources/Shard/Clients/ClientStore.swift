@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// The clients whose home is this shard: identity, slots and behaviour. Its rows alone are enough to check that
 /// `assigned = done + released + held`.

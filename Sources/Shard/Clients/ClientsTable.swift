@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The clients of a home shard. Changes that come with every lease are cached until the next commit. A change of status
 /// is written immediately.

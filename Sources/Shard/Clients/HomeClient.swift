@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// A client's record in its home shard.
 struct HomeClient: Hashable {

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The slots opened under each `Idempotency-Key`. A key is kept for 24 hours, or longer while one of its slots is open.
 /// Only a client's newest ``Limits/keysPerClient`` keys are kept.

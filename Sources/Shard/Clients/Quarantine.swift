@@ -1,4 +1,6 @@
+import ShardMessages
 import TrustRules
+import Values
 
 // A quarantined client gets no leases until an operator reinstates it. Two rules lead there: the client malfunctions,
 // or its results are unreliable. An operator can also order it.

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 extension ClientStore {
     func register(_ id: ClientID, _ registration: Registration) throws -> Outcome {

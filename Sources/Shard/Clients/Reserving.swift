@@ -1,5 +1,7 @@
 import Cryptography
 import HashRing
+import ShardMessages
+import Values
 
 extension ClientStore {
     /// The decision about a reservation. Computing it changes nothing.

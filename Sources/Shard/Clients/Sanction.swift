@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// Why a client is throttled or quarantined.
 enum SanctionCause: Hashable {

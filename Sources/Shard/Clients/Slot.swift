@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// A client's right to one bucket, from the reservation until the lease ends. A slot asks one shard at a time, and only
 /// its latest ask counts.

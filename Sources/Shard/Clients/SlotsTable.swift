@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// The slots of a home shard. Open slots are in memory. Closed slots are kept while a replay or an event may need them.
 ///

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The usage of each network, as last written by the shard's leader. The next leader continues from it.
 final class SourcesTable {

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The ticks, notes and marks of all datasets. They are in the catalog's shard, under the account's id, so they follow
 /// renames. Ticks and notes are also under their dataset's name, so they survive `--replace`.

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Carries out the commands, queries and events about ticks, notes and marks.
 struct ContactCalls: ShardPart {
     let stores: Stores

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// Keeps the ticks, notes and marks of uploaded files beside their rows, and hands them to the catalog.
 ///

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Carries out the commands and queries about datasets.
 struct DatasetCalls: ShardPart {
     let stores: Stores

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The names and descriptions of all datasets, and the uploads under way. Only ``DatasetID/catalog`` has entries.
 ///

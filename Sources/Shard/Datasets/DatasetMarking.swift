@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// *Adopts* the rows of a dataset: it links each row to a user, and creates the tasks that the user needs. It works in
 /// bounded steps.
 ///

@@ -1,5 +1,8 @@
+import AnswerRules
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// Computes which checks the datasets need for a user, and the user's progress in each. It writes nothing.
 ///

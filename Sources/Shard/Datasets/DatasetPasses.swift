@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// One pass over a dataset's rows in a shard. It creates the tasks that the terms require, and recounts every account.
 struct DatasetPass: NumberedRecord {

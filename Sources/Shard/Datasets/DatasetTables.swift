@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// One shard's share of a dataset.
 struct DatasetPart: NumberedRecord {

@@ -1,5 +1,7 @@
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// A shard's part of all datasets: it stores their rows, keeps their counts true and erases them.
 ///

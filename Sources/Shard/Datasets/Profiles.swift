@@ -1,4 +1,6 @@
+import ShardMessages
 import ShardStore
+import Values
 
 /// Stores display names, bios and counts for the datasets that ask for details. A profile is opaque text here.
 ///

@@ -1,3 +1,5 @@
+import Values
+
 /// Withdraws the waiting tasks that a dataset no longer needs, unless something else asks for them.
 ///
 /// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Finds the cool-downs that leave a client nothing to take from a queue.
 struct CoolDownReader: ShardPart {

@@ -1,5 +1,7 @@
 import Coding
 import HashRing
+import ShardMessages
+import Values
 
 /// Leases a bucket to a client.
 struct Granting: ShardPart {

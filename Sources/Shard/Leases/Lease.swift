@@ -1,5 +1,7 @@
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// A lease's row. It is kept after its end: for the trace of a user, and because every observation names it.
 struct Lease {

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Ends a lease, and decides what becomes of the users that it leaves without a verdict.
 struct LeaseEnding: ShardPart {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// What can happen to a live lease besides a report: it is renewed, given back or cancelled, or it expires.
 struct LeaseHolding: ShardPart {
     let stores: Stores

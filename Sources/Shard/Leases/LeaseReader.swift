@@ -1,4 +1,6 @@
 import SeededRandom
+import ShardMessages
+import Values
 
 /// Checks a client's access to a lease, and shows a lease as its holder sees it.
 struct LeaseReader: ShardPart {

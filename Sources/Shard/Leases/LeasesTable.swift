@@ -1,5 +1,7 @@
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// All leases of a shard; the live ones in memory too.
 final class LeasesTable {

@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// Lease ids that will never be granted here, because no bucket was found or they were fenced or cancelled. Each is
 /// kept until after its grant order has expired.

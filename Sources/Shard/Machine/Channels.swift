@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
 
 /// FIFO channels for events between shards, including from a shard to itself. Each event takes effect exactly once.

@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 // How the values that many tables share are stored in a column. Reading refuses what no program has written.
 

@@ -1,5 +1,6 @@
 import Coding
 import Cryptography
+import ShardMessages
 import ShardStore
 
 /// The digest of a shard that is too large to be read while other entries wait. The shard's file is frozen for it.

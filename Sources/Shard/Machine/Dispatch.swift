@@ -1,8 +1,8 @@
 import Coding
 import HashRing
-// Every part of the machine reads and writes these messages.
-@_exported import ShardMessages
+import ShardMessages
 import TrustRules
+import Values
 
 extension ShardMachine {
     /// Dispatches a command to the store that handles it.

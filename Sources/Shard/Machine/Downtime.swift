@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// The periods in which a shard was off while users waited. They do not count towards `maxWaitSeconds`, because no
 /// volunteer could have helped then.

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// Converts a shard file of release b5d8cf4. Later programs changed its tables and records but not its version number, so
 /// the missing table `sources` tells it apart.

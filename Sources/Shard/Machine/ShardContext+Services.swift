@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// What the configuration says about a service.
 extension ShardContext {
     /// The settings of a service, or the defaults if it is unknown.

@@ -1,7 +1,9 @@
 import Coding
 import HashRing
 import SeededRandom
+import ShardMessages
 import ShardStore
+import Values
 
 /// State shared by all parts of a shard while an entry is applied: time, random seed and the registry's configuration.
 ///

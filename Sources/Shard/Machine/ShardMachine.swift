@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// One shard's state machine. It applies committed entries in order, changes the tables and returns their outcomes.
 ///

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The parts that ``ShardMachine`` hands commands and queries to, and the work that follows every log entry.
 final class ShardParts: ShardPart {
     let stores: Stores

@@ -1,3 +1,5 @@
+import ShardMessages
+
 /// The places at which a test can make a shard misbehave, to show that the mistake is detected. The extension below
 /// defines the correct behaviour.
 package protocol ShardRules: Sendable {

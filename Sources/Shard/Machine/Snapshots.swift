@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// Snapshots: a whole shard at one index, for a replica that needs entries which were compacted. A snapshot is a file
 /// or an in-memory image. Both open as a machine with the same digest.

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Reads the counts of a service and the totals of a shard.
 struct StatisticsReader: ShardPart {
     let stores: Stores

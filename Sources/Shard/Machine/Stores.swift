@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// All that a shard stores about its users: the tables, and the counts, indexes and caches in memory.
 ///
 /// A store uses only those that are built before it. Each write updates the totals and invalidates the caches that

@@ -1,4 +1,6 @@
+import ShardMessages
 import ShardStore
+import Values
 
 /// Which sources of a dataset have listed an account. It has rows only for datasets with several, from state version
 /// 10 on.

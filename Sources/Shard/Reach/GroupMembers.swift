@@ -1,3 +1,7 @@
+import AnswerRules
+import ShardMessages
+import Values
+
 /// Keeps a dataset's rows in line with its groups: it adds the members that are new, and finds those that have left.
 ///
 /// A reading marks each account that it shows. An account without the mark of the last complete reading is checked

@@ -1,4 +1,7 @@
+import AnswerRules
 import Coding
+import ShardMessages
+import Values
 
 /// A live lease on the senders or the group of a dataset. The catalog's shard keeps it in its part of the dataset.
 struct CatalogLease: PackedRecord {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Carries out the commands and queries about senders, ties, groups and notes, and what deletions and reverts mean for them.
 struct ReachCalls: ShardPart {
     /// How the commands and the console begin a title that has the name of a group's owner.

@@ -1,5 +1,8 @@
+import AnswerRules
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// What a dataset keeps about each of its accounts for itself: ties, membership of its group, and their changes.
 ///

@@ -1,3 +1,7 @@
+import AnswerRules
+import ShardMessages
+import Values
+
 /// Decides which ties a dataset needs of an account, which stored ones count, and when the answer `canWrite` has changed.
 struct TieKeeping: ShardPart {
     let stores: Stores

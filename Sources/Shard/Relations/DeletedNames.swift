@@ -1,3 +1,4 @@
+import ShardMessages
 import ShardStore
 
 /// The names and ids that were ever deleted, in any shard, by their keyed hashes.

@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// The steps of ``Discovery`` in the shard of the users that a list names. It asks for budget, then adds and marks
 /// them.

@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// Adds the accounts in follower and following lists as users, and creates tasks for them, once a list has become a
 /// verdict.

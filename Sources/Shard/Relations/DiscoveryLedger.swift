@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// The stored state of discovery: what is under way, the budgets, and what was left out.
 final class DiscoveryLedger {

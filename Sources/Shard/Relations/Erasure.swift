@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Takes deleted users and dropped lists out of the relations.
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Reads one page of the valid lists. The work is bounded, so a page can be short.
 struct FollowReader {

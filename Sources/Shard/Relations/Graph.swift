@@ -1,5 +1,7 @@
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// The lists of a shard's users: their tables, and what tasks and leases need of them.
 ///

@@ -1,3 +1,4 @@
+import ShardMessages
 import ShardStore
 
 /// Work on lists that can be too long for one log entry.

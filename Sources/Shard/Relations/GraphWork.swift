@@ -1,4 +1,5 @@
 import HashRing
+import ShardMessages
 
 /// Carries out the commands, events and jobs about lists.
 struct GraphWork: ShardPart {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Adds the users of one part to a list, and writes the chunks that change in one batch.
 ///
 /// A user joins the entry that has its id, or else one that has had its name without an id.

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// What an owner's lists say about one account.
 ///

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The inputs from which relations are derived: the stored lists, their owners, and the verdicts that are based on the
 /// lists.
 struct ListSource: ShardPart {

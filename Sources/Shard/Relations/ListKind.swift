@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// What an observation keeps of its list. The quorum needs nothing else to compare two lists.
 struct ListSummary: Hashable, PackedRecord {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// One account in the lists of one owner.
 struct ListedAccount {
     let account: AccountID?

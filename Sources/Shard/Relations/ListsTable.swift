@@ -1,4 +1,5 @@
 import Coding
+import ShardMessages
 import ShardStore
 
 struct ListOwner {

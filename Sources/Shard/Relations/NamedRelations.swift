@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The entries of lists as state versions 3 to 6 store them: by name alone.
 ///

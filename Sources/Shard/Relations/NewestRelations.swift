@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Searches a bounded stretch of a user's relations for the newest ones. The caller merges the stretches.
 ///

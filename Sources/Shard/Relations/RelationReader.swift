@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Answers one ``RelationQuery``. The work is bounded, so a page can be short.
 struct RelationReader {

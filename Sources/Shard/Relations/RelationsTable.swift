@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// A chunk that may contain a name or an id. The fields are in the order of the index.
 struct KeyPlace: Equatable {

@@ -1,4 +1,6 @@
+import ShardMessages
 import ShardStore
+import Values
 
 /// The owners whose current list was skipped, with its length. The sum is what `maxConnections` costs.
 struct SkippedLists {

@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// How often a client agreed with verdicts that involved several clients.
 struct AgreementTally {

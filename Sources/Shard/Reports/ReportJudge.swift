@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Decides what each row of a report means. ``Reporting`` stores the result.
 struct ReportJudge: ShardPart {
     let stores: Stores

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Takes the reports of clients: it stores the accepted rows, updates the counters and ends the lease.
 struct Reporting: ShardPart {
     let stores: Stores

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// A kind of result: everything in which one ``Service/Schema`` differs from the others.
 ///
 /// All kinds share leases, account ids, the quorum, counters, history and reverts. An instance takes the rows of one

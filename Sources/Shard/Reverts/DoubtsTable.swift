@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// A task or an id that only reverted lists may have brought.
 struct Doubt {

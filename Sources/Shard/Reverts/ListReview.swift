@@ -1,5 +1,7 @@
 import Coding
 import HashRing
+import ShardMessages
+import Values
 
 /// Finds out which discovered users only reverted lists name, in the stages of ``ReviewStage``.
 ///

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Recomputes tasks and counters from the observations, after one lease's work was reverted or restored.
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that

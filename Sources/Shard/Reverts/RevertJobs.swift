@@ -1,6 +1,8 @@
 import Coding
+import ShardMessages
 import ShardStore
 import TrustRules
+import Values
 
 /// A pass over a client's leases in one shard.
 private struct RevertJob: PackedRecord {

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The time during which a revert keeps an observation from counting.
 struct RevertPeriod: PackedRecord {

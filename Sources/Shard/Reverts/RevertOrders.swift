@@ -1,6 +1,8 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
+import Values
 
 /// A revert as the client's home shard stores it.
 private struct StoredRevert: PackedRecord {

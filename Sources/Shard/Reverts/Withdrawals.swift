@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Withdraws the waiting tasks and the id of a discovered user that is no longer in any valid list, and restores them
 /// if it is listed again.
 ///

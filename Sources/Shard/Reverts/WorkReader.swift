@@ -1,5 +1,7 @@
 import Coding
 import HashRing
+import ShardMessages
+import Values
 
 /// A user that a lease held, with all that is known about it.
 struct LeasedUser {

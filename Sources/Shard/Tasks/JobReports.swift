@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The progress of a shard's jobs, from state version 6 on. It outlasts them, so that their callers get the totals.
 struct JobReports {

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// A long-running job, stored as a row with a cursor. Each step is one log entry, so any leader can continue it.
 struct Job: Equatable, PackedRecord {

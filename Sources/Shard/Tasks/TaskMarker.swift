@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Gives a user a task: its first one for a service, another one, or an urgent one in place of a normal one.
 struct TaskMarker: ShardPart {
     let stores: Stores

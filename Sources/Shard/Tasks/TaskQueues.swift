@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The tasks of one service and lane, in order of arrival: `formed..<next` wait for a bucket.
 struct TaskQueue: PackedRecord {

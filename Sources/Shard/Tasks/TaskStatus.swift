@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// Identifies a task by its queue and arrival number. It is one integer, so a range of a queue is a range of keys.
 struct TaskKey: Hashable, Comparable {

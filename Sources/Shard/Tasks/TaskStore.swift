@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The tasks of a shard: it appends them, follows a user's chain of them, and says how far each one is.
 final class TaskStore {
     let table: TasksTable

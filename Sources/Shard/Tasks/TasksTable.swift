@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// The tasks in order of arrival, append-only. Consecutive tasks with the same arrival time share one `arrivals` row.
 struct TasksTable {

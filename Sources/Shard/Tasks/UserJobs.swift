@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Marks or rechecks all users of a shard, in steps of one log entry.
 final class UserJobs: ShardPart {
     let reports: JobReports

@@ -1,4 +1,6 @@
+import ShardMessages
 import TrustRules
+import Values
 
 /// Accepts unconfirmed results without a new look-up. It removes the need for a confirmation from the stored
 /// observation, so the verdict is derived like any other.

@@ -1,4 +1,6 @@
+import ShardMessages
 import TrustRules
+import Values
 
 /// Mixes users that wait for confirmation, known answers and new users into one bucket for a grant.
 struct BucketMixer: ShardPart {

@@ -1,5 +1,7 @@
 import HashRing
+import ShardMessages
 import TrustRules
+import Values
 
 /// Compares the rows of one report with other clients' results and with known answers. It says how many clients must
 /// agree with each row, and collects the evidence. Nothing is written before ``save(leases:channels:)``.

@@ -1,6 +1,8 @@
 import Coding
+import ShardMessages
 import ShardStore
 import TrustRules
+import Values
 
 /// Stores the network of each sampled lease, and the voters of each held bucket.
 final class Confirmations {

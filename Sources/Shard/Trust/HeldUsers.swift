@@ -1,4 +1,6 @@
+import ShardMessages
 import TrustRules
+import Values
 
 /// The users that have a result and wait for another client.
 ///

@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// The known answers of a shard, and the clients that were shown each of them.
 ///

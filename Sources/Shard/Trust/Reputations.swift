@@ -1,7 +1,9 @@
 import Coding
 import HashRing
+import ShardMessages
 import ShardStore
 import TrustRules
+import Values
 
 /// The evidence about the clients of a home shard. Every change of a client's ``TrustStatus`` is sent to all shards.
 final class Reputations {

@@ -1,6 +1,8 @@
 import Coding
+import ShardMessages
 import ShardStore
 import TrustRules
+import Values
 
 /// A shard's copy of which clients in the cluster are trusted or quarantined. All of it is in memory.
 final class TrustStatuses {

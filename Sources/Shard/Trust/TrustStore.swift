@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// What the shard of the users knows about trust. The evidence about a client is in its home shard: ``Reputations``.
 final class TrustStore {

@@ -1,3 +1,4 @@
+import ShardMessages
 import TrustRules
 
 /// The held users that a vouched client gets, in the order of their ``VouchedPriority``.

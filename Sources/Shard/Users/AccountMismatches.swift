@@ -1,4 +1,6 @@
+import ShardMessages
 import ShardStore
+import Values
 
 /// Account ids that clients reported and that differ from the stored ones. There is one row per user and client with
 /// the latest report, and one for the operator's latest correction.

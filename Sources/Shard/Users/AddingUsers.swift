@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Adds users and known answers, and marks or rechecks the users that an operator names.
 struct AddingUsers: ShardPart {

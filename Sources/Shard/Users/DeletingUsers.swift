@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Takes a user out of every table of its shard.
 struct DeletingUsers: ShardPart {
     let stores: Stores

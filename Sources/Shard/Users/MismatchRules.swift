@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// What happens when a client or an import names another account id than the one that is stored for a user.
 struct MismatchRules: ShardPart {
     let stores: Stores

@@ -1,6 +1,8 @@
 import Coding
 import Cryptography
+import ShardMessages
 import ShardStore
+import Values
 
 /// Markers of deleted users. Names are stored as keyed hashes, so they cannot be identified without the key.
 final class Tombstones {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// Tells what has happened to a user.
 struct TraceReader: ShardPart {
     let stores: Stores

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Shows, lists and exports users.
 struct UserReader: ShardPart {

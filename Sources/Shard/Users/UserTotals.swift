@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Counters of a shard as a whole. Kept in memory, written back before a commit.
 struct UserTotals: Equatable, PackedRecord {

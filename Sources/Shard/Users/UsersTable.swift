@@ -1,5 +1,7 @@
 import Coding
+import ShardMessages
 import ShardStore
+import Values
 
 /// A user's row. A deleted user's row stays, without a name, so that its tasks stay in their ranges.
 struct UserRow {

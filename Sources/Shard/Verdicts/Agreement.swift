@@ -1,4 +1,6 @@
 import HashRing
+import ShardMessages
+import Values
 
 /// One client's result for one user, with its lease.
 struct Observation {

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// Answers questions about accounts from what clients have found.
 struct AnswerReader: ShardPart {

@@ -1,3 +1,5 @@
+import Values
+
 /// One check of a user for a service: a task, together with the tasks that were moved into it. Only the observations of
 /// one check decide together.
 struct Check {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// What clients have found about one user for one service. Reverted observations are left out as if they had never
 /// been made, unlike in the history of verdicts.
 struct Findings {

@@ -1,4 +1,6 @@
 import Coding
+import ShardMessages
+import Values
 
 /// What a client said about one position of a bucket. It is copied often, so its rare parts take one word each.
 struct ObservationRow: Equatable {

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// The observations of the buckets that were read last. Without it, reading a bucket's users one by one would read the
 /// whole bucket for each.
 ///

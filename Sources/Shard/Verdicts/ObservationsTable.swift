@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// One report of one lease.
 struct ObservationRecord {

@@ -1,4 +1,5 @@
 import ShardStore
+import Values
 
 /// Where a user's results for a service last changed. It lets a reader skip the rechecks that found the same, so that
 /// finding the last change does not take longer with each of them.

@@ -1,3 +1,6 @@
+import ShardMessages
+import Values
+
 /// One of a user's tasks with everything that clients reported on it.
 struct ObservedTask {
     var key: TaskKey

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// One verdict of a built-in service about a user.
 package struct PastCheck: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// One observation of an account, in a check or a list: its name, its id or both.
 package struct Mention: Hashable, Sendable, PackedRecord {

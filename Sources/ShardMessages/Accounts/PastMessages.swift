@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A query about the history of one shard's users. The node merges the answers by account. It needs state version 8.
 package enum PastQuery: Hashable, Sendable, Coded {

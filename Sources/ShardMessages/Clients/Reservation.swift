@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// A lease request as its home shard commits it.
 package struct Reservation: Hashable, Sendable, NumberedRecord {

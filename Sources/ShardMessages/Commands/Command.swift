@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// One entry of a shard's log: a command with the proposer's time and random seed.
 ///

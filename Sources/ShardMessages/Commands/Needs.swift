@@ -1,5 +1,4 @@
-// Whoever uses the shards speaks of the same values.
-@_exported import Values
+import Values
 
 /// What a node must ensure before it sends a caller's command or query to a shard.
 package struct Needs: Sendable {

@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import TrustRules
+import Values
 
 /// An event from one shard to another. It takes effect exactly once.
 package enum OutboxEvent: Hashable, Sendable, Coded {

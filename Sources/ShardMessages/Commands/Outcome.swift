@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// The result of applying a command. The proposing operation receives it. Other replicas compute and discard it.
 package indirect enum Outcome: Hashable, Sendable, Numbered {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// What an organiser has noted about an account of a dataset.
 package struct RowNote: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A question about ticks, notes and marks. Each needs ``StateVersion/contacts``.
 package enum ContactQuery: Hashable, Sendable, Coded {

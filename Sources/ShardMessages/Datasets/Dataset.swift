@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// One upload of a dataset. A replacement has a new id, and no id is used twice.
 package struct DatasetID: Hashable, Comparable, Sendable, CodedByProxy {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// How much of some lists is stored.
 package struct Coverage: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A step of adding, rechecking or deleting a dataset. Every step may be repeated.
 ///

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// The progress of one account in a dataset, as a bit field. The bits are stored: never move them.
 package struct Standing: Hashable, Sendable, CodedByProxy {

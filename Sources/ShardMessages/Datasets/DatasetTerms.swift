@@ -1,4 +1,6 @@
+import AnswerRules
 import Coding
+import Values
 
 /// A change of a dataset's options. Properties that are `nil` stay unchanged.
 package struct DatasetChange: Hashable, Sendable, NumberedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// One check of a dataset: its upload, a recheck, or a period of its schedule.
 package struct DatasetCheck: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// A request to a user shard to grant a bucket.
 package struct GrantOrder: Hashable, Sendable, NumberedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A request for one page of a listing. Cursors are opaque outside this module.
 package struct Page: Hashable, Sendable, NumberedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A listing that callers read page by page, from one shard or from all.
 ///

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// A read-only request to one shard, answered from its applied state.
 ///

@@ -1,4 +1,6 @@
+import AnswerRules
 import Coding
+import Values
 
 /// The Bluesky groups, such as somebody's followers, that a dataset is kept in sync with. The API calls each a *source*.
 /// A *reading* is one download of the members of all of them. It is identified by the time at which it began, so the

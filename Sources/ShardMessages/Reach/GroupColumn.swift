@@ -1,3 +1,6 @@
+import AnswerRules
+import Values
+
 /// The column `groups` of a dataset with several sources.
 ///
 /// A row's cell begins as the dataset's file has it. The first whole reading of a source takes the place of what the

@@ -1,6 +1,6 @@
-// A row is made by these rules.
-@_exported import AnswerRules
+import AnswerRules
 import Coding
+import Values
 
 extension Reach {
     package init(of answer: AccountAnswer, ties: Ties?, from senders: Senders) {

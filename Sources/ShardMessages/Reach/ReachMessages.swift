@@ -1,5 +1,7 @@
+import AnswerRules
 import Coding
 import HashRing
+import Values
 
 /// The id of a private lease: a lease for work on senders, ties or a group, which only a vouched client gets.
 package struct PrivateLeaseID: Hashable, Sendable, PackedRecord, CustomStringConvertible {

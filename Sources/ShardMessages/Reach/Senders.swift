@@ -1,5 +1,6 @@
 import Coding
 import Cryptography
+import Values
 
 /// An account from which an organiser wants to write.
 package struct Sender: Hashable, Sendable, NumberedRecord {

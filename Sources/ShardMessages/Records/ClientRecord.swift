@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A client's declared capacity. It counts users, not buckets, so a partly filled bucket uses less of it.
 package struct Capability: Hashable, Sendable, PackedRecord {

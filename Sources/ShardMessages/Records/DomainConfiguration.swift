@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// The part of the registry that shards need to apply commands: all services and the settings, at one version.
 package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A lease as its holder sees it.
 package struct LeaseRecord: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// The number of accepted results over time, in a few hundred bytes.
 ///

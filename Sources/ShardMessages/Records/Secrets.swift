@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import SeededRandom
+import Values
 
 /// SHA-256 of a secret, 32 bytes. The cluster never keeps the secret itself.
 package struct SecretHash: Hashable, Sendable {

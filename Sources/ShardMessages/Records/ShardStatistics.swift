@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// Tasks of one service in one shard.
 package struct ShardCounts: Hashable, Sendable, PackedRecord {

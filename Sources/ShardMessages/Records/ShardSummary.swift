@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// The part of a shard's state that the coordinator needs, reported after each batch and after opening.
 ///

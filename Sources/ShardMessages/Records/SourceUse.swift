@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A network's use of its budget: the users shown to it and reported by it within the last hour.
 ///

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// Which lists make a graph of who follows whom.
 package struct FollowFilter: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// An operator's changes to lists. All but the last are steps of deleting a name.
 package enum GraphCommand: Hashable, Sendable, Coded {

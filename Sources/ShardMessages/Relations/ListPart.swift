@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// The list in a row of schema `users`: the whole list, or one of its numbered parts.
 ///

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// One period in which `to` was in the list of `from`.
 package struct Relation: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 // The rows of leases and reports. A message has hundreds of them, so their packed forms are written by hand.
 

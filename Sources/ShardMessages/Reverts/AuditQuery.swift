@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// An operator's query about observations or reverts.
 package enum AuditQuery: Hashable, Sendable, Coded {

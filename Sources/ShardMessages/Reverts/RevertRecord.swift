@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// Selects observations of one client; `nil` means any.
 package struct ClientWork: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A step in taking back what only reverted lists have brought. All shards finish one before any begins the next.
 ///

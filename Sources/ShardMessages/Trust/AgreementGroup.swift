@@ -1,3 +1,5 @@
+import Values
+
 /// Clients that agree with each other and mostly disagree with everybody else: one person under many names, or one
 /// faulty checker.
 package struct AgreementGroup: Sendable {

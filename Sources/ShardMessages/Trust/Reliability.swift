@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// A client's reliability, with the evidence. Only operators see it.
 package struct Reliability: Hashable, Sendable, PackedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import TrustRules
+import Values
 
 /// An operator's word about a client. The raw values are stored: never renumber them.
 package enum Vouching: UInt8, Hashable, Sendable, CodedByProxy {

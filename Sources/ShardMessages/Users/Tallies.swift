@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// Which service and lane users are marked for.
 package struct Marking: Hashable, Sendable, NumberedRecord {

@@ -1,5 +1,6 @@
 import Coding
 import HashRing
+import Values
 
 /// Everything known of a user.
 package struct UserRecord: Hashable, Sendable, PackedRecord {

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// The answers to some questions about one account.
 package struct AccountAnswer: Hashable, Sendable, PackedRecord {

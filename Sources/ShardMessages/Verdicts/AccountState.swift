@@ -1,3 +1,5 @@
+import Values
+
 /// The state of a dataset's account at one time. The table, the graph and the counts are all derived from it.
 ///
 /// Datasets ask different questions at different times, but an account has one state. So a check that finds it gone or

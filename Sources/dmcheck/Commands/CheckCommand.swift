@@ -4,6 +4,7 @@ import Datasets
 import LocalCheck
 import ShardMessages
 import Tables
+import Values
 
 struct CheckCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

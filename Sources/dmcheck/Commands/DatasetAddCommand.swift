@@ -9,7 +9,7 @@ import Tables
 import Values
 
 import struct ShardMessages.DatasetGroup
-import struct ShardMessages.DatasetName
+import struct Values.DatasetName
 
 extension DatasetCommand {
     struct Add: AsyncParsableCommand {

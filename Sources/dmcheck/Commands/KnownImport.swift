@@ -3,6 +3,7 @@ import CheckClient
 import CommandIO
 import ShardMessages
 import Tables
+import Values
 
 /// The list of `users add --known`. It is read whole before anything is sent.
 struct KnownImport {

@@ -4,6 +4,7 @@ import Foundation
 import Routes
 import ShardMessages
 import Tables
+import Values
 
 /// Sends users to a node in batches. The file is read here, so that an older node gets it right too, and so that the
 /// stored part is known if the upload breaks off.

@@ -2,7 +2,7 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 
-import struct ShardMessages.DatasetName
+import struct Values.DatasetName
 import enum Values.Question
 
 struct UsersCommand: AsyncParsableCommand {

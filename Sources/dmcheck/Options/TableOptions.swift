@@ -4,6 +4,7 @@ import Datasets
 import LocalCheck
 import ShardMessages
 import Tables
+import Values
 
 /// How a file is read, and what is asked about its accounts.
 struct DatasetSource: ParsableArguments {

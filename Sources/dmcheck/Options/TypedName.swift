@@ -1,5 +1,6 @@
 import ShardMessages
 import Tables
+import Values
 
 /// Cleans the names that people type or paste.
 enum TypedName {

@@ -1,8 +1,9 @@
 import Foundation
 import LocalCluster
+import TestConditions
 import Testing
 
-@Suite("Threads that still run while a node exits can use libcrypto")
+@Suite("Threads that still run while a node exits can use libcrypto", .needsRealNodes)
 struct ExitTests {
     /// Stands in for such a thread. A library's destructor runs after the exit handlers.
     private static let lateCaller = """

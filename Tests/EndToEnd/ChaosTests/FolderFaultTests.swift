@@ -2,10 +2,11 @@ import AsyncHTTPClient
 import Foundation
 import NIOHTTP1
 import ShardStore
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("An unusable data folder gives a clear message, exit status 1 and no further damage", .serialized)
+@Suite("An unusable data folder gives a clear message, exit status 1 and no further damage", .needsRealNodes, .serialized)
 struct FolderFaultTests {
     /// Starts the node and expects it to refuse with a line that contains these words.
     private func refuses(

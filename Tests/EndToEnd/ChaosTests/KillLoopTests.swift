@@ -2,10 +2,11 @@ import Foundation
 import NIOHTTP1
 import SeededRandom
 import Synchronization
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("U14-U18: repeated kill -9 under load", .serialized)
+@Suite("U14-U18: repeated kill -9 under load", .needsRealNodes, .serialized)
 struct KillLoopTests {
     /// How many times the node is killed; `DMCHECK_KILLS` overrides it.
     static let kills = ProcessInfo.processInfo.environment["DMCHECK_KILLS"].flatMap(Int.init) ?? 50

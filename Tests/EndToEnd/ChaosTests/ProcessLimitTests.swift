@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("A node works within its resource limits", .serialized, .timeLimit(.minutes(2)))
+@Suite("A node works within its resource limits", .needsRealNodes, .serialized, .timeLimit(.minutes(2)))
 struct ProcessLimitTests {
     /// A socket that can be kept in an array.
     private final class Held {

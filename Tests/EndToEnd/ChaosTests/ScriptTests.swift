@@ -1,9 +1,10 @@
 import Foundation
 import LocalCluster
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("The scripts for a local cluster")
+@Suite("The scripts for a local cluster", .needsRealNodes)
 struct ScriptTests {
     private let folder = FileManager.default.temporaryDirectory.path + "/dmcheck \(UUID().uuidString)"
 

@@ -34,6 +34,22 @@ class MachineTest(unittest.TestCase):
         program.write_text(f'#!/usr/bin/env bash\necho "${{0##*/}} $*" >>"$HOME/calls"\n{body}\n')
         program.chmod(0o755)
 
+    def add_swift(self, build_systems="native swiftbuild"):
+        """Adds a SwiftPM that builds by copying the program `program`, and tests by running the program `tests`."""
+        for name in ("find", "mv", "nproc", "touch"):
+            if not (self.bin / name).exists():
+                (self.bin / name).symlink_to(shutil.which(name))
+        (self.clone / "Package.swift").touch()
+        self.add("swift", f"""
+            case $* in *--scratch-path*) kind=quick ;; *release*) kind=optimised ;; *) kind=plain ;; esac
+            folder=$HOME/.build/$kind-programs
+            case $* in
+                *--help) echo "  --build-system {build_systems} xcode" ;;
+                *--show-bin-path) echo "$folder" ;;
+                build*) mkdir -p "$folder" && cp "$HOME/bin/program" "$folder/dmcheck" ;;
+                test*) tests "$@" ;;
+            esac""")
+
     def calls(self):
         return (self.clone / "calls").read_text()
 
@@ -48,4 +64,4 @@ class MachineTest(unittest.TestCase):
 
 
 def built_program():
-    return os.environ.get("DMCHECK_BIN", str(ROOT / ".build/debug/dmcheck"))
+    return os.environ["DMCHECK_BIN"]

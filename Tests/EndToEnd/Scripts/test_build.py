@@ -1,82 +1,76 @@
-"""Which build the scripts take, how each module is compiled, and what the user sees meanwhile. The compiler is made up."""
+"""Which build the scripts take, what they tell SwiftPM, and what the user sees meanwhile. SwiftPM is made up."""
 
 import os
-import shutil
+import re
 
-from machine import MachineTest
+from machine import ROOT, MachineTest
 
 
 class BuildTest(MachineTest):
     def setUp(self):
         super().setUp()
-        for name in ("cmp", "find", "mv", "nproc", "touch", "wc"):
-            (self.bin / name).symlink_to(shutil.which(name))
         self.add("curl")
-        self.add("swiftc", """echo '"runtimeResourcePath": "/usr/lib/swift"'""")
-
-
-class Choice(BuildTest):
-    def setUp(self):
-        super().setUp()
-        (self.clone / "Package.swift").touch()
         self.add("program", '[[ $* != "local --help" ]] || echo free-base-port pids; [[ $1 == local ]] || echo "ran $0"')
-        self.add("swift", 'mkdir -p ".build/$5"; cp bin/program ".build/$5/dmcheck"')
+        self.add_swift()
 
-    def built(self):
-        return [call.split(" -c ")[1].split()[0] for call in self.calls().splitlines() if call.startswith("swift build")]
+    def builds(self):
+        return [call for call in self.calls().splitlines() if re.match(r"swift build .*--product", call)]
 
     def check(self, **variables):
         return self.shell("Scripts/check cluster/sample-list.csv", **variables)
 
+
+class Choice(BuildTest):
+    def built(self):
+        return ["quick" if "-Onone" in call else "optimised" for call in self.builds()]
+
     def edit_a_source(self):
-        for file in (self.clone / ".build").glob("*/*dmcheck"):
+        for file in (self.clone / ".build").rglob("*dmcheck*"):
             os.utime(file, (0, 0))
 
     def test_the_first_answer_takes_the_quick_build_once(self):
         for _ in range(2):
-            self.assertIn(".build/debug/dmcheck", self.check())
-        self.assertEqual(self.built(), ["debug"])
+            self.assertIn("/quick-programs/dmcheck", self.check())
+        self.assertEqual(self.built(), ["quick"])
 
     def test_an_optimised_program_is_taken_while_it_is_current(self):
         self.check(DMCHECK_OPTIMISED="yes")
-        self.assertIn(".build/release/dmcheck", self.check())
+        self.assertIn("/optimised-programs/dmcheck", self.check())
         self.edit_a_source()
-        self.assertIn(".build/debug/dmcheck", self.check())
-        self.assertEqual(self.built(), ["release", "debug"])
+        self.assertIn("/quick-programs/dmcheck", self.check())
+        self.assertEqual(self.built(), ["optimised", "quick"])
 
     def test_what_is_installed_or_measured_is_optimised(self):
         self.check()
         for script in ("install --prefix here", "bench --answers"):
             self.edit_a_source()
             self.shell(f"Scripts/{script} || true")
-        self.assertEqual(self.built(), ["debug", "release", "release"])
+        self.assertEqual(self.built(), ["quick", "optimised", "optimised"])
+
+    def test_a_program_that_was_built_by_hand_is_taken(self):
+        self.shell("swift build")
+        self.assertIn("/plain-programs/dmcheck", self.check())
+        self.assertEqual(self.built(), [])
 
 
-class Flags(BuildTest):
-    def compile(self, module, configuration="debug", wishes="Values", package="."):
-        folder = self.clone / ".build" / configuration / f"{module}.build"
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / "sources").write_text(f"{self.clone}/{package}/Sources/{module}/A.swift\n")
-        (self.clone / "Scripts/lib/wishes").write_text(wishes)
-        self.shell(f'Scripts/lib/swiftc -module-name {module} -output-file-map "{folder}/map" -incremental -c a.swift')
-        return self.calls().splitlines()[-1].split(), (folder / "optimised").exists()
+class BuildSystem(BuildTest):
+    def test_the_native_one_is_taken_while_it_is_offered(self):
+        self.check()
+        self.assertIn("--build-system native", self.builds()[0])
 
-    def test_the_quick_build_optimises_only_what_is_wished(self):
-        for module, flag, is_marked in (("Values", "-O", True), ("Node", "-Onone", False)):
-            words, marked = self.compile(module)
-            self.assertIn(flag, words)
-            self.assertNotIn("-incremental", words)
-            self.assertEqual(marked, is_marked)
+    def test_a_toolchain_without_it_takes_its_default(self):
+        self.add_swift(build_systems="swiftbuild")
+        self.assertIn("ran ", self.check())
+        self.assertNotIn("--build-system", self.builds()[0])
 
-    def test_a_suite_compiles_our_modules_file_by_file_and_forgets_their_optimisation(self):
-        self.compile("Values")
-        words, marked = self.compile("Values", wishes="Values incremental")
-        self.assertIn("-incremental", words)
-        self.assertFalse(marked)
-        self.assertNotIn("-incremental", self.compile("NIO", wishes="incremental", package=".build/checkouts/nio")[0])
+    def test_swift_build_can_be_chosen(self):
+        self.check(DMCHECK_BUILD_SYSTEM="swiftbuild")
+        self.assertIn("--build-system swiftbuild", self.builds()[0])
 
-    def test_the_optimised_build_keeps_its_optimisation(self):
-        self.assertNotIn("-Onone", self.compile("Node", "release")[0])
+    def test_no_script_knows_where_swiftpm_puts_its_files(self):
+        layout = re.compile(r"\.build\S*/(debug|release|checkouts)|\.xctest|SWIFT_EXEC")
+        files = [file for folder in ("Scripts", "cluster", ".ci", ".github") for file in (ROOT / folder).rglob("*") if file.is_file()]
+        self.assertEqual([str(file) for file in files if layout.search(file.read_text(errors="replace"))], [])
 
 
 class Progress(BuildTest):
@@ -87,14 +81,12 @@ class Progress(BuildTest):
         for seconds, percent, words in ((60, 5, ""), (60, 25, "3 minutes"), (240, 25, "12 minutes"), (600, 99, "a minute")):
             self.assertEqual(self.run_library(f"time_left {seconds} {percent}"), words and f", about {words} left\n")
 
-    def test_progress_counts_the_finished_modules_and_objects(self):
-        folder = self.clone / ".build/machine/debug"
-        percents = [int(self.run_library("build_percent debug"))]
-        for file in [f"CNIOBoringSSL.build/{number}.o" for number in range(100)], ["Modules/Shard.swiftmodule"]:
-            for name in file:
-                (folder / name).parent.mkdir(parents=True, exist_ok=True)
-                (folder / name).touch()
-            percents.append(int(self.run_library("build_percent debug")))
+    def test_progress_counts_the_finished_modules_and_files(self):
+        output, percents = "", []
+        for lines in ("[1/9] Compiling ShardStore A.swift\n", "[2/9] Compiling bio.cc\n" * 100, "[3/9] Compiling Shard A.swift\n"):
+            output += lines
+            (self.clone / "log").write_text(output)
+            percents.append(int(self.run_library("build_percent quick log")))
         self.assertEqual(percents[0], 0)
         self.assertEqual(percents, sorted(set(percents)))
 

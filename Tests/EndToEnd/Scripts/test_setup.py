@@ -81,24 +81,24 @@ class Journeys(MachineTest):
 class Summary(MachineTest):
     """Scripts/test on a machine without linters and browser. The build and the program's tests are made up."""
 
+    PASSED = "echo Test run with 7 tests passed"
+
     def setUp(self):
         super().setUp()
-        for name in ("awk", "cmp", "cut", "find", "nice", "setsid", "shuf", "sort"):
+        for name in ("awk", "cmp", "cut", "nice", "setsid", "shuf", "sort"):
             (self.bin / name).symlink_to(shutil.which(name))
-        for name in ("swift", "curl", "ip", "faketime", "tests"):
+        for name in ("curl", "ip", "faketime", "program"):
             self.add(name)
+        self.add("tests", self.PASSED)
         self.add("python3", "[[ $2 != pip ]]")
-        self.add("swiftc", """echo '"runtimeResourcePath": "/usr/lib/swift"'""")
-        (self.clone / "Package.swift").touch()
-        (self.clone / ".build/debug").mkdir(parents=True)
-        for name in ("dmcheck", "dmcheckPackageTests.xctest"):
-            (self.clone / ".build/debug" / name).symlink_to(self.bin / "tests")
+        self.add_swift()
+        (self.clone / "Scripts/run").write_text('#!/usr/bin/env bash\n"$DMCHECK_BIN" main job "$DMCHECK_BIN"\n')
         (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
         (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
 
     def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
         summary = self.shell("Scripts/test").partition("== summary")[2]
-        self.assertIn("dmcheckPackageTests.xctest", self.calls())
+        self.assertEqual(summary.count("Test run with 7 tests"), 3)
         self.assertIn("left out: types of JavaScript (tsc)", summary)
         self.assertIn("left out: the pages in a browser", summary)
         self.assertNotIn("everything passed", summary)
@@ -109,8 +109,20 @@ class Summary(MachineTest):
     def test_a_failure_in_any_lane_fails_the_run(self):
         for pattern, step in (("ChaosTests", "tests with real nodes"), ("ConsensusTests", "simulations")):
             with self.subTest(step):
-                self.add("tests", f"[[ $* != *--filter*{pattern}* ]]")
+                self.add("tests", f"{self.PASSED}; [[ $* != *--filter*{pattern}* ]]")
                 self.assertIn(f"failed: {step}\n", self.shell("Scripts/test", status=1))
+
+    def test_ci_runs_the_tests_and_the_main_job_with_the_optimised_program(self):
+        self.shell(".ci/run", status=1)
+        runs = re.findall(r"^tests .*", self.calls(), re.M)
+        self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
+        self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
+
+    def test_a_run_fails_if_no_test_ran_or_a_slow_one_was_skipped(self):
+        for output in ("Test run with 0 tests passed", "Test run with 7 tests passed. Skipped: Scripts/test runs it"):
+            with self.subTest(output):
+                self.add("tests", f"echo '{output}'")
+                self.assertIn("failed: tests\n", self.shell("Scripts/test --filter Any", status=1))
 
 
 class ReleasedNames(MachineTest):

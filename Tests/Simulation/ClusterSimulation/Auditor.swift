@@ -3,6 +3,7 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// Checks the invariants against every entry that a shard applies, in committed order.
 ///

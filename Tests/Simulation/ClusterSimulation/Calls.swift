@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// A client's call on its way through the cluster.
 private final class Call {

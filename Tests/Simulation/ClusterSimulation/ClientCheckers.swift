@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 // MARK: Statistics
 

@@ -2,6 +2,7 @@ import Coding
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// The settings with which a simulated cluster is founded.
 package struct ClusterDesign: Sendable {

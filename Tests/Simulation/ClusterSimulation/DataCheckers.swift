@@ -3,6 +3,7 @@ import Coordinator
 import CrawlModel
 import HashRing
 import ShardMessages
+import Values
 
 // MARK: Users
 

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// What the operators of a run have asked of datasets, and so what a reader may see.
 final class DatasetModel {

@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// An operator who does one thing at a time with datasets. It sends the requests that a node's routes send, each to a
 /// random node, and repeats a request until it has a definite answer.

@@ -2,6 +2,7 @@ import Coding
 import Consensus
 import Coordinator
 import HashRing
+import SeededRandom
 
 /// Hashes of what the nodes did in a run, and when.
 ///

@@ -2,6 +2,7 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// A client that sends many concurrent, harmless requests to the node named by ``Blackboard/flooded``.
 ///

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 /// Checks I1, I3 and I10 with a model of which client holds which users, and until when.
 struct LeaseChecker {

@@ -1,5 +1,6 @@
 import Consensus
 import Coordinator
+import SeededRandom
 
 /// The network failures that tests and the adversary can inject.
 extension SimulatedCluster {

@@ -2,6 +2,7 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// A job for the log writer.
 enum LogJob {

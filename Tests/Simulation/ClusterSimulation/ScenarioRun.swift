@@ -3,6 +3,7 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// One run of a scenario, in three phases: ``prepare()``, ``work()`` and ``settle()``.
 final class ScenarioRun {

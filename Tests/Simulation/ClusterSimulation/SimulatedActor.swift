@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// A participant outside the cluster, such as a volunteer or an operator. `number` is its index in the cluster's
 /// actors.

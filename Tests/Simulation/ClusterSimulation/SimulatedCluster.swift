@@ -2,6 +2,7 @@ import Consensus
 import Coordinator
 import HashRing
 import PlantedFaults
+import SeededRandom
 import ShardMessages
 
 /// A deterministic simulation of a whole cluster. Equal seeds give equal runs.

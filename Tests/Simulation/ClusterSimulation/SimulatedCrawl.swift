@@ -1,6 +1,7 @@
 import Coordinator
 import CrawlModel
 import ShardMessages
+import Values
 
 /// Runs a ``Crawl``, the workload for relations and reverts. Each call goes to a random node.
 final class SimulatedCrawl {

@@ -2,6 +2,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import ShardStore
+import Values
 
 /// The workload for datasets: its operators, and the checks that look into the shards.
 final class SimulatedDatasets {

@@ -3,6 +3,7 @@ import HashRing
 import Membership
 import PlantedFaults
 import ShardMessages
+import Values
 
 /// One node of a simulated cluster: a disk, a clock, and, while it runs, a process with the real coordinator.
 package final class SimulatedNode {

@@ -1,6 +1,8 @@
 import HashRing
 import PlantedFaults
 import Shard
+import ShardMessages
+import Values
 
 /// A shard's state machine: the real one or a test double.
 package protocol SimulatedShard: AnyObject {

@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// An operator who adds, deletes and rechecks users, and records which changes were acknowledged.
 final class UserOperator: SimulatedActor {

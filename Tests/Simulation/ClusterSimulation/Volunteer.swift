@@ -2,6 +2,7 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// An unreliable volunteer.
 ///

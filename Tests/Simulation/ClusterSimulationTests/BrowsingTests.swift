@@ -2,7 +2,9 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
 /// Throwaway clients of one network. Each registers, leases as much as it can, and gives it back or keeps it.
 private struct Browsers {
@@ -84,7 +86,7 @@ extension ThreeNodes {
     }
 }
 
-@Suite("No client can browse the whole list or use up its users")
+@Suite("No client can browse the whole list or use up its users", .longComputation)
 struct BrowsingTests {
     @Test(
         "new clients of one network see no more than its budget, across all nodes",

@@ -3,7 +3,9 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
 /// The standard rules at a smaller scale: few entries are written during a copy, and fewer are kept for a follower.
 private struct SmallLog: NodeRules {
@@ -98,7 +100,7 @@ private final class BusyCluster {
     }
 }
 
-@Suite("A busy shard is copied, although copies and transfers take time")
+@Suite("A busy shard is copied, although copies and transfers take time", .longComputation)
 struct BusyCopyTests {
     @Test("a new node gets the file once")
     func I13_joins() throws {

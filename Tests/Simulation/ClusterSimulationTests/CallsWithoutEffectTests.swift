@@ -2,10 +2,12 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
 /// Invariant I11 for registered clients: repeating a call that has no effect does not fill the logs.
-@Suite("Repeated calls without an effect do not fill the logs")
+@Suite("Repeated calls without an effect do not fill the logs", .longComputation)
 struct CallsWithoutEffectTests {
     private static let client = ClientID(rawValue: 1)
     private static let caller = Caller.client(client, .simulated(1))

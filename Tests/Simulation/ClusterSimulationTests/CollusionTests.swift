@@ -3,9 +3,11 @@ import Coordinator
 import Foundation
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("Colluding clients cannot choose a user")
+@Suite("Colluding clients cannot choose a user", .longComputation)
 struct CollusionTests {
     /// `DMCHECK_GRANTS=100000` makes the long run.
     @Test("whatever a tenth of the clients does, each of its grants is a fair draw")

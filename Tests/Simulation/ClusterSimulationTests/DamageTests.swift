@@ -3,9 +3,11 @@ import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("A damaged replica is replaced without an operator")
+@Suite("A damaged replica is replaced without an operator", .longComputation)
 struct DamageTests {
     private let shard = ShardID(index: 0)
 

@@ -1,8 +1,9 @@
 import ClusterSimulation
+import TestConditions
 import Testing
 
 /// Prints the fingerprints of fixed runs. Compare them before and after a change that must keep the behaviour.
-@Suite("Fingerprints of simulated runs", .serialized)
+@Suite("Fingerprints of simulated runs", .longComputation, .serialized)
 struct FingerprintTests {
     private func fingerprint(_ scenario: Scenario, seed: UInt64) throws -> String {
         let fingerprint = Fingerprint()

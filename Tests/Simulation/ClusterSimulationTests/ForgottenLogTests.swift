@@ -2,9 +2,10 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("A node whose disk has lost acknowledged entries")
+@Suite("A node whose disk has lost acknowledged entries", .longComputation)
 struct ForgottenLogTests {
     /// An old copy of the folder can cause this: the end of the log is lost, and the disk shows no sign of it.
     /// With seed 61 the founder also loses the entries that added the other voters, and elects itself.

@@ -1,9 +1,10 @@
 import ClusterSimulation
 import Coordinator
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("The founding node's operator")
+@Suite("The founding node's operator", .longComputation)
 struct FoundingOperatorTests {
     private let ann = Caller.operator(name: "ann", .simulated(1))
 

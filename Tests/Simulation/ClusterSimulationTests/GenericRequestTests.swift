@@ -2,9 +2,10 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("Requests that carry any command or query")
+@Suite("Requests that carry any command or query", .longComputation)
 struct GenericRequestTests {
     private let root = ThreeNodes.caller
 

@@ -1,9 +1,10 @@
 import ClusterSimulation
 import Coordinator
 import HashRing
+import TestConditions
 import Testing
 
-@Suite("The gossip key is rotated while the cluster works")
+@Suite("The gossip key is rotated while the cluster works", .longComputation)
 struct GossipKeyTests {
     @Test(
         "a node never seals with a key that another node lacks", arguments: [61, 62, 63] as [UInt64])

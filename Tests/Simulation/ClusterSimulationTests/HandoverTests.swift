@@ -2,9 +2,10 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("No write is refused during a leadership transfer")
+@Suite("No write is refused during a leadership transfer", .longComputation)
 struct HandoverTests {
     /// The longest wait of a writer during a hand-over on fast machines: one vote and three commits.
     private static let gap = Duration.milliseconds(150)

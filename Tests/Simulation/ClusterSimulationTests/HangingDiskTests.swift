@@ -2,9 +2,11 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("A disk that hangs without an error")
+@Suite("A disk that hangs without an error", .longComputation)
 struct HangingDiskTests {
     private let shard = ShardID.all(count: 4)[0]
 

@@ -1,9 +1,10 @@
 import ClusterSimulation
 import Consensus
 import Coordinator
+import TestConditions
 import Testing
 
-@Suite("An idle cluster")
+@Suite("An idle cluster", .longComputation)
 struct IdleTests {
     @Test("a node sends the heartbeats of all its groups together, every 150 ms")
     func heartbeatsShareMessages() throws {

@@ -2,9 +2,10 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("A node without a majority, and how others see an unreachable node")
+@Suite("A node without a majority, and how others see an unreachable node", .longComputation)
 struct MinorityTests {
     @Test(
         "refuses requests within a second of the cut, whichever node led their shard",

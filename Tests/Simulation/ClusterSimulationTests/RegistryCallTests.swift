@@ -1,8 +1,9 @@
 import ClusterSimulation
 import Coordinator
+import TestConditions
 import Testing
 
-@Suite("Calls that change the registry")
+@Suite("Calls that change the registry", .longComputation)
 struct RegistryCallTests {
     /// A follower answers once its own replica has the change. The timer of one such wait must not end the others.
     @Test("a steady stream of them through a follower is never refused")

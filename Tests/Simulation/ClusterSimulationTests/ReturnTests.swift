@@ -1,9 +1,10 @@
 import ClusterSimulation
 import Coordinator
 import HashRing
+import TestConditions
 import Testing
 
-@Suite("Returning members find the cluster again")
+@Suite("Returning members find the cluster again", .longComputation)
 struct ReturnTests {
     /// The reasons why a node is not ready.
     private func obstacles(of node: SimulatedNode, in three: ThreeNodes) throws -> [String] {

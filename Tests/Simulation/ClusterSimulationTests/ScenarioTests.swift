@@ -1,8 +1,9 @@
 import ClusterSimulation
 import CrawlModel
+import TestConditions
 import Testing
 
-@Suite("Seeded simulations of a cluster with volunteers, operators and failures")
+@Suite("Seeded simulations of a cluster with volunteers, operators and failures", .longComputation)
 struct ScenarioTests {
     /// The minimum activity of a run. With less, the absence of violations proves nothing.
     private struct Floor {

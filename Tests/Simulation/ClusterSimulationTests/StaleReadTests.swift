@@ -2,9 +2,10 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("A stale read")
+@Suite("A stale read", .longComputation)
 struct StaleReadTests {
     @Test(
         "is answered by an isolated node, with a bound on its age",

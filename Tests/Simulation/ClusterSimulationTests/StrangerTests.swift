@@ -2,10 +2,12 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
 /// Invariant I11 when authentication involves several nodes.
-@Suite("Unauthenticated calls are not written to any log")
+@Suite("Unauthenticated calls are not written to any log", .longComputation)
 struct StrangerTests {
     private static let client = ClientID(rawValue: 1)
     private static let seeds = 81...82 as ClosedRange<UInt64>

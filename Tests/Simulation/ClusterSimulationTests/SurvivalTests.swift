@@ -2,9 +2,11 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("How many failures the cluster survives")
+@Suite("How many failures the cluster survives", .longComputation)
 struct SurvivalTests {
     @Test("a drain of one of three nodes ends it, and undraining brings it back")
     func undrain() throws {

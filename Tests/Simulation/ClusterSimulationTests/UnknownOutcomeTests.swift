@@ -2,9 +2,11 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("A call that may have taken effect is never reported as not applied")
+@Suite("A call that may have taken effect is never reported as not applied", .longComputation)
 struct UnknownOutcomeTests {
     private static let volunteer = ClientID(rawValue: 1)
     private static let caller = Caller.client(volunteer, .simulated(1))

@@ -2,9 +2,11 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
+import Values
 
-@Suite("A client's usage window")
+@Suite("A client's usage window", .longComputation)
 struct UsageWindowTests {
     /// The home shard learns the size of a grant a moment after the client. Until then it assumes a full bucket.
     @Test("a small bucket counts with its real size, also when the next request follows at once", arguments: 1...3)

@@ -3,9 +3,10 @@ import Coding
 import Coordinator
 import HashRing
 import ShardMessages
+import TestConditions
 import Testing
 
-@Suite("A node whose clock runs ahead")
+@Suite("A node whose clock runs ahead", .longComputation)
 struct WrongClockTests {
     /// Only two clocks are left. Without the third node's earlier readings, either could be the wrong one.
     @Test(

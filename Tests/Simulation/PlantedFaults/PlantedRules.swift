@@ -2,6 +2,8 @@ import Consensus
 import Coordinator
 import HashRing
 import Shard
+import ShardMessages
+import Values
 
 /// A fault is a set of rules: the standard ones, except the one that it breaks.
 extension PlantedFault: NodeRules, ShardRules {

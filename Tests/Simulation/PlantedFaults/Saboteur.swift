@@ -1,6 +1,8 @@
 import HashRing
 import Shard
+import ShardMessages
 import ShardStore
+import Values
 
 /// Plants faults from outside the rules. It changes commands and events on their way into a shard, answers on their way
 /// out, or the tables after a command.

@@ -32,7 +32,7 @@ from pathlib import Path
 PAGE = 4096
 PATIENCE_SECONDS = 120
 ENVIRONMENT = {**os.environ, "DMCHECK_BLUESKY_URL": "http://127.0.0.1:9", "DMCHECK_X_URL": "http://127.0.0.1:9"}
-PROGRAM = os.environ.get("DMCHECK_BIN", ".build/release/dmcheck")
+PROGRAM = os.environ.get("DMCHECK_BIN", "dmcheck")
 KINDS = ["flipped bit", "changed letter", "zeroed page", "stale page", "cut file", "emptied file", "deleted file"]
 STOPS = {"stopped": signal.SIGTERM, "killed": signal.SIGKILL, "running": None}
 SMALL_FILES = ["node.json", "node.peers", "operator.token", "certs/ca.pem", "certs/node.pem", "certs/node.key"]

@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 /// A client that abandons a call may then send the opposite request to another node.
 @Suite("Abandoned calls")

@@ -4,6 +4,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Same inputs, same outputs")
 struct DeterminismTests {

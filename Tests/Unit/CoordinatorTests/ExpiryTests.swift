@@ -5,6 +5,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 /// A node over real shards, where a client leases a bucket of users and is silent afterwards.
 private final class SilentClient {

@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Calls on a lease")
 struct LeaseCallTests {

@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 /// The lease exchange of the Protocols page, step by step; each of these orders was found to matter by
 /// exhaustive model checking.

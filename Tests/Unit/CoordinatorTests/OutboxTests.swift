@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Delivery from shard to shard")
 struct OutboxTests {

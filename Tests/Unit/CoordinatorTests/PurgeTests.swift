@@ -2,6 +2,7 @@ import ClusterSimulation
 import Coordinator
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Purging")
 struct PurgeTests {

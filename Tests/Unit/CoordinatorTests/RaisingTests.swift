@@ -4,6 +4,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("New gossip keys and command versions take effect once all members are ready")
 struct RaisingTests {

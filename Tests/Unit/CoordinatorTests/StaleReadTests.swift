@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A stale read on a single node")
 struct StaleReadTests {

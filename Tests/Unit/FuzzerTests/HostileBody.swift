@@ -4,6 +4,7 @@ import HTTPServer
 import HashRing
 import Routes
 import ShardMessages
+import Values
 
 /// Bodies that fit a call's schema up to one value, which is as long as the call allows and of a kind that is slow to read.
 /// They are made from the schema, so that a new call or field is tested without being named here.

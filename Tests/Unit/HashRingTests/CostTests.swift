@@ -1,5 +1,6 @@
 import HashRing
 import SeededRandom
+import TestConditions
 import Testing
 
 @Suite("Cost", .serialized)
@@ -23,17 +24,6 @@ struct CostTests {
             sum &+= best.0 ^ best.1 ^ best.2
         }
         return sum
-    }
-
-    /// Bounds checks and calls cost more in the ring than in the baseline, so unoptimized builds have another bound.
-    private var isOptimized: Bool {
-        var optimized = true
-        assert(
-            {
-                optimized = false
-                return true
-            }())
-        return optimized
     }
 
     private func fastest(of runs: Int, _ body: () throws -> Void) rethrows -> Duration {
@@ -61,6 +51,7 @@ struct CostTests {
             "100 nodes, 1024 shards, \(zones) zones: \(ring); scoring alone: \(yardstick); ratio \(RingTable.fixed(ratio))"
         )
         print("limit of 1 ms: \(RingTable.fixed(ring / .milliseconds(1))) of it used; sum \(sum)")
-        #expect(ratio < (isOptimized ? 2.5 : 80))
+        // Bounds checks and calls cost more in the ring than in the baseline, so unoptimised builds have another bound.
+        #expect(ratio < (isOptimised ? 2.5 : 80))
     }
 }

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Account ids that are wrong or have changed")
 struct AccountsTests {

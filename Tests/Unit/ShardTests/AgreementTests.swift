@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Verdicts: agreement, conditions, history")
 struct AgreementTests {

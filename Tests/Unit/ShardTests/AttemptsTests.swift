@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("No client can use up a user's attempts")
 struct AttemptsTests {

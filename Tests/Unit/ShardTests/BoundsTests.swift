@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Repeated calls of a client do not fill the disk")
 struct BoundsTests {

@@ -2,6 +2,7 @@ import HashRing
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Buckets are assigned randomly and fairly, and a client cannot choose")
 struct BucketChoiceTests {

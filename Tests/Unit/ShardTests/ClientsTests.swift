@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Clients: registration, statistics and limits")
 struct ClientsTests {

@@ -3,6 +3,7 @@ import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 @Suite("A row that cannot be decoded")
 struct DamagedRowTests {

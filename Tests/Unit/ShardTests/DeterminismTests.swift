@@ -2,7 +2,9 @@ import Foundation
 import HashRing
 import SeededRandom
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("Random workloads: the invariants hold, and replicas are equal")
 struct DeterminismTests {

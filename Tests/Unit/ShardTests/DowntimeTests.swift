@@ -1,6 +1,7 @@
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Time in which a cluster was off fails no task")
 struct DowntimeTests {

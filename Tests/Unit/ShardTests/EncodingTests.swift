@@ -1,7 +1,9 @@
 import Coding
 import HashRing
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("Commands survive a round trip, and an unknown entry halts the machine")
 struct EncodingTests {

@@ -2,6 +2,7 @@ import HashRing
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 /// One scenario for each design that fails in the model of the exchange between a home and its user shards. Each shows
 /// that the real design does not have that failure.

@@ -2,6 +2,7 @@ import Foundation
 import HashRing
 import SeededRandom
 import Shard
+import ShardMessages
 import ShardStore
 import Testing
 

@@ -2,6 +2,7 @@ import HashRing
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Leases: one holder, results stored once, every end accounted for")
 struct LeasingTests {

@@ -3,6 +3,7 @@ import SeededRandom
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Reading the present does not depend on the length of the past")
 struct LongHistoryTests {

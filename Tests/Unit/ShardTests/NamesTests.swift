@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Names as the interface writes them")
 struct NamesTests {

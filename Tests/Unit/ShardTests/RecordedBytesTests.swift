@@ -2,6 +2,7 @@ import Coding
 import Foundation
 import HashRing
 import Shard
+import ShardMessages
 import Testing
 
 /// A list of fields serves both directions, so a round trip cannot show that two fields have changed places. These tests

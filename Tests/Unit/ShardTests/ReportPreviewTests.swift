@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 /// A leader previews a report before it writes it, so that only rows with an effect go to the log.
 @Suite("The outcome of a call on a lease is known before it is written")

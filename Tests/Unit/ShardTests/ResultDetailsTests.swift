@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Optional fields of a result")
 struct ResultDetailsTests {

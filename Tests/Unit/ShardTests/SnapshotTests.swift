@@ -3,6 +3,7 @@ import HashRing
 import Shard
 import ShardStore
 import Testing
+import Values
 
 @Suite("A snapshot is the shard at one index")
 struct SnapshotTests {

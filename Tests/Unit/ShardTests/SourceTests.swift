@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A source is an IPv4 address or an IPv6 network")
 struct SourceTests {

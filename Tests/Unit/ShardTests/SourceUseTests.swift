@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Each network has a budget of users that it leases but does not report")
 struct SourceUseTests {

@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Users: added, marked, listed, deleted, and gone for good")
 struct UsersTests {

@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import Testing
+import Values
 
 @Suite("The tables of platforms and settings")
 struct VocabularyTests {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 import dmcheck
 
 @Suite("The name of a dataset, made from its file's name")

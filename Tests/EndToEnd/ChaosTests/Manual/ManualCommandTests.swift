@@ -1,8 +1,9 @@
 import Foundation
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("The commands of the README and the manual give the right answers, as they are written")
+@Suite("The commands of the README and the manual give the right answers, as they are written", .needsRealNodes)
 struct ManualCommandTests {
     @Test("from a spreadsheet to its answers, and then to three nodes")
     func readme() async throws {

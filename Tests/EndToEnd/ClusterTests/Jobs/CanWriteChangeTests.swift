@@ -1,9 +1,10 @@
 import NIOHTTP1
 import Node
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("A change of canWrite or of membership is listed for one period only, also if datasets overlap")
+@Suite("A change of canWrite or of membership is listed for one period only, also if datasets overlap", .needsRealNodes)
 struct CanWriteChangeTests {
     /// Answers the private leases: the sender exists, and nobody follows it.
     ///

@@ -1,9 +1,10 @@
 import NIOCore
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Nobody is written to twice")
+@Suite("Nobody is written to twice", .needsRealNodes)
 struct ContactRouteTests {
     private static let people = (1...4).map { "h\($0).example,did:plc:person\($0 - 1)" }
     private static let answerHeader = "handle,accountID,currentName,verdict,checkedAt,changedAt,previousVerdict,flags"

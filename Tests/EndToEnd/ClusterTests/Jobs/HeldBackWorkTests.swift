@@ -1,9 +1,10 @@
 import NIOHTTP1
 import Node
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Work that a cool-down or a throttle holds back")
+@Suite("Work that a cool-down or a throttle holds back", .needsRealNodes)
 struct HeldBackWorkTests {
     private let service: String = "dmcheck-bluesky"
 

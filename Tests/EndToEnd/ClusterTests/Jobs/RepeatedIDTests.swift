@@ -1,9 +1,10 @@
 import NIOHTTP1
 import Node
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("An account that a file has under several names")
+@Suite("An account that a file has under several names", .needsRealNodes)
 struct RepeatedIDTests {
     private let rows: [String] = [
         "old1.example,did:plc:person0", "h2.example,did:plc:person1", "h1.example,did:plc:person0",

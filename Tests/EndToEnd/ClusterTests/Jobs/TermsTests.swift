@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("A dataset is a job: whole, fresh, only what was asked, and about the right person")
+@Suite("A dataset is a job: whole, fresh, only what was asked, and about the right person", .needsRealNodes)
 struct TermsTests {
     /// `h1.example` is followed by all others.
     private func run(people: Int = 6, _ body: (Office, inout Sky) async throws -> Void) async throws {

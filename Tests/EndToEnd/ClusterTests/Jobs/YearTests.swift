@@ -2,11 +2,12 @@ import Foundation
 import NIOHTTP1
 import Node
 import SeededRandom
+import TestConditions
 import TestSupport
 import Testing
 
 /// `DMCHECK_YEARS` is the number of seeds, and `DMCHECK_FIRST_SEED` the first.
-@Suite("Twelve months of overlapping datasets")
+@Suite("Twelve months of overlapping datasets", .needsRealNodes)
 struct YearTests {
     private static let seeds: Range<UInt64> = {
         let number = { ProcessInfo.processInfo.environment[$0].flatMap { UInt64($0) } }

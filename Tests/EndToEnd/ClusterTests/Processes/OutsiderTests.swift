@@ -14,6 +14,7 @@ import ShardMessages
 import Synchronization
 import TestSupport
 import Testing
+import Values
 
 extension RealNodes {
     @Suite("Peers that are no members, against real nodes")

@@ -1,10 +1,11 @@
 import Foundation
 import NIOCore
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("An account is its id, over HTTP (I12)")
+@Suite("An account is its id, over HTTP (I12)", .needsRealNodes)
 struct AccountRouteTests {
     /// A node with one volunteer, and the platform that it reads: accounts on X by their ids.
     private struct World {

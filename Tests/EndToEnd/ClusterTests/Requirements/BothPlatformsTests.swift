@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("A call without a service means the question dm on each user's platform")
+@Suite("A call without a service means the question dm on each user's platform", .needsRealNodes)
 struct BothPlatformsTests {
     private static let onX = ["ann", "bob", "cy"]
     private static let onBluesky = (0..<5).map { "sky\($0).example" }

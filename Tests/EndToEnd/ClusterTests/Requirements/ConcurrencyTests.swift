@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.5 Concurrency, with real parallel requests")
+@Suite("7.5 Concurrency, with real parallel requests", .needsRealNodes)
 struct ConcurrencyTests {
     @Test("100 clients and one bucket left: exactly one gets it (T_7_5_1, N10)", arguments: 0..<3)
     func T_7_5_1_oneBucketLeft(round: Int) async throws {

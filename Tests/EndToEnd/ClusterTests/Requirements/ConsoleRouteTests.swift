@@ -1,9 +1,10 @@
 import NIOCore
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("What the console and the page for volunteers ask of the API")
+@Suite("What the console and the page for volunteers ask of the API", .needsRealNodes)
 struct ConsoleRouteTests {
     private func register(_ number: Int, _ more: [String: JSON], _ node: TestNode) async throws -> Answer {
         let volunteer = node.volunteer(number)

@@ -2,10 +2,11 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import Packing
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Datasets and the graph over HTTP")
+@Suite("Datasets and the graph over HTTP", .needsRealNodes)
 struct DatasetRouteTests {
     private static let people = """
         Members of the club,,

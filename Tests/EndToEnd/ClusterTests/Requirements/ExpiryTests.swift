@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.6 Slow and silent clients")
+@Suite("7.6 Slow and silent clients", .needsRealNodes)
 struct ExpiryTests {
     @Test("a bucket that takes too long is flagged, then dead, and the accounts stay in balance")
     func T_7_6_tooLong() async throws {

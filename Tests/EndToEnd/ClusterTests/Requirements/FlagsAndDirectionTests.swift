@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("The flags of a result, and the direction of a service")
+@Suite("The flags of a result, and the direction of a service", .needsRealNodes)
 struct FlagsAndDirectionTests {
     @Test("known flags are stored and shown, others are dropped, and a repeated report is a replay")
     func flags() async throws {

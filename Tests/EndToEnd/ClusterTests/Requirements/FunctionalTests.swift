@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Functional requirements")
+@Suite("Functional requirements", .needsRealNodes)
 struct FunctionalTests {
     @Test("only the holder of a list may update it, with the secret that it registered")
     func F2_fence() async throws {

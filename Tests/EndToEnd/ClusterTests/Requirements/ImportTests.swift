@@ -1,9 +1,10 @@
 import NIOCore
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Importing and exporting")
+@Suite("Importing and exporting", .needsRealNodes)
 struct ImportTests {
     @Test("a CSV stream: added, existing, invalid by line, marked when the query says so")
     func csv() async throws {

@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.2 Taking leases")
+@Suite("7.2 Taking leases", .needsRealNodes)
 struct LeasingTests {
     @Test("one bucket")
     func T_7_2_1_oneBucket() async throws {

@@ -1,9 +1,10 @@
 import Foundation
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Users of X and of Bluesky in one cluster")
+@Suite("Users of X and of Bluesky in one cluster", .needsRealNodes)
 struct MixedListTests {
     private let bluesky = "dmcheck-bluesky"
 

@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Non-functional requirements")
+@Suite("Non-functional requirements", .needsRealNodes)
 struct NonFunctionalTests {
     @Test("a service is created, changed, paused, resumed and revoked at run time (N1)")
     func N1_services() async throws {

@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.1 Registering and unregistering")
+@Suite("7.1 Registering and unregistering", .needsRealNodes)
 struct RegistrationTests {
     @Test("a first registration is stored, with the secret's hash only")
     func T_7_1_1_firstRegistration() async throws {

@@ -1,9 +1,10 @@
 import Foundation
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Lists and relations over HTTP")
+@Suite("Lists and relations over HTTP", .needsRealNodes)
 struct RelationRouteTests {
     private func row(_ user: String, _ related: [String], part: Int = 0, complete: Bool = true) -> JSON {
         [

@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.3 Reporting")
+@Suite("7.3 Reporting", .needsRealNodes)
 struct ReportingTests {
     @Test("the owner's report is stored once and the bucket is done")
     func T_7_3_1_owner() async throws {

@@ -1,9 +1,10 @@
 import Foundation
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("A clean stop and a new start")
+@Suite("A clean stop and a new start", .needsRealNodes)
 struct RestartTests {
     @Test("users, verdicts, leases, services and settings outlive the process; a lease is not shortened by it")
     func everythingOutlives() async throws {

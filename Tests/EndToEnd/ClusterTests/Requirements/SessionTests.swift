@@ -1,9 +1,10 @@
 import NIOCore
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Signing in to the console")
+@Suite("Signing in to the console", .needsRealNodes)
 struct SessionTests {
     private let page = [("accept", "text/html,*/*")]
 

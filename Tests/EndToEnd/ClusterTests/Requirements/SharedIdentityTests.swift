@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("7.4 Several processes under one identity")
+@Suite("7.4 Several processes under one identity", .needsRealNodes)
 struct SharedIdentityTests {
     @Test("two that register concurrently with the same details are one identity")
     func T_7_4_1_bothRegister() async throws {

@@ -1,9 +1,10 @@
 import NIOHTTP1
 import Node
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Short leases, and the time that a dataset has left")
+@Suite("Short leases, and the time that a dataset has left", .needsRealNodes)
 struct ShortLeaseTests {
     private func lease(_ volunteer: Volunteer, _ body: JSON) async throws -> Answer {
         try await volunteer.call(.POST, "/v1/leases", body)

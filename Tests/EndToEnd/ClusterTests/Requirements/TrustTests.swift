@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Trust through the HTTP interface")
+@Suite("Trust through the HTTP interface", .needsRealNodes)
 struct TrustTests {
     @Test("known answers quarantine a liar; only operators see why")
     func N14_knownAnswers() async throws {

@@ -1,8 +1,9 @@
 import NIOHTTP1
+import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Vouching over HTTP, and why work waits")
+@Suite("Vouching over HTTP, and why work waits", .needsRealNodes)
 struct VouchRouteTests {
     private func isVouched(_ volunteer: Volunteer, _ node: TestNode) async throws -> Bool {
         try await node.api.operate(.GET, "/v1/clients/\(volunteer.id)").json["vouched"] == true

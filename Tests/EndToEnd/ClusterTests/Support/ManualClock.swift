@@ -3,6 +3,7 @@ import NIOCore
 import Routes
 import ShardMessages
 import Synchronization
+import Values
 
 /// A manually advanced clock, for testing a whole node in virtual time.
 final class ManualClock: NodeClock {

@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// Compares what a cluster at rest says about accounts with the ``SimulatedPlatform``.
 struct AccountAudit {

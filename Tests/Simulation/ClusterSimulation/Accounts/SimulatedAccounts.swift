@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// The workload for accounts (I12). A crawl runs while a ``SimulatedPlatform`` changes. An operator rechecks, adds names
 /// and deletes accounts. One volunteer has an older program, and one lies and is reverted.

@@ -1,5 +1,6 @@
 import Coordinator
 import ShardMessages
+import Values
 
 /// The workload for withdrawals. A liar invents lists, and an operator reverts it and undoes that, over and over.
 /// In the end only what an honest list names may wait or have an id, and the undo must bring the rest back.

@@ -1,5 +1,6 @@
 import SeededRandom
 import ShardMessages
+import Values
 
 /// The truth for the workload of accounts: a platform on which people take new names, take over the old names of
 /// others, lose their names for a while, follow and unfollow.

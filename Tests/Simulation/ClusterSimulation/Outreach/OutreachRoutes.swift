@@ -1,7 +1,9 @@
+import AnswerRules
 import Coordinator
 import CrawlModel
 import HashRing
 import ShardMessages
+import Values
 
 /// The rest of an ``OutreachCall``: a request and what follows from its result, or the answer.
 enum OutreachStep {

@@ -1,9 +1,10 @@
 import Foundation
 import PlantedFaults
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("Planted faults")
+@Suite("Planted faults", .longComputation)
 struct PlantedFaultTests {
     /// The seed to try first, for faults that few seeds show. An outdated entry only makes the search slower.
     private static let hints: [PlantedFault: UInt64] = [.ignoreUndo: 6, .revertTooLittle: 3, .trustOlderLists: 2]

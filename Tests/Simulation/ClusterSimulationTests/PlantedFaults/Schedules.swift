@@ -6,6 +6,7 @@ import HashRing
 import PlantedFaults
 import ShardMessages
 import Testing
+import Values
 
 /// Orders of events that are too rare for a random search. Each function arranges one and returns the violations.
 ///

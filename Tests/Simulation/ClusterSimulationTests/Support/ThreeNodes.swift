@@ -4,6 +4,7 @@ import HashRing
 import PlantedFaults
 import ShardMessages
 import Testing
+import Values
 
 /// A balanced cluster of three nodes with real state machines and no slow operations, for scripted tests.
 struct ThreeNodes {

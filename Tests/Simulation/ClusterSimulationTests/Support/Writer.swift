@@ -2,6 +2,7 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// Adds users through one node, one call after another, and records the answers with their times.
 final class Writer: SimulatedActor {

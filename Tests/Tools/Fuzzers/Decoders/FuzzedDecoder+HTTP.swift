@@ -6,6 +6,7 @@ import Logging
 import NIOHTTP1
 import Routes
 import ShardMessages
+import Values
 
 /// Decoders of requests from clients and operators.
 extension FuzzedDecoder {

@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 /// Everything about one simulated run that its seed decides before it starts: the cluster, its links and disks, and the
 /// operations. Operations can be removed without changing the others, which is how a failure is minimised.

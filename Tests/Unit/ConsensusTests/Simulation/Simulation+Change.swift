@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 extension Simulation {
     /// An operator requests a configuration change, which may be invalid.

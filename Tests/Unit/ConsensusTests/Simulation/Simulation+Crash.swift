@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 extension Simulation {
     /// Crashes one replica. This is less likely if the group would lose its majority.

@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 extension Simulation {
     mutating func partition(_ choice: inout SplitMix64) {

@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 extension Simulation {
     /// The plan's next operation.

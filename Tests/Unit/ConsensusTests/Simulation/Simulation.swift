@@ -1,4 +1,5 @@
 import Consensus
+import SeededRandom
 
 /// A whole group in one value: replicas, links, disks, clients and failures, from a plan. The same plan gives the same
 /// run, event for event.

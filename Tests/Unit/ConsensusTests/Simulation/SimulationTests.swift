@@ -1,5 +1,6 @@
 import Consensus
 import Foundation
+import TestConditions
 import Testing
 
 @Suite("Simulated groups")

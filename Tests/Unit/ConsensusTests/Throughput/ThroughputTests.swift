@@ -1,5 +1,6 @@
 import Consensus
 import Foundation
+import TestConditions
 import Testing
 
 @Suite("Throughput in memory", .serialized)

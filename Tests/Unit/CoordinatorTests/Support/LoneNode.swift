@@ -2,6 +2,7 @@ import ClusterSimulation
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// A cluster of one: the node, and the clients who call it.
 final class LoneNode {

@@ -2,6 +2,7 @@ import ClusterSimulation
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// A scripted shard: commands and queries are recorded and answered by closures.
 final class ScriptedShard: SimulatedShard {

@@ -2,6 +2,7 @@ import Coding
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 extension Registry {
     /// The digest of a join token for ten nodes.

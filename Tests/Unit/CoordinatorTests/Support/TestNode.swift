@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 /// A node over scripted shards, with the callers that most tests need.
 struct TestNode {

@@ -4,6 +4,7 @@ import Node
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 @Suite("A replica continues alone after a majority is permanently lost", .timeLimit(.minutes(2)))
 struct RecoveryTests {

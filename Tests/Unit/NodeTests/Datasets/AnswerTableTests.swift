@@ -2,6 +2,7 @@ import Datasets
 import ShardMessages
 import Tables
 import Testing
+import Values
 
 @Suite("The columns of an answer table")
 struct AnswerTableTests {

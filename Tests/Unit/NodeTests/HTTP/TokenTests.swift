@@ -2,6 +2,7 @@ import Coordinator
 import Routes
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A bearer token is read exactly")
 struct TokenTests {

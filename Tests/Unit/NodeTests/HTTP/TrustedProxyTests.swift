@@ -2,6 +2,7 @@ import HTTPServer
 import NIOCore
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Only a trusted proxy can name the client's address")
 struct TrustedProxyTests {

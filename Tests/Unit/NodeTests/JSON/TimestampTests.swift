@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Times are RFC 3339 in UTC with milliseconds")
 struct TimestampTests {

@@ -7,6 +7,7 @@ import Pages
 import Routes
 import ShardMessages
 import Testing
+import Values
 
 import enum API.Audience
 

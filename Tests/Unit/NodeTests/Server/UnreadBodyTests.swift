@@ -3,6 +3,7 @@ import HTTPServer
 import Routes
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A body is read only for callers that the node knows, and while there is room for it", .timeLimit(.minutes(1)))
 struct UnreadBodyTests {

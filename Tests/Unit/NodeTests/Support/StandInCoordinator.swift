@@ -4,6 +4,7 @@ import HashRing
 import Routes
 import ShardMessages
 import Synchronization
+import Values
 
 /// A stand-in for the coordinator that knows one client and one operator. It records the requests that it gets.
 final class StandInCoordinator: CallPerforming {

@@ -1,6 +1,7 @@
 import Coordinator
 import HashRing
 import ShardMessages
+import Values
 
 /// The stand-in's sample records: one of each kind, with all fields set.
 enum StandInRecords {

@@ -8,6 +8,7 @@ import Routes
 import ServiceLifecycle
 import ShardMessages
 import Synchronization
+import Values
 
 /// A real HTTP server on a free loopback port, with a stand-in coordinator.
 struct TestServer {

@@ -2,6 +2,7 @@ import Coding
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 /// A platform whose accounts change their names, and shards whose volunteers look them up.
 final class AccountWorld {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("The ids and names that checks find")
 struct FoundIdentityTests {

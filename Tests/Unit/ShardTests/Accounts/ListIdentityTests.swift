@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A relation is between accounts")
 struct ListIdentityTests {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Names that pass from one account to another, and accounts with two users (I12)")
 struct PassedNameTests {

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// Values that are sent between nodes about accounts. The tests of accounts send the other events through their encoding.
 enum AccountSample {

@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 enum CommandCase: CallCase {
     case configure, digest, jobStep, purge, inbox, outboxDelivered

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// Values of every kind that ticks, notes and marks send between nodes.
 enum ContactSample {

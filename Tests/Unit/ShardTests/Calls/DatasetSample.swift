@@ -1,4 +1,6 @@
+import AnswerRules
 import ShardMessages
+import Values
 
 /// Values of every kind that datasets send between nodes.
 enum DatasetSample {

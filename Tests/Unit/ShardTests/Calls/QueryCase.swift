@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 enum QueryCase: CallCase {
     case authenticate, mayLease, mayRegister, mayUnregister, client, clients, activity, slots, openWork

@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// Values of reverts and origins, for the tests of encodings.
 enum RevertSample {

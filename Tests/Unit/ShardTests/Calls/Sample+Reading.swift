@@ -1,4 +1,5 @@
 import ShardMessages
+import Values
 
 /// Sample values for listings and views.
 extension Sample {

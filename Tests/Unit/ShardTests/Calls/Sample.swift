@@ -1,6 +1,7 @@
 import HashRing
 import ShardMessages
 import TrustRules
+import Values
 
 /// Values of every kind from which samples are put together: the extremes of each field, and every case of each small
 /// enumeration.

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("The answers beside a dataset's rows")
 struct AnswerTests {

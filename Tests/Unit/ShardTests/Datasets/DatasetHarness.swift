@@ -3,6 +3,7 @@ import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 /// What a node does with datasets, run directly on the shards.
 extension Shards {

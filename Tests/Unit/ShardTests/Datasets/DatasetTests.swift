@@ -1,7 +1,9 @@
 import HashRing
 import SeededRandom
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("A dataset's rows")
 struct DatasetTests {

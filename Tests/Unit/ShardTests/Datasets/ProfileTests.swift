@@ -1,6 +1,7 @@
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A shard stores a profile only while it may")
 struct ProfileTests {

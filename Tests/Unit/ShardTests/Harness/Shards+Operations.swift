@@ -1,6 +1,7 @@
 import HashRing
 import Shard
 import ShardMessages
+import Values
 
 func name(_ text: String) -> ScreenName {
     guard let name = ScreenName(text) else { preconditionFailure("\(text) is a screen name") }

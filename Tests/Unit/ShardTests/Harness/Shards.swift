@@ -2,7 +2,9 @@ import Coding
 import HashRing
 import SeededRandom
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 /// Several shards in both roles, in memory or in files, with a clock that only tests move. Commands go through their encoding,
 /// as they would through a log.

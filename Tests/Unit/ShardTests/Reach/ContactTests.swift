@@ -3,6 +3,7 @@ import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 @Suite("The catalog keeps ticks, notes and marks")
 struct ContactTests {

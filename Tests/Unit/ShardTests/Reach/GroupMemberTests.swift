@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A dataset follows its group, and keeps its notes")
 struct GroupMemberTests {

@@ -3,6 +3,7 @@ import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 /// Shards with the services `followings` and `followers`, and helpers for tests of lists.
 final class Crawl {

@@ -1,6 +1,8 @@
 import HashRing
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("N2: discovery ends, and says why")
 struct DiscoveryTests {

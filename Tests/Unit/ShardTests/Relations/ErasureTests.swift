@@ -1,6 +1,8 @@
 import HashRing
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("F9: a deleted user leaves all lists")
 struct ErasureTests {

@@ -2,6 +2,7 @@ import HashRing
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Lists of users become relations")
 struct ListTests {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Relations at size, and crawls that run by themselves")
 struct RelationLayoutTests {

@@ -1,6 +1,7 @@
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A list that is flagged as short ends no relation")
 struct ShortListTests {

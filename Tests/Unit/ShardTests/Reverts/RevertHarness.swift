@@ -1,5 +1,6 @@
 import HashRing
 import ShardMessages
+import Values
 
 /// What operators and leaders do for a revert.
 extension Shards {

@@ -2,6 +2,7 @@ import HashRing
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Reverts against a model")
 struct RevertModelTests {

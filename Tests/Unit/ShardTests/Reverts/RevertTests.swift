@@ -1,6 +1,8 @@
 import HashRing
 import Shard
+import ShardMessages
 import Testing
+import Values
 
 @Suite("Reverting a client's work")
 struct RevertTests {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A revert takes back what only its lists brought")
 struct WithdrawalTests {

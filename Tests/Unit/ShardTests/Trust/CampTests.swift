@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Two camps without a root")
 struct CampTests {

@@ -1,6 +1,7 @@
 import HashRing
 import SeededRandom
 import ShardMessages
+import Values
 
 /// A list and its volunteers on real shards, with sampling on.
 final class Campaign {

@@ -1,6 +1,7 @@
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A user that is leased as a known answer is in no other lease")
 struct KnownAnswerLeaseTests {

@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Reliability: quarantine, known answers, groups")
 struct ReliabilityTests {

@@ -1,6 +1,7 @@
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("The cause of a quarantine is a value, and the sentences of older versions are still understood")
 struct SanctionTests {

@@ -2,6 +2,7 @@ import Foundation
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 /// A few volunteers work through a list on 16 shards, in rounds of a minute. The first may be vouched for. Liars are wrong
 /// in the same way, so they agree with each other. Everybody else is wrong in 1 % of cases.

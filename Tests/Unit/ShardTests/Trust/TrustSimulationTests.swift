@@ -2,6 +2,7 @@ import Foundation
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 /// Honest, faulty and lying clients work through a list on real shards, with the default settings.
 ///

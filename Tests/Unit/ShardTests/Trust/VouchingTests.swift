@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Vouched clients, revised judgements, and results that nobody confirms")
 struct VouchingTests {

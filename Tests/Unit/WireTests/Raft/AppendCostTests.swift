@@ -1,5 +1,6 @@
 import Coding
 import Consensus
+import TestConditions
 import Testing
 import Wire
 
@@ -21,8 +22,8 @@ struct AppendCostTests {
         let decoding = try cost { Int(try Message(encoded: bytes).term.rawValue) }
         let copying = cost { bytes.withUnsafeBytes { [UInt8]($0) }.count }
         print("append of 1 KiB, ns: encoding \(encoding), decoding \(decoding), one copy of it \(copying)")
-        #if !DEBUG
+        if isOptimised {
             #expect(encoding < 10_000 && decoding < 10_000)
-        #endif
+        }
     }
 }

@@ -1,3 +1,4 @@
+import TestConditions
 import Testing
 import Wire
 
@@ -18,8 +19,8 @@ struct SealCostTests {
         forged[60] ^= 1
         let refusing = cost(2_000) { (try? bob.open(forged)) == nil ? 1 : 0 }
         print("datagram of 53 bytes, ns: sealing \(sealing), opening \(both - sealing), refusing a forged \(refusing)")
-        #if !DEBUG
+        if isOptimised {
             #expect(sealing < 100_000 && both < 200_000 && refusing < 400_000)
-        #endif
+        }
     }
 }
