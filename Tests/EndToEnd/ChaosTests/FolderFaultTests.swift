@@ -6,7 +6,8 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("An unusable data folder gives a clear message, exit status 1 and no further damage", .needsRealNodes, .serialized)
+@Suite(
+    "An unusable data folder gives a clear message, exit status 1 and no further damage", .needsRealNodes, .serialized)
 struct FolderFaultTests {
     /// Starts the node and expects it to refuse with a line that contains these words.
     private func refuses(

@@ -5,7 +5,9 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Bad input to a real node, at every call: no 5xx, no change of state, no growth of memory", .needsRealNodes, .serialized)
+@Suite(
+    "Bad input to a real node, at every call: no 5xx, no change of state, no growth of memory", .needsRealNodes,
+    .serialized)
 struct FuzzTests {
     /// The allowed growth of resident memory during the mutations, after the corpus. The allocator keeps the memory of
     /// a few concurrent large bodies. A leak of one small body per request would be twice as much.

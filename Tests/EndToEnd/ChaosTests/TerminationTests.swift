@@ -4,7 +4,9 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("SIGTERM: open requests are answered, acknowledged writes are kept, and the exit status is 0", .needsRealNodes, .serialized)
+@Suite(
+    "SIGTERM: open requests are answered, acknowledged writes are kept, and the exit status is 0", .needsRealNodes,
+    .serialized)
 struct TerminationTests {
     /// The longest time that a node may take to answer open requests and close its files. A service manager waits three
     /// times as long before it kills.

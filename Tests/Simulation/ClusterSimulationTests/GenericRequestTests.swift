@@ -4,6 +4,7 @@ import HashRing
 import ShardMessages
 import TestConditions
 import Testing
+import Values
 
 @Suite("Requests that carry any command or query", .longComputation)
 struct GenericRequestTests {

@@ -4,6 +4,7 @@ import HashRing
 import ShardMessages
 import TestConditions
 import Testing
+import Values
 
 @Suite("A stale read", .longComputation)
 struct StaleReadTests {

@@ -5,6 +5,7 @@ import HashRing
 import ShardMessages
 import TestConditions
 import Testing
+import Values
 
 @Suite("A node whose clock runs ahead", .longComputation)
 struct WrongClockTests {

@@ -3,6 +3,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Requests that are under way when the node shuts down")
 struct ShutdownTests {

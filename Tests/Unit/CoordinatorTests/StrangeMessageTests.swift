@@ -4,6 +4,7 @@ import Coordinator
 import HashRing
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Unexpected messages from a peer do not crash the node")
 struct StrangeMessageTests {

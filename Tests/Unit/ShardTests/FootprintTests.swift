@@ -4,6 +4,7 @@ import SeededRandom
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("What a checked user costs on disk and in statements")
 struct FootprintTests {

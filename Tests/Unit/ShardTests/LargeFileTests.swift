@@ -5,6 +5,7 @@ import Shard
 import ShardMessages
 import ShardStore
 import Testing
+import Values
 
 @Suite("Digests and copies of a shard's file")
 final class LargeFileTests {

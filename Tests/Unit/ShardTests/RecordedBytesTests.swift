@@ -4,6 +4,7 @@ import HashRing
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 /// A list of fields serves both directions, so a round trip cannot show that two fields have changed places. These tests
 /// can. `Tests/Fixtures/PreviousVersion/README.md` describes the recording.

@@ -1,6 +1,7 @@
 import Foundation
 import HashRing
 import Shard
+import ShardMessages
 import ShardStore
 import Testing
 import Values

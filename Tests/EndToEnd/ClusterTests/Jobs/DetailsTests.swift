@@ -3,7 +3,8 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Details are kept only where a dataset asks, only the latest, and never against an account's wish", .needsRealNodes)
+@Suite(
+    "Details are kept only where a dataset asks, only the latest, and never against an account's wish", .needsRealNodes)
 struct DetailsTests {
     private func run(people: Int = 4, _ body: (Office, inout Sky) async throws -> Void) async throws {
         try await TestNode.run { node in

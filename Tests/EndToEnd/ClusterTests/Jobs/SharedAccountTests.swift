@@ -3,7 +3,9 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("Datasets that share accounts each tell the truth: in the table, the view, the graph and the changes", .needsRealNodes)
+@Suite(
+    "Datasets that share accounts each tell the truth: in the table, the view, the graph and the changes",
+    .needsRealNodes)
 struct SharedAccountTests {
     private static let handles = ["h1.example", "h2.example", "h3.example"]
 

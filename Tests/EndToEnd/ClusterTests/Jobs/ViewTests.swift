@@ -4,7 +4,9 @@ import TestConditions
 import TestSupport
 import Testing
 
-@Suite("What the console shows of a dataset: a view of its table, its network, its curve and why it waits", .needsRealNodes)
+@Suite(
+    "What the console shows of a dataset: a view of its table, its network, its curve and why it waits", .needsRealNodes
+)
 struct ViewTests {
     private static let rows: [String] = [
         "h1.example,Amber,10", "h2.example,Teal,9", "h3.example,Amber,", "h4.example,Émeraude,-2.5", "n/a,amber,100",

@@ -1,6 +1,7 @@
 import Coordinator
 import CrawlModel
 import ShardMessages
+import Values
 
 /// Runs an ``Outreach``, the workload for senders, groups, contacts and private leases.
 final class SimulatedOutreach {

@@ -4,6 +4,7 @@ import ServiceLifecycle
 import ShardMessages
 import Synchronization
 import Testing
+import Values
 
 @Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct ServerTests {

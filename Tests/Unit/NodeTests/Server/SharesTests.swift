@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import ShardMessages
 import Testing
+import Values
 
 @Suite("No source can take all connections or claim another's address", .timeLimit(.minutes(1)))
 struct SharesTests {

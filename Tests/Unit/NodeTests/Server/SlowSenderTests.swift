@@ -4,7 +4,9 @@ import TestConditions
 import Testing
 
 /// Deadlines are set short by configuration; each test ends when the server closes, and waits for nothing else.
-@Suite("Slow senders lose their connection, with an answer if a request has begun", .needsRealNodes, .timeLimit(.minutes(1)))
+@Suite(
+    "Slow senders lose their connection, with an answer if a request has begun", .needsRealNodes,
+    .timeLimit(.minutes(1)))
 struct SlowSenderTests {
     @Test("an incomplete head is 408")
     func slowHead() async throws {

@@ -1,6 +1,7 @@
 import SeededRandom
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Deleting an account under all its names")
 struct AccountDeletionTests {

@@ -1,6 +1,7 @@
 import Coding
 import ShardMessages
 import Testing
+import Values
 
 @Suite("The encoding of calls between nodes")
 struct CallEncodingTests {

@@ -1,3 +1,4 @@
+import AnswerRules
 import ShardMessages
 import Testing
 import Values

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A dataset reads the ties with its senders")
 struct TieTests {

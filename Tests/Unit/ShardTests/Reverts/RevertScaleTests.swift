@@ -3,6 +3,7 @@ import HashRing
 import Shard
 import ShardMessages
 import Testing
+import Values
 
 @Suite("A large revert")
 struct RevertScaleTests {

@@ -1,5 +1,6 @@
 import ShardMessages
 import Testing
+import Values
 
 @Suite("Reverts of lists")
 struct RevertWithListsTests {
