@@ -57,10 +57,10 @@ usual_kind() {
 
 # Prints the programs that are built: a current optimised one, and then the newest.
 built_programs() {
-    local kind programs=()
+    local kind candidates=()
     ! is_current optimised dmcheck || echo "$(programs_of optimised)/dmcheck"
-    for kind in optimised quick plain; do programs+=("$(programs_of $kind)/dmcheck"); done
-    ls -t "${programs[@]}" 2>/dev/null || true
+    for kind in optimised quick plain; do candidates+=("$(programs_of $kind)/dmcheck"); done
+    ls -t "${candidates[@]}" 2>/dev/null || true
 }
 
 require_swift() {
