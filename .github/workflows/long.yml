@@ -48,7 +48,7 @@ jobs:
           path: .cluster-chaos-*/
           include-hidden-files: true
           if-no-files-found: ignore
-  # The README's first command and the tests, with each build system, and then Swift's own commands.
+  # The demonstration, the tests and the installation with each build system, and then Swift's own commands.
   newest-swift:
     strategy:
       fail-fast: false
@@ -65,7 +65,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: Scripts/run --nodes 3
-      - run: Scripts/test --filter .
+      # This image cannot get a browser and the linters, which the job "test" has.
+      - run: CI=false Scripts/test
       - run: Scripts/install
       - if: matrix.build-system == ''
         run: swift build && swift test

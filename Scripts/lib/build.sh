@@ -25,7 +25,7 @@ module_shares=(
 # The same for BoringSSL, and the number of its C++ files.
 boringssl_shares=(32 16) boringssl_files=280
 # What the scripts remember of their builds: where the programs are, when each was begun, and the output.
-build_notes=$root/.build/notes
+build_notes=$root/.build/notes/${DMCHECK_BUILD_SYSTEM:-default}
 
 # Builds the program, and other products that are named: build [PRODUCT ...]. Sets `binary`. It takes an optimised or a plain
 # build if that is current. DMCHECK_BIN=FILE names a program that is built already: then nothing is built.
@@ -70,11 +70,11 @@ require_swift() {
 # swiftpm KIND build|test [OPTION ...]: runs `swift build` or `swift test` with the settings that all scripts share, so that none
 # of them builds again what another has built. The caller may set these:
 #
-#   sources_at  the package's folder, if it is not this one
-#   part        the targets to which the package is limited
-#   launcher    an array: the command that runs swift, such as `timeout 60`
+#   swift_package   the package's folder, if it is not this one
+#   swift_targets   the targets to which the package is limited
+#   swift_launcher  an array: the command that runs swift, such as `timeout 60`
 swiftpm() {
-    local kind=$1 command=$2 folder=${sources_at:-$root} options=() variables=() optimised=("${hot_modules[@]}") name
+    local kind=$1 command=$2 folder=${swift_package:-$root} options=() variables=() optimised=("${hot_modules[@]}") name
     shift 2
     # A release build compiles a whole module at once and writes no index, which takes the least processor time. With the last
     # option, types are not checked again for the module's interface.
@@ -95,20 +95,31 @@ swiftpm() {
     for name in CI DMCHECK_BUILD_SYSTEM DMCHECK_LEFT_OUT DMCHECK_OPTIMISED OLDPWD PWD SHLVL _; do variables+=(-u "$name"); done
     [[ $command == test ]] || for name in "${!DMCHECK_@}"; do variables+=(-u "$name"); done
     variables+=(DMCHECK_SLOW_TESTS=yes)
-    [[ $command != test && $* != *--build-tests* ]] || optimised+=("${simulated_modules[@]}")
+    # Once the tests were built, their choice stays. Otherwise each change of script would compile these modules again.
+    [[ ! -e $build_notes/quick-tests.begun ]] || optimised+=("${simulated_modules[@]}")
     [[ $kind != quick ]] || variables+=("DMCHECK_OPTIMISED_MODULES=${optimised[*]}")
-    [[ -z ${part:-} ]] || variables+=("DMCHECK_PART=$part")
+    [[ -z ${swift_targets:-} ]] || variables+=("DMCHECK_PART=$swift_targets")
     # A plan that is kept from a build with `--product` would build every product of every dependency.
-    "${launcher[@]}" env "${variables[@]}" swift "$command" --package-path "$folder" --disable-build-manifest-caching \
+    "${swift_launcher[@]}" env "${variables[@]}" swift "$command" --package-path "$folder" --disable-build-manifest-caching \
         "${options[@]}" "$@"
 }
 
-# swift_build KIND [OPTION ...]: builds, and notes where the programs are.
-swift_build() {
-    mkdir -p "$build_notes"
-    swiftpm "$1" build --show-bin-path 2>/dev/null >"$build_notes/$1.folder" || true
-    swiftpm "$1" build "${@:2}"
+# note_programs KIND: asks SwiftPM where that build's programs are. The note is relative, so that the clone can be moved.
+note_programs() {
+    local folder draft=$build_notes/$BASHPID.draft swift_launcher=(timeout 60)
+    mkdir -p "$build_notes" && folder=$(swiftpm "$1" build --show-bin-path) && [[ -n $folder ]] || return
+    realpath -m --relative-to="$root" "$folder" >"$draft" && mv "$draft" "$build_notes/$1.folder"
 }
+
+# programs_of KIND: the folder of that build's programs. SwiftPM is asked only once, since scripts should start at once.
+programs_of() {
+    local note=$build_notes/$1.folder
+    [[ -s $note || ! -d $root/.build ]] || ! command -v swift >/dev/null || note_programs "$1" 2>/dev/null || true
+    if [[ -s $note ]]; then echo "$root/$(<"$note")"; else echo "$build_notes/none"; fi
+}
+
+# swift_build KIND [OPTION ...]
+swift_build() { swiftpm "$1" build "${@:2}" && note_programs "$1"; }
 
 # build_tests KIND: builds all programs and tests.
 build_tests() {
@@ -116,21 +127,33 @@ build_tests() {
     mkdir -p "$build_notes"
     touch "$note-tests.begun"
     swift_build "$1" --build-tests || return
-    [[ -z ${part:-} ]] || return 0
+    [[ -z ${swift_targets:-} ]] || return 0
     for product in dmcheck dmcheck-bench dmcheck-chaos; do touch -r "$note-tests.begun" "$note-$product.built"; done
 }
 
 # run_tests KIND [OPTION ...]: runs tests that are built, also those that a plain `swift test` skips.
-# SwiftPM stops them if it gets SIGINT, but leaves them running after SIGTERM.
-run_tests() { swiftpm "$1" test --skip-build --disable-xctest "${@:2}"; }
+#
+# SwiftPM leaves the tests running when it is terminated, in a process group of their own. So it gets a session, which is ended
+# whole. Without stdbuf, it would hold back the last lines, and with them the name of a test that hangs.
+run_tests() (
+    session_file=$(mktemp)
+    trap 'end_session "$(<"$session_file")"; rm -f "$session_file"' EXIT
+    # A second signal must not interrupt that.
+    trap 'trap "" HUP INT PIPE TERM; exit 130' HUP INT PIPE TERM
+    # shellcheck disable=SC2016  # for the inner shell
+    swift_launcher=(setsid --wait bash -c 'echo $$ >"$0"; exec "$@"' "$session_file" "${swift_launcher[@]}" stdbuf -oL)
+    swiftpm "$1" test --skip-build --disable-xctest "${@:2}" &
+    wait $!
+)
 
-# programs_of KIND: the folder of that build's programs. SwiftPM is asked only once, since scripts should start at once.
-programs_of() {
-    local note=$build_notes/$1.folder
-    if [[ ! -s $note && -d $root/.build ]] && command -v swift >/dev/null && mkdir -p "$build_notes" 2>/dev/null; then
-        { swiftpm "$1" build --show-bin-path >"$note.$BASHPID" && mv "$note.$BASHPID" "$note"; } 2>/dev/null || true
-    fi
-    cat "$note" 2>/dev/null || echo "$build_notes/none"
+# end_session ID: terminates all processes of a session.
+end_session() {
+    local file status session
+    for file in /proc/[0-9]*/stat; do
+        { read -r status <"$file"; } 2>/dev/null || continue
+        read -r _ _ _ session _ <<<"${status##*) }"
+        [[ $session != "$1" ]] || kill "${status%% *}" 2>/dev/null || true
+    done
 }
 
 # is_current KIND PRODUCT...: whether no source has changed since they were built.

@@ -36,7 +36,7 @@ class MachineTest(unittest.TestCase):
 
     def add_swift(self, build_systems="native swiftbuild"):
         """Adds a SwiftPM that builds by copying the program `program`, and tests by running the program `tests`."""
-        for name in ("find", "mv", "nproc", "touch"):
+        for name in ("find", "mv", "setsid", "stdbuf", "touch"):
             if not (self.bin / name).exists():
                 (self.bin / name).symlink_to(shutil.which(name))
         (self.clone / "Package.swift").touch()
@@ -46,7 +46,7 @@ class MachineTest(unittest.TestCase):
             case $* in
                 *--help) echo "  --build-system {build_systems} xcode" ;;
                 *--show-bin-path) echo "$folder" ;;
-                build*) mkdir -p "$folder" && cp "$HOME/bin/program" "$folder/dmcheck" ;;
+                build*) echo "${{SWIFT_SAYS:-}}" && mkdir -p "$folder" && cp "$HOME/bin/program" "$folder/dmcheck" ;;
                 test*) tests "$@" ;;
             esac""")
 
@@ -64,4 +64,4 @@ class MachineTest(unittest.TestCase):
 
 
 def built_program():
-    return os.environ["DMCHECK_BIN"]
+    return os.environ.get("DMCHECK_BIN", "dmcheck")

@@ -47,6 +47,11 @@ class Choice(BuildTest):
             self.shell(f"Scripts/{script} || true")
         self.assertEqual(self.built(), ["quick", "optimised", "optimised"])
 
+    def test_a_copy_of_the_clone_runs_its_own_program(self):
+        self.check()
+        self.shell("mkdir copy && cp -a .build Scripts Sources Package.swift cluster copy")
+        self.assertIn("/copy/.build/", self.shell("copy/Scripts/check cluster/sample-list.csv"))
+
     def test_a_program_that_was_built_by_hand_is_taken(self):
         self.shell("swift build")
         self.assertIn("/plain-programs/dmcheck", self.check())
@@ -63,9 +68,15 @@ class BuildSystem(BuildTest):
         self.assertIn("ran ", self.check())
         self.assertNotIn("--build-system", self.builds()[0])
 
+    def edit_the_programs(self):
+        """The made-up SwiftPM has one folder for both build systems. The real one would find no program."""
+        os.utime(self.clone / ".build/quick-programs/dmcheck", (0, 0))
+
     def test_swift_build_can_be_chosen(self):
+        self.check()
+        self.edit_the_programs()
         self.check(DMCHECK_BUILD_SYSTEM="swiftbuild")
-        self.assertIn("--build-system swiftbuild", self.builds()[0])
+        self.assertIn("--build-system swiftbuild", self.builds()[1])
 
     def test_no_script_knows_where_swiftpm_puts_its_files(self):
         layout = re.compile(r"\.build\S*/(debug|release|checkouts)|\.xctest|SWIFT_EXEC")

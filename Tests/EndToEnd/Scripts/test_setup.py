@@ -1,7 +1,11 @@
 """What the scripts do on machines that lack something."""
 
+import os
 import re
+import select
 import shutil
+import signal
+import subprocess
 
 from machine import ROOT, MachineTest
 
@@ -85,7 +89,7 @@ class Summary(MachineTest):
 
     def setUp(self):
         super().setUp()
-        for name in ("awk", "cmp", "cut", "nice", "setsid", "shuf", "sort"):
+        for name in ("awk", "cmp", "cut", "nice", "shuf", "sort"):
             (self.bin / name).symlink_to(shutil.which(name))
         for name in ("curl", "ip", "faketime", "program"):
             self.add(name)
@@ -117,6 +121,26 @@ class Summary(MachineTest):
         runs = re.findall(r"^tests .*", self.calls(), re.M)
         self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
         self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
+
+    def test_the_only_warning_that_is_accepted_is_that_about_the_native_build_system(self):
+        notice = "warning: '--build-system native' has been deprecated and will be removed in a future release"
+        self.shell("Scripts/test --filter Any", SWIFT_SAYS=notice)
+        self.assertIn("failed: no warnings", self.shell("Scripts/test --filter Any", status=1, SWIFT_SAYS="warning: a file is unhandled"))
+
+    def test_no_test_outlives_a_run_that_is_stopped(self):
+        # As SwiftPM does, it starts the tests in a process group of their own. They hold a pipe open while they live.
+        self.add("tests", 'set -m; sleep 600 >"$HOME/alive" & wait')
+        os.mkfifo(self.clone / "alive")
+        for stop in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            with self.subTest(stop.name):
+                run = subprocess.Popen(
+                    ["timeout", "60", "Scripts/test", "--filter", "Any"], cwd=self.clone, start_new_session=True,
+                    env={"PATH": str(self.bin), "HOME": str(self.clone)}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                )
+                with open(self.clone / "alive") as alive:
+                    os.killpg(run.pid, stop)
+                    self.assertEqual(select.select([alive], [], [], 60)[0], [alive])
+                run.wait()
 
     def test_a_run_fails_if_no_test_ran_or_a_slow_one_was_skipped(self):
         for output in ("Test run with 0 tests passed", "Test run with 7 tests passed. Skipped: Scripts/test runs it"):
