@@ -121,7 +121,7 @@ let testTools: [Target] = [
 // swift-format-ignore
 let protocolTests: [Target] = [
     tests("Unit/HashRingTests", imports: ["HashRing", "SeededRandom", "TestConditions"]),
-    tests("Unit/MembershipTests", imports: ["Membership"]),
+    tests("Unit/MembershipTests", imports: ["Membership", "TestConditions"]),
     tests("Unit/ConsensusTests", imports: ["Consensus", "SeededRandom", "TestConditions"],
         resources: [.copy("Scenarios")]),
 ]
@@ -148,7 +148,7 @@ let otherTests: [Target] = [
     tests("Unit/dmcheckTests", imports: ["AnswerRules", "CheckClient", "CommandIO", "dmcheck", "Node", "Pages",
         "ShardMessages", "Tables", "Values"]),
     tests("Unit/FuzzerTests", imports: ["FuzzedDecoders", "HashRing", "HTTPServer", "Routes", "ShardMessages",
-        "Values"]),
+        "TestConditions", "Values"]),
     tests("Unit/ChaosCheckerTests", imports: ["ChaosChecker", "CrawlModel"]),
     tests("Unit/ChaosScheduleTests", imports: ["dmcheck-chaos"]),
     tests("Unit/PacketFaultsTests", imports: ["PacketFaults", "NIOCore", "NIOPosix"]),

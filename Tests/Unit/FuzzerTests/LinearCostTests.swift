@@ -2,9 +2,10 @@ import Foundation
 import FuzzedDecoders
 import HTTPServer
 import Routes
+import TestConditions
 import Testing
 
-@Suite("No input costs more than linear time", .serialized, .timeLimit(.minutes(10)))
+@Suite("No input costs more than linear time", .longComputation, .serialized, .timeLimit(.minutes(10)))
 struct LinearCostTests {
     /// The size ratio of the two inputs. Linear cost grows by this factor, and quadratic cost by its square. The limit
     /// lies between them.

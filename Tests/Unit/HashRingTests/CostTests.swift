@@ -3,7 +3,7 @@ import SeededRandom
 import TestConditions
 import Testing
 
-@Suite("Cost", .serialized)
+@Suite("Cost", .longComputation, .serialized)
 struct CostTests {
     /// Plain rendezvous hashing as a baseline: for each shard, the three members with the highest scores.
     private func rendezvous(members: Int, shards: Int) -> UInt64 {

@@ -1,7 +1,8 @@
 import HashRing
+import TestConditions
 import Testing
 
-@Suite("Movement")
+@Suite("Movement", .longComputation)
 struct MovementTests {
     /// Scenarios with one zone, or with three, which all replicas need.
     private static let grid = [1, 3].flatMap { zones in

@@ -1,8 +1,9 @@
 import HashRing
 import SeededRandom
+import TestConditions
 import Testing
 
-@Suite("Random sequences of joins, leaves and weight changes")
+@Suite("Random sequences of joins, leaves and weight changes", .longComputation)
 struct RandomWalkTests {
     @Test("every intermediate ring keeps all guarantees", arguments: 1...40 as ClosedRange<UInt64>)
     func promises(seed: UInt64) throws {

@@ -3,7 +3,7 @@ import Foundation
 import TestConditions
 import Testing
 
-@Suite("Deliberate faults")
+@Suite("Deliberate faults", .longComputation)
 struct MutationTests {
     /// The scenarios and the simulation run that detect a fault.
     struct Finding {

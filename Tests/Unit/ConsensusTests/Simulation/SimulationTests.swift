@@ -3,7 +3,7 @@ import Foundation
 import TestConditions
 import Testing
 
-@Suite("Simulated groups")
+@Suite("Simulated groups", .longComputation)
 struct SimulationTests {
     /// The seeds, with 1,000 steps each. `CONSENSUS_SEEDS` sets their number and `CONSENSUS_FIRST_SEED` the first one.
     static let seeds = number("CONSENSUS_SEEDS") ?? (isOptimised ? 20_000 : 500)

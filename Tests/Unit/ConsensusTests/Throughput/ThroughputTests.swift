@@ -3,7 +3,7 @@ import Foundation
 import TestConditions
 import Testing
 
-@Suite("Throughput in memory", .serialized)
+@Suite("Throughput in memory", .longComputation, .serialized)
 struct ThroughputTests {
     private static let scale = number("CONSENSUS_ENTRIES") ?? 200_000
     /// How many commands are proposed between two `takeReady`.

@@ -1,8 +1,9 @@
 import Membership
+import TestConditions
 import Testing
 
 /// How long a crash goes unnoticed: by the first member, and by the last.
-@Suite("detection of a crash")
+@Suite("detection of a crash", .longComputation)
 struct DetectionTests {
     struct Measured {
         let name: String

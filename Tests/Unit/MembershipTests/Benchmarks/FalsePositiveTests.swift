@@ -1,9 +1,10 @@
 import Foundation
 import Membership
+import TestConditions
 import Testing
 
 /// How often a healthy member is declared dead.
-@Suite("false positives")
+@Suite("false positives", .longComputation)
 struct FalsePositiveTests {
     struct Measured {
         let settings: String

@@ -1,8 +1,9 @@
 import Membership
+import TestConditions
 import Testing
 
 /// A member's traffic and the spread of updates, by cluster size.
-@Suite("load and convergence")
+@Suite("load and convergence", .longComputation)
 struct LoadTests {
     @Test("a member's load does not grow with the cluster")
     func load() throws {

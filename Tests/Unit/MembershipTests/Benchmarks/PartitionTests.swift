@@ -1,8 +1,9 @@
 import Membership
+import TestConditions
 import Testing
 
 /// After any failures have ended, all views must agree.
-@Suite("agreement after partitions")
+@Suite("agreement after partitions", .longComputation)
 struct PartitionTests {
     /// Runs random small clusters through a random schedule: partitions, cut links, crashes, restarts (some at another
     /// address), pauses, loss, duplication and reordering. Then all failures end, crashed members restart or stay down,

@@ -1,8 +1,9 @@
 import Membership
+import TestConditions
 import Testing
 
 /// The cost of fast detection: a paused member is declared dead sooner.
-@Suite("the price of fast detection")
+@Suite("the price of fast detection", .longComputation)
 struct PauseToleranceTests {
     /// Pauses one of 20 members `trials` times. Returns the share of pauses in which any member declared it dead.
     private func share(seconds: Int64, parameters: Parameters, trials: Int = 60) throws -> Double {

@@ -1,9 +1,10 @@
 import Membership
+import TestConditions
 import Testing
 
 /// Simulates an hour of fifty members that exchange encoded messages, with crashes, restarts, updates and lost
 /// datagrams.
-@Suite("an hour of encoded gossip")
+@Suite("an hour of encoded gossip", .longComputation)
 struct HourTests {
     @Test("no datagram exceeds its size model, and all members still know each other")
     func hour() throws {
