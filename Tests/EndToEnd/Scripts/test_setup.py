@@ -122,9 +122,10 @@ class Summary(MachineTest):
         self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
         self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
 
-    def test_the_only_warning_that_is_accepted_is_that_about_the_native_build_system(self):
+    def test_a_warning_fails_the_run_unless_it_is_about_the_build_system_itself(self):
         notice = "warning: '--build-system native' has been deprecated and will be removed in a future release"
-        self.shell("Scripts/test --filter Any", SWIFT_SAYS=notice)
+        noise = "Package.swift: Wire: clang: warning: argument unused during compilation: '-rdynamic'"
+        self.shell("Scripts/test --filter Any", SWIFT_SAYS=f"{notice}\n{noise}")
         self.assertIn("failed: no warnings", self.shell("Scripts/test --filter Any", status=1, SWIFT_SAYS="warning: a file is unhandled"))
 
     def test_no_test_outlives_a_run_that_is_stopped(self):
