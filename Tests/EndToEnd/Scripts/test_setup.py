@@ -1,5 +1,6 @@
 """What the scripts do on machines that lack something."""
 
+import functools
 import os
 import re
 import select
@@ -136,6 +137,8 @@ class Summary(MachineTest):
             with self.subTest(stop.name):
                 run = subprocess.Popen(
                     ["timeout", "60", "Scripts/test", "--filter", "Any"], cwd=self.clone, start_new_session=True,
+                    # Under nohup or in the background, the signal would be ignored.
+                    preexec_fn=functools.partial(signal.signal, stop, signal.SIG_DFL),
                     env={"PATH": str(self.bin), "HOME": str(self.clone)}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                 )
                 with open(self.clone / "alive") as alive:
