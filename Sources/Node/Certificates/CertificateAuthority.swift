@@ -19,14 +19,17 @@ package struct CertificateAuthority: Sendable {
     /// Nodes' clocks may differ a little from the founder's.
     static let backdateSeconds = 3600.0
     /// The prefix of the common name. The cluster id follows it.
+    /// Some clients refuse a certificate that lasts more than 825 days.
+    private static let longestExtensionSeconds: Double = 730 * 86_400
     private static let nameHead = "dmcheck cluster "
 
     /// Creates a self-signed authority. Its subject name is unique, so that clients cannot confuse two authorities.
+    /// It is valid from 1970 on, because it could not be renewed if the clock turns out to be ahead.
     package static func found(cluster: String, now: Date) throws -> CertificateAuthority {
         let key = try PrivateKey.make()
         let content = CertificateContent(
             commonName: "\(nameHead)\(cluster)", unit: "authority \(key.publicKey.fingerprint.prefix(4).hex)",
-            publicKey: key.publicKey, notValidBefore: now.addingTimeInterval(-backdateSeconds),
+            publicKey: key.publicKey, notValidBefore: Date(timeIntervalSince1970: 0),
             notValidAfter: now.addingTimeInterval(Double(lifetimeDays) * 86_400), role: .authority)
         return CertificateAuthority(certificate: try content.signed(by: key, of: nil), key: key)
     }
@@ -72,15 +75,25 @@ package struct CertificateAuthority: Sendable {
     /// Issues a certificate for a node's own key, when the node joins and at every renewal.
     ///
     /// Possession of the private key is not checked here. Every TLS handshake with the certificate proves it.
-    package func issue(for publicKey: PublicKey, node: String, hosts: [String], now: Date) throws -> Certificate {
+    ///
+    /// A renewed certificate also covers the last 90 days of the one that it replaces. So clients still accept it if only a
+    /// wrong clock has made the renewal due.
+    package func issue(
+        for publicKey: PublicKey, node: String, hosts: [String], now: Date, replacing old: Certificate? = nil
+    ) throws -> Certificate {
+        let lifetime = Double(NodeCertificate.lifetimeDays) * 86_400
+        let oldStart: Date = old?.notValidAfter.addingTimeInterval(-lifetime) ?? now
+        let lastIssued: Date = min(
+            max(oldStart, now - Self.longestExtensionSeconds), now + Self.longestExtensionSeconds)
         var names: [Certificate.Name] = []
         for host in ["localhost", "127.0.0.1", "::1"] + hosts where !host.isEmpty {
             let name = IPAddress.bytes(of: host).map { Certificate.Name.address($0) } ?? .host(host)
             if !names.contains(name) { names.append(name) }
         }
         let content = CertificateContent(
-            commonName: node, publicKey: publicKey, notValidBefore: now.addingTimeInterval(-Self.backdateSeconds),
-            notValidAfter: now.addingTimeInterval(Double(NodeCertificate.lifetimeDays) * 86_400), role: .endpoint,
+            commonName: node, publicKey: publicKey,
+            notValidBefore: min(now, lastIssued).addingTimeInterval(-Self.backdateSeconds),
+            notValidAfter: max(now, lastIssued).addingTimeInterval(lifetime), role: .endpoint,
             names: names + [.uri(PeerIdentity.uri(cluster: cluster, node: node))])
         return try content.signed(by: key, of: certificate)
     }
@@ -93,7 +106,7 @@ extension ClusterSecrets.Authority {
     static func next(
         after secrets: ClusterSecrets, isCompromised: Bool, at time: Timestamp
     ) -> ClusterSecrets.Authority? {
-        let now = Date(timeIntervalSince1970: Double(time.milliseconds) / 1000)
+        let now = Date(timeIntervalSince1970: Double(time.onCalendar.milliseconds) / 1000)
         guard
             let present = try? CertificateAuthority(
                 certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey),

@@ -67,7 +67,8 @@ package struct CertificateFolder: Sendable {
     ) throws(StartError) {
         let key = contents.node.key
         let certificate = try made {
-            try authority.issue(for: key.publicKey, node: node, hosts: hosts, now: now)
+            try authority.issue(
+                for: key.publicKey, node: node, hosts: hosts, now: now, replacing: contents.node.certificate)
         }
         contents.authority = authority.certificate
         contents.node = NodeCertificate(certificate: certificate, key: key, chain: chain)

@@ -20,16 +20,14 @@ struct CertificateRenewer: Service {
     let logger: Logger
 
     /// Check interval. Renewal starts a month before expiry, and a cross-certificate lasts a day.
-    private static let interval = Duration.seconds(3600)
+    private static let intervalSeconds: Double = 3600
+    /// How often the wall clock is read.
+    private static let clockInterval: Duration = .seconds(5)
 
     func run() async throws {
         await cancelWhenGracefulShutdown {
             await withTaskGroup(of: Void.self) { group in
-                group.addTask {
-                    repeat {
-                        network.requestCertificateCheck()
-                    } while (try? await Task.sleep(for: Self.interval)) != nil
-                }
+                group.addTask { await requestChecks() }
                 group.addTask { await served?.publicCertificate?.watch() }
                 var contents: CertificateFolder.Contents = first
                 for await _ in network.authorityChanges {
@@ -40,6 +38,17 @@ struct CertificateRenewer: Service {
                 group.cancelAll()
             }
         }
+    }
+
+    /// Goes by the wall clock, so that a check also follows when that clock is corrected in either direction.
+    private func requestChecks() async {
+        var lastCheck: Date = .distantPast
+        repeat {
+            let now = Date()
+            guard now < lastCheck || now.timeIntervalSince(lastCheck) >= Self.intervalSeconds else { continue }
+            lastCheck = now
+            network.requestCertificateCheck()
+        } while (try? await Task.sleep(for: Self.clockInterval)) != nil
     }
 
     /// Returns the certificates that the node has afterwards.

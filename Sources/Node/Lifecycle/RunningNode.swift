@@ -74,8 +74,10 @@ package final class RunningNode: Sendable {
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
             mayFound: found.registry == nil, now: Date())
-        if certificates.authority.notValidAfter <= Date() {
-            logger.error("the cluster's authority has expired: take a backup, and restore it as a new cluster")
+        if Date() < certificates.authority.notValidBefore || certificates.authority.notValidAfter <= Date() {
+            logger.error(
+                "by this machine's clock, the cluster's authority has expired or is not valid yet: correct the clock, or else take a backup and restore it as a new cluster"
+            )
         }
         let certificate =
             try configuration.insecureHTTP

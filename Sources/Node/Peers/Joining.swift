@@ -178,7 +178,8 @@ package enum JoinError: Error, Equatable, CustomStringConvertible {
         case .noAddress: "no address to join at"
         case .unreachable(let reason): "no node of the cluster can be reached (\(reason))"
         case .otherAuthority:
-            "the node that answered does not belong to the token's cluster, or a node was removed since the token was made"
+            "the node that answered does not belong to the token's cluster, or a node was removed since the token was made, "
+                + "or the clock of one of the two machines is wrong"
         case .noAnswer: "the node gave no answer: it is busy, or this is not its peer port"
         case .otherMachine: "it is on another machine"
         }

@@ -44,6 +44,18 @@ struct CertificateTests {
         }
     }
 
+    @Test("a certificate that was renewed under a wrong date is still valid at the true one", arguments: [true, false])
+    func wrongDate(isAhead: Bool) throws {
+        try Self.withFolder { folder in
+            let first = try Self.prepare(folder)
+            let renewed = try Self.prepare(folder, after: isAhead ? 400 : -400)
+            #expect(renewed.node.certificate != first.node.certificate)
+            for days in [0.0, isAhead ? 400 : -400] {
+                #expect(renewed.node.certificate.isIssued(by: first.authority, at: Self.founding + days * 86_400))
+            }
+        }
+    }
+
     @Test("another advertised host gets another certificate")
     func otherHost() throws {
         try Self.withFolder { folder in
