@@ -8,8 +8,11 @@ package struct Freshness: Hashable, Sendable {
     /// - Parameters:
     ///   - maxAgeSeconds: the age at which an answer is too old when the question is asked; `nil` for no limit.
     ///   - recheckedUpTo: a recheck wants all answers up to this time renewed.
-    package init(maxAgeSeconds: Int?, askedAt: Timestamp?, recheckedUpTo: Timestamp? = nil) {
-        let aged: Timestamp? = maxAgeSeconds.flatMap { askedAt?.adding(seconds: -$0) }
+    ///   - clocks: the history of the cluster that has stamped the times.
+    package init(
+        maxAgeSeconds: Int?, askedAt: Timestamp?, recheckedUpTo: Timestamp? = nil, clocks: ClockHistory = ClockHistory()
+    ) {
+        let aged: Timestamp? = maxAgeSeconds.flatMap { age in askedAt.map { clocks.time(age, before: $0) } }
         staleUpTo = aged.map { max($0, recheckedUpTo ?? $0) } ?? recheckedUpTo
     }
 

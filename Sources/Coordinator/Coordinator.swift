@@ -67,6 +67,9 @@ package struct Coordinator: Sendable {
     /// The registry as this node has applied it.
     package var registry: Registry { context.node.registry }
 
+    /// The peers' time at the last input; `nil` if this node's clock agrees with it.
+    package var correctedTime: Moment? { context.node.isClockSkewed ? context.node.now : nil }
+
     /// The shard's placement on this node's ring.
     package func placement(of shard: ShardID) -> [NodeID] { context.node.ring.placement(of: shard) }
 

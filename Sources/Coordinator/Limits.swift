@@ -211,6 +211,17 @@ package enum Limits {
     static let clockSkew: Int64 = 500
     /// The largest difference between two clocks that are both within `clockSkew`.
     static let clockDistance = Duration.milliseconds(2 * clockSkew)
+    /// Announcements agree if their delays differ by at most this many milliseconds.
+    static let steadyDelay: Int64 = 150
+    /// For how many intervals a peer's announcements must agree before its clock counts as slow.
+    static let steadyIntervals: Int = 4
+    /// The longest delay of a new link's first message, in milliseconds. A much shorter silence closes the link.
+    static let firstMessageDelay: Int64 = 10_000
+    /// A new era begins if the clocks are this far behind a group's time. A smaller step is waited out: it stops grants
+    /// for as long as it exceeds `requestTimeout`.
+    static let clockSetBackSeconds: Int = 15
+    /// While no new era begins, the alarm is repeated about once a minute.
+    static let checksPerClockAlarm: Int = 60
     /// How often a follower with a skewed clock checks whether it may campaign again.
     static let clockRetry = Duration.milliseconds(250)
 

@@ -76,6 +76,8 @@ package enum Limits {
 
     /// How long a refused lease id is kept, in seconds. Its grant order expires after 10 seconds.
     package static let refusalSeconds = 600
+    /// How late a purge usually comes at most.
+    package static let latePurgeSeconds: Int = 30
 
     /// Entries of one client's activity: some weeks of a busy volunteer, below 1 MiB.
     package static let activityPerClient = 10_000

@@ -1,8 +1,10 @@
 import Coding
 
-/// A moment, in milliseconds since 1970-01-01 UTC, as a proposer stamped it.
+/// A moment, as a proposer stamped it: a date of the calendar, and the era in which the clock showed it.
+///
+/// The era is 0 unless the cluster's clocks were set back (``ClockHistory``). It decides the order, and is never shown.
 package struct Timestamp: Hashable, Comparable, Sendable {
-    /// Milliseconds since 1970-01-01 UTC.
+    /// Milliseconds since 1970-01-01 UTC, plus the length of all earlier eras.
     package let milliseconds: Int64
 
     /// The time `milliseconds` after 1970-01-01 UTC.
@@ -13,6 +15,26 @@ package struct Timestamp: Hashable, Comparable, Sendable {
 
     /// The earlier time comes first.
     package static func < (lhs: Timestamp, rhs: Timestamp) -> Bool { lhs.milliseconds < rhs.milliseconds }
+}
+
+extension Timestamp {
+    /// Greater numbers are no times, but bounds such as "for ever".
+    package static let lastEra: Int = 10_000
+    /// Longer than the years that can be written. It is whole days, so that days begin at midnight in every era.
+    private static let eraMilliseconds: Int64 = 4_000_000 * 86_400_000
+
+    package var era: Int {
+        let number = Int(milliseconds / Self.eraMilliseconds)
+        return number > 0 && number <= Self.lastEra ? number : 0
+    }
+
+    /// The date alone, for comparing with dates from outside the cluster.
+    package var onCalendar: Timestamp { inEra(0) }
+
+    /// The same date in another era.
+    package func inEra(_ number: Int) -> Timestamp {
+        Timestamp(milliseconds: milliseconds + Int64(number - era) * Self.eraMilliseconds)
+    }
 }
 
 extension Timestamp: CodedByProxy {
@@ -26,8 +48,8 @@ extension Timestamp {
     private static let first: Int64 = -62_167_219_200_000
     private static let last: Int64 = 253_402_300_799_999
 
-    /// The nearest time within those years.
-    package var clamped: Timestamp { Timestamp(milliseconds: min(max(milliseconds, Self.first), Self.last)) }
+    /// The nearest date within those years.
+    package var clamped: Timestamp { Timestamp(milliseconds: min(max(onCalendar.milliseconds, Self.first), Self.last)) }
 
     /// `2026-11-24T02:08:11.042Z`; a time outside the years 0 to 9999 is written as the nearest inside.
     package var text: String {
@@ -53,9 +75,9 @@ extension Timestamp {
         return String(decoding: digits, as: UTF8.self)
     }
 
-    /// Seconds since `moment`; 0 if it is `nil` or later.
+    /// Seconds since `moment`, by the calendar; 0 if it is `nil` or later.
     package func seconds(since moment: Timestamp?) -> Double {
-        Double(max(0, milliseconds - (moment ?? self).milliseconds)) / 1000
+        Double(max(0, onCalendar.milliseconds - (moment ?? self).onCalendar.milliseconds)) / 1000
     }
 
     fileprivate static func divide(_ value: Int64, _ divisor: Int64) -> (quotient: Int64, remainder: Int64) {

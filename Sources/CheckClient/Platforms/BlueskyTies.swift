@@ -31,12 +31,15 @@ package actor BlueskyTies {
     private static let splittingTime: Duration = .seconds(25)
     /// An id that no account has. Bluesky asks its database about it, which it does not do about the sender itself.
     private static let probeAccount: String = "did:plc:aaaaaaaaaaaaaaaaaaaaaaaa"
+    /// More than the datasets whose leases alternate.
+    private static let rememberedTimes: Int = 64
 
     private let checker: BlueskyChecker
     private let clock: PersistentChecker.Stopwatch
     /// Caches whether each list is an active block list. Concurrent callers share one look-up.
     private var lists: [String: Task<Bool, any Error>] = [:]
-    private var listsFreshSince: Date = .distantPast
+    /// The times for which the cache was emptied. A new one can be an earlier date, if the cluster's clock was ahead.
+    private var listsFreshSince: [Date] = []
 
     package init(_ checker: BlueskyChecker, clock: PersistentChecker.Stopwatch = PersistentChecker.Stopwatch()) {
         self.checker = checker
@@ -45,9 +48,9 @@ package actor BlueskyTies {
 
     /// Reads the ties of a lease. If the platform goes down, returns the results so far together with the failure.
     package func read(_ lease: PrivateLease) async -> (results: PrivateResults, failure: PlatformFailure?) {
-        if let since = lease.freshSince, since > listsFreshSince {
+        if let since = lease.freshSince, !listsFreshSince.contains(since) {
             lists = [:]
-            listsFreshSince = since
+            listsFreshSince = listsFreshSince.suffix(Self.rememberedTimes - 1) + [since]
         }
         let end: Duration = clock.now() + Self.splittingTime
         var found: [String: [Tie]] = [:]

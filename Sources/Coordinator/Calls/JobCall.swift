@@ -28,7 +28,7 @@ package struct JobCall: CoordinatorCall, Operation {
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<Int> {
         var job: JobCall = self
-        job.olderThan = olderThanSeconds.map { cluster.now.wall.adding(seconds: -$0) }
+        job.olderThan = olderThanSeconds.map { cluster.registry.clocks.time($0, before: cluster.now.wall) }
         return Plan(job, needs: job.command.needs)
     }
 

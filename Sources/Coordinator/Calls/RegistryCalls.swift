@@ -126,7 +126,7 @@ extension RegistryCommand {
         case .putSettings, .patchSettings, .putService, .setServiceState: true
         case .found, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState, .removeMember, .addReplica,
             .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey, .raiseStateVersion,
-            .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket, .joinBySecret, .noteBackup:
+            .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket, .joinBySecret, .noteBackup, .noteEra:
             false
         }
     }
@@ -138,6 +138,7 @@ extension RegistryCommand {
         case .patchSettings(let change): Needs(version: change.stateVersion)
         case .revokeInvite, .spendTicket: Needs(version: StateVersion.console)
         case .joinBySecret, .noteBackup: Needs(version: StateVersion.clusterSecret)
+        case .noteEra: Needs(version: StateVersion.eras)
         case .found, .setServiceState, .createInvite, .useInvite, .putMember, .layOut, .join, .setMemberState,
             .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey, .promoteGossipKey,
             .raiseStateVersion, .changeOperator, .noteOperatorUse:

@@ -70,6 +70,7 @@ extension NodeState {
         }
         let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
         if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
+        if isClockSetBack, mayBeginEra { reasons.append("the clock was set back, and this node is adjusting to it") }
         if isDiskStalled { reasons.append("this node's disk does not answer") }
         if requests.ending != .none { reasons.append("the node is shutting down") }
         return reasons

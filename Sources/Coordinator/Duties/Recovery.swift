@@ -107,7 +107,7 @@ struct WaitWatch: Duty {
         for part in totals.services {
             guard let service = node.registry.service(part.service), service.state == .active,
                 let waiting = part.counts.oldestWaiting,
-                waiting.adding(seconds: service.settings.maxWaitSeconds) < node.now.wall
+                waiting < node.registry.clocks.time(service.settings.maxWaitSeconds, before: node.now.wall)
             else { continue }
             node.raise(.waitExceeded(service.name, oldest: waiting))
         }

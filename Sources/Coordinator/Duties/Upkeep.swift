@@ -9,6 +9,15 @@ extension NodeState {
         duties[shard.index].schedule(groups[shard.index + 1].summary, in: &agenda)
     }
 
+    /// Timers run on the monotonic clock. So after the wall clock was set forward, an idle shard would start its purges
+    /// and scheduled rechecks late.
+    mutating func catchUpWithClock() {
+        let overdue: Timestamp = now.wall.adding(seconds: -Limits.clockSetBackSeconds)
+        for shard in shards where servesHere(shard) {
+            if let due = groups[shard.index + 1].summary?.nextPurge, due < overdue { scheduleUpkeep(shard) }
+        }
+    }
+
     /// Also writes the networks' counts, so that both share a disk write.
     mutating func sendSettlements(of home: ShardID) {
         for command in batches.takeSettlements(of: home) { propose(command, to: home, mayWait: true) }

@@ -316,7 +316,7 @@ struct HostedGroup: Sendable {
         if let (id, asked) = confirming, id == read.id {
             confirming = nil
             guard let index = read.index else { return [] }
-            confirmed = Announcement.Confirmation(index: index.rawValue, at: asked.wall)
+            confirmed = Announcement.Confirmation(index: index.rawValue, at: asked.wall.onCalendar)
             safeTime.learn(SafeTime.Confirmation(index: index, moment: asked.monotonic), handedOut: handedOut)
         } else if let waiting = reading.firstIndex(where: { $0.id == read.id }) {
             guard let index = read.index else { return reading.remove(at: waiting).questions }
@@ -353,7 +353,7 @@ struct HostedGroup: Sendable {
     mutating func learn(_ confirmed: Announcement.Confirmation, told: Timestamp, in agenda: inout Agenda) {
         guard raft != nil else { return }
         // This node's clock may be slow, so use the latest of the leader's, the local and the corrected time.
-        let present = max(told, agenda.clocks.wall, agenda.now.wall)
+        let present = max(told, agenda.clocks.wall, agenda.now.wall.onCalendar)
         let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
         safeTime.learn(
             SafeTime.Confirmation(
@@ -374,6 +374,8 @@ struct HostedGroup: Sendable {
         }
         let time = key == .registry ? registryTime : summary?.time
         guard let time, time.milliseconds > 0 else { return nil }
+        // The age of an entry is unknown if the clocks were set back since.
+        guard time.era == now.wall.era, time <= now.wall.adding(seconds: Limits.clockSetBackSeconds) else { return nil }
         return .milliseconds(max(0, now.wall.milliseconds - time.milliseconds)) + Limits.clockDistance
     }
 

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 // Applies changes of the registry, and moves a leader's group to the nodes that the ring names.
 
@@ -16,14 +17,16 @@ extension NodeState {
             agenda.emit(.settingsChanged(registry.settings))
         }
         followRegistry(since: before)
-        // A new state version may bring services. A shard without a leader is configured by its next one.
-        if before.version > 0, registry.stateVersion > before.stateVersion {
+        // A new state version may bring services. A new era needs an entry in each shard, which also renews its
+        // readiness hints. A shard without a leader is configured by its next one.
+        if before.version > 0, registry.stateVersion > before.stateVersion || registry.clocks != before.clocks {
             for shard in shards where leads(shard) { propose(.configure(registry.domain), to: shard) }
         }
     }
 
     /// Updates this node's replicas and links after a change of the registry.
     mutating func followRegistry(since before: Registry) {
+        followEra()
         peers.noteRegistry(version: registry.version)
         if registry.members != before.members || registry.pins != before.pins
             || registry.shardCount != before.shardCount

@@ -81,6 +81,7 @@ package struct Registry: Hashable, Sendable {
     package internal(set) var secrets = ClusterSecrets()
     /// The version of commands that may be proposed: every member applies it.
     package internal(set) var stateVersion: UInt32 = 1
+    package private(set) var clocks: ClockHistory = ClockHistory()
     /// The maximum of all stamps.
     package internal(set) var time = Timestamp(milliseconds: 0)
 
@@ -94,7 +95,8 @@ package struct Registry: Hashable, Sendable {
     package var domain: DomainConfiguration {
         DomainConfiguration(
             version: configurationVersion, services: services, settings: settings,
-            shardCount: stateVersion >= StateVersion.relationsAndTrust ? shardCount : 0, stateVersion: stateVersion)
+            shardCount: stateVersion >= StateVersion.relationsAndTrust ? shardCount : 0, stateVersion: stateVersion,
+            clocks: clocks)
     }
 
     /// Applies one entry of group 0's log. A command that does not fit changes nothing.
@@ -136,6 +138,9 @@ package struct Registry: Hashable, Sendable {
         case .raiseStateVersion(let wanted): return raiseStateVersion(to: wanted)
         case .changeOperator(let change): return self.change(change)
         case .noteOperatorUse(let name): return noteUse(ofOperator: name)
+        case .noteEra(let era):
+            if clocks.note(era) { changed(configuration: true) }
+            return .done
         case .noteBackup:
             lastBackupAt = time
             changed(configuration: false)
@@ -257,6 +262,7 @@ extension Registry: NumberedRecord {
         registry.removedNames = try coder.repeated(22, \.removedNames)
         registry.endedSecrets = try coder.repeated(23, \.endedSecrets)
         registry.lastBackupAt = try coder.time(24, \.lastBackupAt)
+        registry.clocks = try ClockHistory(coder.repeated(30, \.clocks.eras))
         try coder.require(registry.shardCount <= ShardID.valid.upperBound, "shard count")
         return registry
     }

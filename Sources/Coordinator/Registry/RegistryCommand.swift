@@ -50,6 +50,8 @@ package enum RegistryCommand: Hashable, Sendable {
     case noteOperatorUse(String)
     /// A backup is complete.
     case noteBackup
+    /// Begins an era after the clocks were set back, or confirms a known one.
+    case noteEra(ClockHistory.Era)
 }
 
 extension RegistryCommand: Numbered {
@@ -59,7 +61,7 @@ extension RegistryCommand: Numbered {
         case putMember = 9, layOut = 10, join = 11, setMemberState = 12, removeMember = 13, addReplica = 14
         case removeReplica = 15, createJoinToken = 16, rotateGossipKey = 17, patchSettings = 18, pin = 19
         case promoteGossipKey = 20, raiseStateVersion = 21, changeOperator = 30, noteOperatorUse = 31
-        case revokeInvite = 40, spendTicket = 41, joinBySecret = 50, noteBackup = 51
+        case revokeInvite = 40, spendTicket = 41, joinBySecret = 50, noteBackup = 51, noteEra = 60
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -98,6 +100,7 @@ extension RegistryCommand: Numbered {
         case .noteOperatorUse(let name): writer.value(Tag.noteOperatorUse, name)
         case .joinBySecret(let member): writer.value(Tag.joinBySecret, member)
         case .noteBackup: writer.value(Tag.noteBackup, true)
+        case .noteEra(let era): writer.value(Tag.noteEra, era)
         }
     }
 
@@ -135,6 +138,7 @@ extension RegistryCommand: Numbered {
         case .noteOperatorUse: self = try .noteOperatorUse(payload.value())
         case .joinBySecret: self = try .joinBySecret(payload.value())
         case .noteBackup: self = .noteBackup
+        case .noteEra: self = try .noteEra(payload.value())
         }
     }
 }
@@ -165,7 +169,7 @@ extension RegistryCommand {
         case .putService, .setServiceState, .putSettings, .createInvite, .useInvite, .patchSettings, .join,
             .setMemberState, .removeMember, .addReplica, .removeReplica, .createJoinToken, .pin, .rotateGossipKey,
             .promoteGossipKey, .raiseStateVersion, .changeOperator, .noteOperatorUse, .revokeInvite, .spendTicket,
-            .joinBySecret, .noteBackup:
+            .joinBySecret, .noteBackup, .noteEra:
             true
         }
     }

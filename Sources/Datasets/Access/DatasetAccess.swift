@@ -15,6 +15,8 @@ package struct DatasetAccess: Sendable {
         package let scratchFolder: String
         package let hasOwnVolunteer: Bool
 
+        var clocks: ClockHistory { registry()?.clocks ?? ClockHistory() }
+
         package init(
             performer: any CallPerforming, now: @escaping @Sendable () -> Timestamp,
             registry: @escaping @Sendable () -> Registry?, scratchFolder: String, hasOwnVolunteer: Bool
@@ -165,7 +167,8 @@ package struct DatasetAccess: Sendable {
 
     /// Without an age, every account is checked again.
     package func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
-        let moment: Timestamp = seconds.map { environment.now().adding(seconds: -$0) } ?? Timestamp(milliseconds: .max)
+        let moment: Timestamp =
+            seconds.map { environment.clocks.time($0, before: environment.now()) } ?? Timestamp(milliseconds: .max)
         guard try await hasJobs() else {
             return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
         }

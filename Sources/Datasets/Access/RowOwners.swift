@@ -16,6 +16,7 @@ import Values
 struct RowOwners: Sendable {
     private let finder: AccountFinder
     private let terms: DatasetTerms
+    private let clocks: ClockHistory
     private let replaced: DatasetID?
     /// The rows of the replaced dataset that are stored with another user than the one under their name. Only renamed
     /// accounts have such rows.
@@ -26,6 +27,7 @@ struct RowOwners: Sendable {
     init(under terms: DatasetTerms, replacing replaced: DatasetID?, with access: DatasetAccess) async throws {
         finder = AccountFinder(access: access)
         self.terms = terms
+        clocks = access.environment.clocks
         self.replaced = replaced
         try await finder.catchUp()
         if try await access.run(RegistryReadCall()).stateVersion >= StateVersion.reach {
@@ -75,7 +77,9 @@ struct RowOwners: Sendable {
             let (address, state) = found.users.filter({ $0.state.mention.name == name })
                 .max(by: { $0.state.mention.at < $1.state.mention.at }),
             state.hasName, state.mention.account != nil, state.key != name,
-            terms.questions.allSatisfy({ terms.freshness(for: $0, on: name.platform).accepts(state.mention.at) })
+            terms.questions.allSatisfy({
+                terms.freshness(for: $0, on: name.platform, by: clocks).accepts(state.mention.at)
+            })
         else { return nil }
         return address
     }

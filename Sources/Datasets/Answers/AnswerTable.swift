@@ -138,8 +138,8 @@ package struct AnswerRow: Sendable {
         if let seededAt = Timestamp(earlier.checkedAt) {
             // The cluster has seen a change since the earlier table was made, or it has no result that is newer than
             // that table.
-            if let at = own.at, at > seededAt { return own }
-            if verdict != seed, answer.checkedAt.map({ $0 < seededAt }) ?? false { return own }
+            if let at = own.at, at.onCalendar > seededAt { return own }
+            if verdict != seed, answer.checkedAt.map({ $0.onCalendar < seededAt }) ?? false { return own }
         }
         if verdict != seed { return (answer.since, seed) }
         return stated.at == nil || stated.from == nil ? own : stated

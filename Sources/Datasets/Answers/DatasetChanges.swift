@@ -23,12 +23,14 @@ package struct DatasetChanges: Sendable {
 
     private let record: DatasetRecord
     private let period: ChangePeriod
+    private let clocks: ClockHistory
     private let finder: AccountFinder
 
     /// - Parameter since: `nil` for the changes between the dataset's last two checks, or since the start of its only
     ///   check.
     package init(of record: DatasetRecord, since: Timestamp?, with access: DatasetAccess) async throws {
         self.record = record
+        clocks = access.environment.clocks
         finder = AccountFinder(access: access)
         let lastRecheck: Timestamp? = record.lastRecheck(try await access.figures(of: record))
         let checks: [DatasetCheck] = record.terms?.timeline?.checks ?? []
@@ -64,7 +66,7 @@ package struct DatasetChanges: Sendable {
 
     private func addChanges(of member: Member, _ history: AccountHistory, to changes: SortedChanges) async throws {
         func times(for questions: [Question]) -> Range<Timestamp> {
-            history.times(in: period, for: questions, on: member.platform)
+            history.times(in: period, for: questions, on: member.platform, by: clocks)
         }
         func add(_ kind: String, _ found: [AccountHistory.Change], within times: Range<Timestamp>) throws {
             for change in found where times.contains(change.at) {

@@ -41,9 +41,11 @@ package struct DatasetPace {
         guard let last = times.max() else { return DatasetCurve() }
         let end: Timestamp = progress.accounts(where: \.isWaiting) > 0 ? max(last, access.environment.now()) : last
         let scale: Double = isSample ? Double(progress.accounts()) / Double(accounts.count) : 1
+        // The curve has no dates from before the clocks were set back.
+        let first: Timestamp = ([start] + times).filter { $0.era == end.era }.min() ?? end
         let points: [DatasetCurve.Point] = (0...Self.steps).map { step in
             let at = Timestamp(
-                milliseconds: start.milliseconds + (end.milliseconds - start.milliseconds) * step / Self.steps)
+                milliseconds: first.milliseconds + (end.milliseconds - first.milliseconds) * step / Self.steps)
             return .with { ($0.at, $0.results) = (at.date, Int(Double(times.count { $0 <= at }) * scale)) }
         }
         return .with { ($0.points, $0.isEstimate) = (points, isSample) }

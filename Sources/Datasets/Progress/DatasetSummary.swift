@@ -222,7 +222,7 @@ extension Dataset {
         maxAgeSeconds = platforms.compactMap { record.terms?.maxAgeSeconds(on: $0) }.min()
         everySeconds = record.terms?.settings.everySeconds ?? 0
         details = record.hasDetails
-        nextRecheckAt = record.terms?.period(at: now)?.upperBound.date
+        nextRecheckAt = record.terms?.period(at: now, by: registry.clocks)?.upperBound.date
     }
 
     fileprivate mutating func describePrivateWork(

@@ -15,10 +15,11 @@ struct PrivateProgress {
     let terms: DatasetTerms
     let activity: PrivateActivity
     let now: Timestamp
+    let clocks: ClockHistory
     /// Whether this node runs with `--work`.
     let hasOwnVolunteer: Bool
 
-    private var recheck: Timestamp? { terms.lastRecheck(at: now) }
+    private var recheck: Timestamp? { terms.lastRecheck(at: now, by: clocks) }
 
     /// Whether a reading of the group may still change the dataset's rows. The dataset is then not done, whatever its
     /// counts say.
@@ -103,7 +104,8 @@ extension DatasetAccess {
         return records.map { record in
             guard let terms = record.terms, let activity = activities[record.id] else { return nil }
             return PrivateProgress(
-                terms: terms, activity: activity, now: environment.now(), hasOwnVolunteer: environment.hasOwnVolunteer)
+                terms: terms, activity: activity, now: environment.now(), clocks: environment.clocks,
+                hasOwnVolunteer: environment.hasOwnVolunteer)
         }
     }
 }

@@ -12,6 +12,7 @@ import Routes
 import ShardMessages
 import ShardStore
 import Synchronization
+import Values
 
 /// Owns the coordinator, feeds it inputs and executes its effects.
 ///
@@ -27,11 +28,12 @@ package actor CoordinatorHost: CallPerforming {
 
     /// The HTTP layer reads it on any thread.
     nonisolated let leaders = Mutex(LeaderTable())
+    private nonisolated let correctedTime: Mutex<Moment?> = Mutex(nil)
     private nonisolated let loop = NodeThreads.coordinator
     /// Peers can send messages before ``start()``. They wait here until then.
     private nonisolated let mailbox = Mailbox<Message>(waitsForConsumer: true)
     private nonisolated let requests = RequestCounter()
-    private let clock: any NodeClock
+    private nonisolated let clock: any NodeClock
     private let log: LogWriter
     private let appliers: [ShardID: ShardApplier]
     private let observer: RuntimeObserver
@@ -113,6 +115,13 @@ package actor CoordinatorHost: CallPerforming {
         await withCheckedContinuation { drained.append($0) }
     }
 
+    /// This node's wall clock, or that of its peers while they outvote it.
+    nonisolated var wallTime: Timestamp {
+        let now: Moment = clock.now()
+        guard let agreed = correctedTime.withLock({ $0 }) else { return now.wall }
+        return Timestamp(milliseconds: agreed.wall.milliseconds + (now.monotonic - agreed.monotonic).milliseconds)
+    }
+
     private nonisolated func deliver(_ message: Message) {
         if mailbox.put(message) { scheduleWork() }
     }
@@ -147,6 +156,8 @@ package actor CoordinatorHost: CallPerforming {
     }
 
     private func carryOut(_ effects: [Effect]) {
+        let agreed: Moment? = coordinator.correctedTime
+        correctedTime.withLock { $0 = agreed }
         var writes: [LogWriter.Job] = []
         for effect in effects {
             switch effect {

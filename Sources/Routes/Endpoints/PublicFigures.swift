@@ -50,7 +50,7 @@ struct PublicFigures: Sendable {
         since: Timestamp? = nil
     ) {
         self.now = now
-        self.since = since
+        self.since = since?.onCalendar
         accounts = statistics.users - statistics.tasks.unmarked
         isBlurred = !isExact && !statistics.trust.services.isEmpty
         history = statistics.history
@@ -99,7 +99,7 @@ struct PublicFigures: Sendable {
     private var curveTimes: [Timestamp] {
         guard let period = history.period, since.map({ $0 < period.upperBound }) ?? true else { return [] }
         let start = max(period.lowerBound, since ?? period.lowerBound).milliseconds
-        let end = remaining == 0 ? period.upperBound : max(period.upperBound, now)
+        let end = remaining == 0 ? period.upperBound : max(period.upperBound, now.onCalendar)
         let length = end.milliseconds - start
         return (0...Self.curveSegments).map { Timestamp(milliseconds: start + length * $0 / Self.curveSegments) }
     }
@@ -112,7 +112,7 @@ struct PublicFigures: Sendable {
     }
 
     var progress: PublicProgress {
-        let age: Int = since.map { Int((now.milliseconds - $0.milliseconds) / 1000) } ?? .max
+        let age: Int = since.map { Int((now.onCalendar.milliseconds - $0.milliseconds) / 1000) } ?? .max
         let rate = history.resultsPerSecond(window: min(Self.rateWindowSeconds, max(1, age)), now: now)
         let recent: Int =
             history.total(before: now) - history.total(before: now.adding(seconds: -min(Self.rateWindowSeconds, age)))

@@ -123,7 +123,7 @@ struct ClusterGauges: Sendable {
     }
 
     func show(lastBackup: Timestamp) {
-        registry.gauge("dmcheck_last_backup_timestamp_seconds").record(lastBackup.milliseconds / 1000)
+        registry.gauge("dmcheck_last_backup_timestamp_seconds").record(lastBackup.onCalendar.milliseconds / 1000)
     }
 
     /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.

@@ -130,7 +130,7 @@ package final class RuntimeObserver: Sendable {
         case .waitExceeded(let service, let oldest):
             logger.warning(
                 "a task waits longer than its service allows",
-                metadata: ["service": "\(service)", "oldest": "\(oldest.milliseconds)"]
+                metadata: ["service": "\(service)", "oldest": "\(oldest.onCalendar.milliseconds)"]
             )
         case .overloaded(let shard):
             logger.warning("a shard is overloaded and rejects requests", metadata: ["shard": "\(shard)"])
@@ -138,6 +138,14 @@ package final class RuntimeObserver: Sendable {
             logger.error(
                 "clock skew too large: this node gives up leadership until its clock is corrected",
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
+        case .clockSetBack(let latest, let now, let isHandled):
+            let outcome: String =
+                isHandled
+                ? "work goes on by the new time, and sessions and invites have ended"
+                : "nothing is leased until it reaches the latest record; correct it if it is wrong, or else upgrade all nodes"
+            logger.warning(
+                "the clock was set back: \(outcome)",
+                metadata: ["clock": "\(now.text)", "latestRecord": "\(latest.text)"])
         case .diskStalled(let group):
             logger.error(
                 "disk stalled: this node hands leadership to another replica if possible",

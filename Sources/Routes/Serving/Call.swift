@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import ShardMessages
 import Synchronization
+import Values
 
 /// A validated request, as passed to its route.
 package struct Call: Sendable {
@@ -23,6 +24,8 @@ package struct Call: Sendable {
     var authorization: String?
     var session: Ticket?
     var isHead: Bool = false
+    /// See ``HTTPEnvironment/timeOfDate``.
+    var timeOfDate: @Sendable (Timestamp) -> Timestamp = { $0 }
     /// Set if the call accepts stale data.
     var stale: StaleRead?
     private let performer: any CallPerforming

@@ -88,6 +88,7 @@ final class Gatekeeper: Sendable {
         (call.authorization, call.session, call.isHead) = (
             exchange.authorization, exchange.session, request.method == .HEAD
         )
+        call.timeOfDate = environment.timeOfDate
         do throws(HTTPProblem) {
             // Social networks and newsletters add parameters to the links that people share.
             let given = target.query.filter { item in !route.isPage || route.query.contains { $0.name == item.name } }

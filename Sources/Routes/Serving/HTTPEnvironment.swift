@@ -13,6 +13,8 @@ package struct HTTPEnvironment: Sendable {
     package var settings: @Sendable () -> ClusterSettings
     /// Wall-clock time, for responses.
     package var now: @Sendable () -> Timestamp
+    /// The cluster's time for a date that a caller gives. See ``ClockHistory``.
+    package var timeOfDate: @Sendable (Timestamp) -> Timestamp = { $0 }
     /// Monotonic time, for rate limits.
     package var monotonicMilliseconds: @Sendable () -> Int64
     /// Storage counters since the process started.

@@ -53,6 +53,15 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
         return Self(json?.member(name).map(Source.json), fields[index].shape.fields)
     }
 
+    /// Callers give dates of the calendar. Handlers compare them with stored times, which also have an era.
+    private func inClusterTime<Value>(_ value: Value) -> Value {
+        guard Value.self == QueryItem<Timestamp?>.self || Value.self == BodyText<Timestamp?>.self,
+            case .call(let call, _) = source, var field = value as? any DateField
+        else { return value }
+        field.wrappedValue = field.wrappedValue.map(call.timeOfDate)
+        return field as? Value ?? value
+    }
+
     func decodeNil() -> Bool { if case .absent = source { true } else { false } }
 
     func decode<Value: Decodable>(_: Value.Type) throws -> Value {
@@ -95,7 +104,7 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
         func superDecoder() -> any Decoder { object }
         func superDecoder(forKey key: Key) -> any Decoder { object.member(key) }
         func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
-            try object.member(key).decode(type)
+            try object.inClusterTime(object.member(key).decode(type))
         }
         func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key) -> KeyedDecodingContainer<Inner> {
             object.member(key).container(keyedBy: type)
@@ -127,3 +136,9 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
         }
     }
 }
+
+private protocol DateField {
+    var wrappedValue: Timestamp? { get set }
+}
+
+extension TypedField: DateField where Value == Timestamp? {}

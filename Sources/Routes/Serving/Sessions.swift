@@ -75,6 +75,8 @@ struct Sessions {
             let plain = SealedBox.open(
                 Array(bytes.dropFirst(nonce.count)), key: key, nonce: nonce, context: Array(purpose.rawValue.utf8)),
             let contents = try? Ticket.Contents(encoded: plain), contents.expiresAt > now,
+            // A ticket from a clock that was ahead must not last until that date.
+            contents.expiresAt <= now.adding(seconds: 2 * purpose.seconds),
             !registry.spentTickets.contains(where: { $0.id == nonce })
         else { return nil }
         return Ticket(nonce: nonce, contents: contents)

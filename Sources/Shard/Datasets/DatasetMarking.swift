@@ -25,12 +25,14 @@ struct DatasetMarking: ShardPart {
     {
         var part: DatasetPart = try datasets.livePart(id)
         guard part.state != .whole else { return DatasetStep() }
-        (part.questions, part.terms, part.nextPeriod) = (questions, terms, terms?.period(at: context.now)?.upperBound)
+        (part.questions, part.terms, part.nextPeriod) = (
+            questions, terms, terms?.period(at: context.now, by: context.clocks)?.upperBound
+        )
         part.detailsSince = terms?.hasDetails == true ? context.now : nil
         part.hasPrivateData = terms?.stateVersion ?? 0 >= StateVersion.reach
         part.groupReadAt = terms?.predecessorWithGroup.flatMap(datasets.whole)?.groupReadAt
         // A replaced dataset continues the last recheck of its previous version.
-        part.scheduledAt = terms?.lastScheduled(at: context.now)
+        part.scheduledAt = terms?.lastScheduled(at: context.now, by: context.clocks)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
         if context.hasAccounts {

@@ -28,7 +28,8 @@ struct DatasetNeeds: ShardPart {
         let isInDoubt: Bool =
             findings.state != .done && !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional])
         return try isInDoubt
-            || !terms.freshness(for: question, on: service.platform, recheckedUpTo: part.staleUpTo).accepts(last.at)
+            || !terms.freshness(for: question, on: service.platform, recheckedUpTo: part.staleUpTo, by: context.clocks)
+                .accepts(last.at)
             || last.row.isSkipped(butFits: terms.maxConnections(in: service))
             // An alias skipped the list as too long, because it did not know this dataset's higher limit.
             || last.row.list != nil
@@ -89,7 +90,9 @@ struct DatasetNeeds: ShardPart {
         }
         let mention: Mention = try currentName.mention(of: user)
         guard mention.name == name, mention.at.milliseconds > 0 else { return true }
-        return !terms.questions.allSatisfy { terms.freshness(for: $0, on: name.platform).accepts(mention.at) }
+        return !terms.questions.allSatisfy {
+            terms.freshness(for: $0, on: name.platform, by: context.clocks).accepts(mention.at)
+        }
     }
 
     /// Whether a row's user is not the account that the row names. That happens when a revert takes back the id or name

@@ -40,7 +40,7 @@ struct DatasetPasses: ShardPart {
         part.terms = terms
         part.questions = terms.questions
         part.detailsSince = terms.hasDetails ? part.detailsSince ?? context.now : nil
-        part.nextPeriod = part.nextPeriod ?? terms.period(at: context.now)?.upperBound
+        part.nextPeriod = part.nextPeriod ?? terms.period(at: context.now, by: context.clocks)?.upperBound
         begin(in: part, adding: added)
     }
 
@@ -61,13 +61,24 @@ struct DatasetPasses: ShardPart {
     /// Starts the scheduled rechecks that are due. Several that were missed during downtime become one.
     func beginDue() throws {
         for var part in datasets.wholeParts where part.nextPeriod.map({ $0 <= context.now }) == true {
-            guard let period = part.terms?.period(at: context.now) else { continue }
+            guard let period = part.terms?.period(at: context.now, by: context.clocks) else { continue }
+            part.nextPeriod = period.upperBound
+            if context.now.era > 0, !isNew(period, for: part) {
+                datasets.save(part)
+                continue
+            }
             try datasets.catalog.noteScheduledCheck(of: part.id, at: period.lowerBound, after: part.scheduledAt)
             part.makeStale(upTo: period.lowerBound)
             part.scheduledAt = period.lowerBound
-            part.nextPeriod = period.upperBound
             begin(in: part)
         }
+    }
+
+    /// After the clocks were set back, a period can fall due that has had its check. A second one could cost money.
+    private func isNew(_ period: Range<Timestamp>, for part: DatasetPart) -> Bool {
+        let isFirstPeriod: Bool = part.terms?.lastScheduled(at: context.now, by: context.clocks) == nil
+        let checked: Timestamp = part.scheduledAt ?? .never
+        return !isFirstPeriod && period.lowerBound > checked && period.lowerBound.onCalendar != checked.onCalendar
     }
 
     // MARK: Steps

@@ -58,6 +58,8 @@ struct LeaseHolding: ShardPart {
     }
 
     private func renewedDeadline(_ lease: Lease) -> Timestamp {
+        // The clocks were set back. The leader still times the old deadline, but a new one would be over at once.
+        guard lease.granted.era == context.now.era else { return lease.deadline }
         let settings = context.settings(tasks.service(of: lease.first))
         return min(
             context.now.adding(seconds: lease.terms(under: settings).seconds),

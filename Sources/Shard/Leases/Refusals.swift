@@ -18,6 +18,12 @@ final class Refusals {
         earliest.note(at)
     }
 
+    /// Starts the retention of every id again.
+    func keepAll(from time: Timestamp) throws {
+        try sql.run("UPDATE refusals SET at = max(at, ?)", time)
+        earliest.forget()
+    }
+
     func contains(_ lease: LeaseID) throws -> Bool { try sql.exists("SELECT 1 FROM refusals WHERE id = ?", lease) }
 
     func purge(before: Timestamp, limit: Int) throws {

@@ -73,9 +73,24 @@ final class ShardParts: ShardPart {
     /// Notes the silence before an entry with this stamp, if it shows that the shard was off.
     func noteSilence(until stamp: Timestamp) throws {
         guard stamp > context.now.adding(seconds: Downtime.silenceSeconds), context.notesDowntime,
-            buckets.nextGivingUp != nil
+            buckets.nextGivingUp != nil || stamp.era > context.now.era
         else { return }
         try context.noteDowntime(from: context.now, to: stamp)
+    }
+
+    /// Protects what is under way if the shard's time leaps forward, since a clock may have been set and no time has passed.
+    func noteLeap(to stamp: Timestamp) throws {
+        // An idle shard is silent until its next purge, so only a longer silence is a leap.
+        let silenceEnd: Timestamp = stamp.adding(seconds: -Limits.latePurgeSeconds)
+        guard silenceEnd > context.now.adding(seconds: Limits.refusalSeconds) else { return }
+        // The entry that brings state version 11 can also be the first of an era.
+        guard context.hasEras || stamp.era > 0 else { return }
+        // An order from a node whose time has leapt first can still be valid.
+        try refusals.keepAll(from: stamp)
+        if silenceEnd > context.now.adding(seconds: Limits.uploadSeconds) {
+            try datasets.catalog.keepUploads(from: stamp)
+        }
+        if stamp.era > context.now.era { users.endResultHistory(at: stamp) }
     }
 
     /// Lets all waits begin again. Before state version 8, nobody has noted how much of them was downtime.

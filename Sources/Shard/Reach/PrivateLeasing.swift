@@ -116,7 +116,7 @@ struct PrivateLeasing: ShardPart {
             return nil
         }
         let held: [PrivateLeaseRecord.Kind] = liveLeases(in: part, under: terms).map(\.kind)
-        let recheck: Timestamp? = terms.lastRecheck(at: context.now)
+        let recheck: Timestamp? = terms.lastRecheck(at: context.now, by: context.clocks)
         if let senders = terms.senders, !held.contains(.senders), !senders.all.contains(where: { $0.state == .deleted })
         {
             // A sender that was gone or had opted out may have returned.
@@ -141,7 +141,7 @@ struct PrivateLeasing: ShardPart {
     /// The users for the next lease on ties. While more users are expected soon, only full requests are leased.
     private func dueTies(in part: DatasetPart) throws -> [Int64] {
         guard let terms = part.terms, let senders = terms.senders, senders.fingerprint != nil,
-            !senders.needLookUp(since: terms.lastRecheck(at: context.now))
+            !senders.needLookUp(since: terms.lastRecheck(at: context.now, by: context.clocks))
         else { return [] }
         let perRequest: Int = CommonLimits.tiesPerRequest
         let limit: Int = perRequest * max(1, Limits.requestsPerTieLease / senders.on(.bluesky).count)

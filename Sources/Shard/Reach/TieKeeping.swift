@@ -92,7 +92,8 @@ struct TieKeeping: ShardPart {
     }
 
     private func isFresh(_ stored: ReachTables.StoredTies, in part: DatasetPart) -> Bool {
-        part.terms?.freshness(for: .dm, on: .bluesky, recheckedUpTo: part.staleUpTo).accepts(stored.leasedAt) != false
+        part.terms?.freshness(for: .dm, on: .bluesky, recheckedUpTo: part.staleUpTo, by: context.clocks).accepts(
+            stored.leasedAt) != false
     }
 
     /// On X, the look-up of an account also returns its ties with the token's owner.

@@ -106,6 +106,8 @@ final class UsersTable {
         if context.keepsResultHistory { totals.history.record(count, at: context.now) }
     }
 
+    func endResultHistory(at time: Timestamp) { totals.history.end(at: time) }
+
     /// Adds a user under ``nextUID``.
     ///
     /// - Parameter wasDeleted: whether it is counted among the deleted users until now.

@@ -152,16 +152,19 @@ package struct AccountHistory: Sendable {
 
     /// The range of check times in which a change counts for `period`. If the dataset asks several questions, each
     /// bound is the time of the latest of their answers.
-    package func times(in period: ChangePeriod, for questions: [Question], on platform: Platform) -> Range<Timestamp> {
+    package func times(
+        in period: ChangePeriod, for questions: [Question], on platform: Platform, by clocks: ClockHistory
+    ) -> Range<Timestamp> {
         let endless = Timestamp(milliseconds: .max)
         guard case .between(let previous, let last) = period else { return period.start..<endless }
         var first: Timestamp = .never
         var end: Timestamp = .never
         for question in questions {
             let times: [Timestamp] = checks.filter { $0.check.question == question }.map(\.check.at)
-            let known: Timestamp = min(previous.answerTime(among: times, on: platform) ?? endless, last.startedAt)
+            let known: Timestamp = min(
+                previous.answerTime(among: times, on: platform, by: clocks) ?? endless, last.startedAt)
             first = max(first, known.next)
-            end = max(end, last.answerTime(among: times, on: platform)?.next ?? endless)
+            end = max(end, last.answerTime(among: times, on: platform, by: clocks)?.next ?? endless)
         }
         return first..<max(first, end)
     }

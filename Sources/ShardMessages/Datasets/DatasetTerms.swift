@@ -143,13 +143,13 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     package var recheckedUpTo: Timestamp? { [settings.recheckUpTo, recheckedAt].compactMap(\.self).min() }
 
     /// When the last recheck began, manual or scheduled.
-    package func lastRecheck(at time: Timestamp) -> Timestamp? {
-        [recheckedAt, lastScheduled(at: time)].compactMap(\.self).max()
+    package func lastRecheck(at time: Timestamp, by clocks: ClockHistory) -> Timestamp? {
+        [recheckedAt, lastScheduled(at: time, by: clocks)].compactMap(\.self).max()
     }
 
     /// When the schedule last began a recheck.
-    package func lastScheduled(at time: Timestamp) -> Timestamp? {
-        period(at: time).flatMap { $0.lowerBound > scheduledFrom ? $0.lowerBound : nil }
+    package func lastScheduled(at time: Timestamp, by clocks: ClockHistory) -> Timestamp? {
+        period(at: time, by: clocks).flatMap { $0.lowerBound > scheduledFrom ? $0.lowerBound : nil }
     }
 
     package func asked(_ question: Question) -> Timestamp? { zip(questions, askedAt).first { $0.0 == question }?.1 }
@@ -167,9 +167,9 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
     }
 
     /// Brings the timeline up to date, before and after a change. It needs state version 9.
-    package mutating func noteChecks(scheduledAt: Timestamp?) {
+    package mutating func noteChecks(scheduledAt: Timestamp?, by clocks: ClockHistory) {
         var updated: DatasetTimeline = timeline ?? DatasetTimeline()
-        updated.note(self, scheduledAt: scheduledAt)
+        updated.note(self, scheduledAt: scheduledAt, by: clocks)
         timeline = updated
     }
 
@@ -187,16 +187,29 @@ package struct DatasetTerms: Hashable, Sendable, NumberedRecord {
             ?? (isUsual && isFree ? CommonLimits.datasetMaxConnections : service.settings.maxConnections)
     }
 
-    package func freshness(for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil) -> Freshness
-    {
-        Freshness(maxAgeSeconds: maxAgeSeconds(on: platform), askedAt: asked(question), recheckedUpTo: recheckedUpTo)
+    package func freshness(
+        for question: Question, on platform: Platform, recheckedUpTo: Timestamp? = nil, by clocks: ClockHistory
+    ) -> Freshness {
+        Freshness(
+            maxAgeSeconds: maxAgeSeconds(on: platform), askedAt: asked(question), recheckedUpTo: recheckedUpTo,
+            clocks: clocks)
     }
 
     /// The period of `everySeconds` in which `time` lies; `nil` without a schedule.
-    package func period(at time: Timestamp) -> Range<Timestamp>? {
+    package func period(at time: Timestamp, by clocks: ClockHistory) -> Range<Timestamp>? {
         guard let seconds = settings.everySeconds, seconds > 0 else { return nil }
-        let passed: Int = Int(max(0, time.milliseconds - scheduledFrom.milliseconds) / 1000) / seconds
-        return scheduledFrom.adding(seconds: passed * seconds)..<scheduledFrom.adding(seconds: (passed + 1) * seconds)
+        let now: Timestamp = max(time, scheduledFrom)
+        let length = Int64(seconds) * 1000
+        // The periods follow the calendar. After the clocks were set back, the schedule's start can be a later date.
+        let distance: Int64 = now.onCalendar.milliseconds - scheduledFrom.onCalendar.milliseconds
+        let passed: Int64 = (distance % length + length) % length
+        let firstDate = Timestamp(milliseconds: now.onCalendar.milliseconds - passed)
+        // If that date comes again before any other period has begun, the first period goes on.
+        let isFirst: Bool =
+            firstDate == scheduledFrom.onCalendar
+            && clocks.time(of: firstDate.adding(seconds: -seconds), seenAt: now) <= scheduledFrom
+        let start: Timestamp = isFirst ? scheduledFrom : max(clocks.time(of: firstDate, seenAt: now), scheduledFrom)
+        return start..<Timestamp(milliseconds: now.milliseconds - passed + length)
     }
 
     package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {

@@ -11,8 +11,8 @@ package struct DatasetCheck: Hashable, Sendable, PackedRecord {
     /// The time of the result that this check has used for an account; `nil` while it waits for one.
     ///
     /// - Parameter times: the times of the account's results for one question, oldest first.
-    func answerTime(among times: [Timestamp], on platform: Platform) -> Timestamp? {
-        let stale: Timestamp? = staleUpTo ?? platform.usualMaxAgeSeconds.map { startedAt.adding(seconds: -$0) }
+    func answerTime(among times: [Timestamp], on platform: Platform, by clocks: ClockHistory) -> Timestamp? {
+        let stale: Timestamp? = staleUpTo ?? platform.usualMaxAgeSeconds.map { clocks.time($0, before: startedAt) }
         return times.last { $0 <= startedAt && $0 > stale ?? .never } ?? times.first { $0 > startedAt }
     }
 
@@ -35,14 +35,15 @@ package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
     /// Records any new question in the terms, and any check that they have started.
     ///
     /// - Parameter scheduledAt: when the schedule last began a recheck.
-    package mutating func note(_ terms: DatasetTerms, scheduledAt: Timestamp?) {
+    package mutating func note(_ terms: DatasetTerms, scheduledAt: Timestamp?, by clocks: ClockHistory) {
         let isFirstNote: Bool = questions.isEmpty
         for question in terms.questions where !questions.contains(question) {
             questions.append(question)
             firstAskedAt.append((isFirstNote ? terms.firstAsked(question) : terms.asked(question)) ?? .never)
         }
         let begun: [DatasetCheck?] = [
-            upload(under: terms), terms.recheckedAt.map { DatasetCheck(startedAt: $0, staleUpTo: terms.recheckedUpTo) },
+            upload(under: terms, by: clocks),
+            terms.recheckedAt.map { DatasetCheck(startedAt: $0, staleUpTo: terms.recheckedUpTo) },
             scheduledAt.map { DatasetCheck(startedAt: $0, staleUpTo: $0) },
         ]
         guard let newest = begun.compactMap(\.self).max(by: { $0.startedAt < $1.startedAt }),
@@ -52,10 +53,10 @@ package struct DatasetTimeline: Hashable, Sendable, NumberedRecord {
     }
 
     /// The check that a new file or `maxAge` starts; `nil` if the answers of the last check are still fresh enough.
-    private func upload(under terms: DatasetTerms) -> DatasetCheck? {
+    private func upload(under terms: DatasetTerms, by clocks: ClockHistory) -> DatasetCheck? {
         guard let start = terms.questions.compactMap(terms.asked).min() else { return nil }
-        let stale: Timestamp? = terms.settings.maxAgeSeconds.map { start.adding(seconds: -$0) }
-        guard checks.last?.startedAt ?? .never <= stale ?? start.adding(seconds: -CommonLimits.datasetMaxAgeSeconds)
+        let stale: Timestamp? = terms.settings.maxAgeSeconds.map { clocks.time($0, before: start) }
+        guard checks.last?.startedAt ?? .never <= stale ?? clocks.time(CommonLimits.datasetMaxAgeSeconds, before: start)
         else { return nil }
         return DatasetCheck(startedAt: start, staleUpTo: stale.map { max($0, .never) })
     }

@@ -12,6 +12,8 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
     package var settings: ClusterSettings
     /// The number of shards in the cluster; 0 before state version 3.
     package var shardCount: Int
+    /// Empty before state version 11.
+    package var clocks: ClockHistory
     /// 0 before state version 4, because older programs would not store it.
     private var storedStateVersion: UInt32
 
@@ -23,8 +25,10 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
     }
 
     package init(
-        version: UInt64, services: [Service], settings: ClusterSettings, shardCount: Int = 0, stateVersion: UInt32 = 0
+        version: UInt64, services: [Service], settings: ClusterSettings, shardCount: Int = 0, stateVersion: UInt32 = 0,
+        clocks: ClockHistory = ClockHistory()
     ) {
+        self.clocks = clocks
         storedStateVersion = stateVersion >= StateVersion.exclusiveKnownAnswers ? stateVersion : 0
         self.shardCount = shardCount
         self.version = version
@@ -42,6 +46,7 @@ package struct DomainConfiguration: Hashable, Sendable, NumberedRecord {
         all.shardCount = try coder.field(6, \.shardCount)
         all.storedStateVersion = try coder.field(7, \.storedStateVersion)
         if let later = try coder.field(8, \.settings.laterSettings) { all.settings = all.settings.changed(by: later) }
+        all.clocks = try ClockHistory(coder.repeated(9, \.clocks.eras))
         try coder.require(all.shardCount <= ShardID.valid.upperBound, "shard count")
         return all
     }

@@ -44,12 +44,20 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
     }
 
     package mutating func record(_ results: Int, at time: Timestamp) {
-        let second = min(max(0, Int(time.milliseconds / 1000)), Self.lastSecond)
+        let second = Self.second(of: time)
         if bins.last?.start == second {
             bins[bins.count - 1].results += results
         } else {
             merge([Bin(start: second, results: results)])
         }
+    }
+
+    /// Counts the results of later dates as accepted at `time`. The clocks were set back to it.
+    package mutating func end(at time: Timestamp) {
+        let second = Self.second(of: time)
+        let moved: [Bin] = bins.filter { $0.start > second }.map { Bin(start: second, results: $0.results) }
+        bins.removeLast(moved.count)
+        merge(moved)
     }
 
     /// Adds the history of another shard.
@@ -58,7 +66,7 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
     /// The results accepted before `time`. The results of a bin count as evenly spread over it.
     package func total(before time: Timestamp) -> Int {
         guard let newest = bins.last?.start else { return 0 }
-        let second = Double(time.milliseconds) / 1000
+        let second = Double(time.onCalendar.milliseconds) / 1000
         return bins.reduce(0) { total, bin in
             let share = (second - Double(bin.start)) / Double(Self.width(at: bin.start, newest: newest))
             return total + Int(Double(bin.results) * min(max(0, share), 1))
@@ -69,7 +77,9 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
     ///
     /// - Returns: about how many they are, and the seconds since the first of them.
     package func latest(_ limit: Double, from start: Timestamp, now: Timestamp) -> (results: Double, seconds: Double) {
-        let end = Double(now.milliseconds) / 1000
+        let end = Double(now.onCalendar.milliseconds) / 1000
+        // A start under a clock that was ahead is no bound.
+        let start: Timestamp = start < now && start.onCalendar > now.onCalendar ? .never : start.onCalendar
         var (results, first): (Double, Double) = (0, end)
         for bin in bins.reversed() where results < limit && bin.results > 0 {
             let width = Double(Self.width(at: bin.start, newest: bins[bins.count - 1].start))
@@ -108,6 +118,10 @@ package struct ResultHistory: Hashable, Sendable, PackedRecord {
         // Bins merge in pairs, so the age of a bin is that of its pair.
         while (newest >> shift) - ((second >> shift) & ~1) > widthsUntilMerge { shift += 1 }
         return 1 << shift
+    }
+
+    private static func second(of time: Timestamp) -> Int {
+        min(max(0, Int(time.onCalendar.milliseconds / 1000)), lastSecond)
     }
 
     private static func time(_ second: Int) -> Timestamp { Timestamp(milliseconds: Int64(second) * 1000) }

@@ -26,6 +26,8 @@ package struct SourceUse: Hashable, Sendable, PackedRecord {
     }
 
     private static let binMilliseconds: Int64 = 300_000
+    /// Beyond the last era, and small enough for arithmetic in milliseconds.
+    private static let lastBin: Int64 = 1 << 44
     private static let binsPerHour: Int64 = 12
     /// The extra budget that each result earns. A network that reports its users never runs out.
     private static let creditPerResult = 2
@@ -95,7 +97,7 @@ package struct SourceUse: Hashable, Sendable, PackedRecord {
         }
         for index in bins.indices.dropFirst() { bins[index].number &+= bins[index - 1].number }
         try coder.require(
-            bins.count <= binsPerHour + 1 && bins.allSatisfy { UInt32(exactly: $0.number) != nil }, "usage of a network"
+            bins.count <= binsPerHour + 1 && bins.allSatisfy { (0...lastBin).contains($0.number) }, "usage of a network"
         )
         return Self(bins: bins)
     }

@@ -72,6 +72,7 @@ final class Adversary: SimulatedActor {
         case .writeError: failWrites(node, .failing, in: cluster)
         case .damage: try damage(node, in: cluster)
         case .clockJump: jumpClock(node, in: cluster)
+        case .wrongDate: setWrongDate(nodes, in: cluster)
         case .clockDrift: driftClock(node, in: cluster)
         case .misconduct: startMisconduct(in: cluster)
         case .flood: flood(node, in: cluster)
@@ -234,6 +235,18 @@ final class Adversary: SimulatedActor {
         cluster.after(cluster.draw(500...10_000)) { node.correctClock() }
     }
 
+    /// Gives any number of clocks the same error, whatever else is wrong. Each is corrected in its own time.
+    private func setWrongDate(_ nodes: [SimulatedNode], in cluster: SimulatedCluster) {
+        let seconds: Int64 = [12, 60, 3_600, 400 * 86_400].randomElement(using: &cluster.random) ?? 0
+        let error: Int64 = cluster.random.oneIn(2) ? 1000 * seconds : -1000 * seconds
+        let count: Int = cluster.random.oneIn(2) ? nodes.count : Int.random(in: 1...nodes.count, using: &cluster.random)
+        let length: Duration = cluster.draw(500...10_000)
+        for node in nodes.prefix(count) {
+            node.setWallClock(ahead: error)
+            cluster.after(length + cluster.draw(0...2_000)) { node.correctClock() }
+        }
+    }
+
     /// Makes the clock gain or lose up to 0.4 s per second.
     private func driftClock(_ node: SimulatedNode, in cluster: SimulatedCluster) {
         guard isOnlyWrongClock(node, in: cluster) else { return }
@@ -291,6 +304,8 @@ package struct FailureMix: Sendable {
     package var damage = 0
     package var clockJump = 0
     package var clockDrift = 0
+    /// An error that several or all clocks share.
+    package var wrongDate: Int = 0
     package var misconduct = 0
     package var flood = 0
     /// These three target the node that leads the most groups.
@@ -308,7 +323,7 @@ package struct FailureMix: Sendable {
             (.refusal, refusal), (.datagramReordering, datagramReordering), (.fullDisk, fullDisk),
             (.writeError, writeError), (.damage, damage), (.clockDrift, clockDrift), (.misconduct, misconduct),
             (.flood, flood), (.crashOfLeader, crashOfLeader), (.pauseOfLeader, pauseOfLeader),
-            (.isolationOfLeader, isolationOfLeader),
+            (.isolationOfLeader, isolationOfLeader), (.wrongDate, wrongDate),
         ]
     }
 }
@@ -317,7 +332,7 @@ private enum Failure {
     case crash, crashOfMajority, crashOfAll, pause, stutter
     case partition, delay, stall, refusal, datagramLoss, datagramReordering
     case slowDisk, fullDisk, writeError, damage
-    case clockJump, clockDrift
+    case clockJump, clockDrift, wrongDate
     case misconduct, flood
     case crashOfLeader, pauseOfLeader, isolationOfLeader
 }

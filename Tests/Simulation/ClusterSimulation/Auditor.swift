@@ -26,6 +26,9 @@ final class Auditor {
     /// The number of distinct entries applied.
     private(set) var entries = 0
 
+    /// Whether most clocks are right, and have been for long enough. Otherwise no check relies on a stamp.
+    var trustsClocks: Bool = true
+
     private var leases: LeaseChecker
     private var slots: SlotChecker
     private var clients = StatisticsChecker()
@@ -78,16 +81,16 @@ final class Auditor {
         guard let outcome, let bytes = entry.command, let envelope = try? CommandEnvelope(encoded: bytes) else {
             return
         }
-        let trueTime = WallClock().reading(after: now)
-        checkStamp(envelope.stamp, trueTime, entry.index, of: shard)
         let time = max(times[shard] ?? envelope.stamp, envelope.stamp)
         times[shard] = time
+        let trueTime = WallClock().reading(after: now).inEra(time.era)
+        if trustsClocks { checkStamp(time, trueTime, entry.index, of: shard) }
         runCheckers(
             AppliedEntry(
                 shard: shard, term: entry.term, command: envelope.command, outcome: outcome,
                 emitted: batch.emitted.map(\.event),
                 time: time,
-                trueTime: trueTime))
+                trueTime: trueTime, isTimeTrusted: trustsClocks))
     }
 
     private func runCheckers(_ entry: AppliedEntry) {
@@ -148,6 +151,7 @@ struct AppliedEntry {
     let time: Timestamp
     /// The true time at which the first replica applied it.
     let trueTime: Timestamp
+    let isTimeTrusted: Bool
 }
 
 /// The first 20 violations found in a run.

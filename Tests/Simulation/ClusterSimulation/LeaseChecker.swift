@@ -21,6 +21,8 @@ struct LeaseChecker {
         let order: GrantOrder
         let users: [ScreenName: HeldUser]
         var deadline: Timestamp
+        /// Whether the clocks were right when it was granted. Otherwise it may end early.
+        let isTimed: Bool
         /// The number of seconds in which one leader wrote entries but did not end this overdue lease.
         var overdueFor: (term: Term, seconds: Int) = (.none, 0)
     }
@@ -58,7 +60,7 @@ struct LeaseChecker {
             if configuration.version > configurations[entry.shard]?.version ?? 0 {
                 configurations[entry.shard] = configuration
             }
-        case (.grant(let order), .granted(let record)): grant(order, record)
+        case (.grant(let order), .granted(let record)): grant(order, record, isTimed: entry.isTimeTrusted)
         case (.report(let lease, let client, let secret, let rows, _), .reported(let receipt)):
             if receipt.accepted > 0 { checkHolder(client, secret, of: lease, "\(receipt.accepted) results of") }
             observe(rows, receipt, under: lease)
@@ -84,7 +86,7 @@ struct LeaseChecker {
     // MARK: I1: leases are exclusive
 
     /// No user of a new lease may be in another live lease of the same service.
-    private mutating func grant(_ order: GrantOrder, _ record: LeaseRecord) {
+    private mutating func grant(_ order: GrantOrder, _ record: LeaseRecord, isTimed: Bool) {
         guard leases[record.id] == nil else { return }
         let users = record.users.map { ($0.screenName, HeldUser($0, in: record)) }
         // Twins are different users, and a lease may show each as `id:ID`.
@@ -95,14 +97,14 @@ struct LeaseChecker {
             holder[user] = record.id
         }
         leases[record.id] = Lease(
-            order: order, users: Dictionary(users) { first, _ in first }, deadline: record.deadline)
+            order: order, users: Dictionary(users) { first, _ in first }, deadline: record.deadline, isTimed: isTimed)
         live.insert(record.id)
     }
 
     /// A lease must not expire early, by the shard's time or by the true time. Both get the clock tolerance, because
     /// the leader measures with its monotonic clock and its wall clock may be set back meanwhile.
     private func checkExpiry(of id: LeaseID, _ entry: AppliedEntry) {
-        guard let lease = leases[id], live.contains(id) else { return }
+        guard let lease = leases[id], lease.isTimed, live.contains(id) else { return }
         let end = graceEnd(of: lease, at: entry.shard).milliseconds
         let early = end - min(entry.time.milliseconds, entry.trueTime.milliseconds) - Self.clockTolerance
         if early > 0 { findings.report("I1: \(id) was taken from its holder \(early) ms too early") }
@@ -124,7 +126,7 @@ struct LeaseChecker {
         let second = entry.time.milliseconds / 1_000
         guard lastChecked.updateValue(second, forKey: entry.shard) != second else { return }
         for id in live.filter({ $0.shard == entry.shard }).sorted() {
-            guard let lease = leases[id] else { continue }
+            guard let lease = leases[id], lease.isTimed else { continue }
             let late = entry.time.milliseconds - graceEnd(of: lease, at: entry.shard).milliseconds
             let before = lease.overdueFor.term == entry.term ? lease.overdueFor.seconds : 0
             let seconds = late > Self.expiryTolerance ? before + 1 : 0
@@ -139,7 +141,8 @@ struct LeaseChecker {
     func overdue(at trueTime: Timestamp) -> [LeaseID] {
         live.filter { id in
             guard let lease = leases[id] else { return false }
-            let late = trueTime.milliseconds - graceEnd(of: lease, at: id.shard).milliseconds
+            guard lease.isTimed else { return false }
+            let late = trueTime.milliseconds - graceEnd(of: lease, at: id.shard).onCalendar.milliseconds
             return late > Self.expiryTolerance + Self.clockTolerance
         }.sorted()
     }

@@ -208,6 +208,18 @@ extension Scenario {
         return scenario
     }
 
+    /// Any or all clocks are far ahead or behind for a while, also during crashes and partitions.
+    package static func wrongDates(nodes: Int) -> Scenario {
+        var scenario = Scenario()
+        scenario.nodes = nodes
+        scenario.length = .seconds(40)
+        scenario.failures.wrongDate = 4
+        scenario.failures.crash = 1
+        scenario.failures.pause = 1
+        scenario.failures.partition = nodes > 1 ? 1 : 0
+        return scenario
+    }
+
     /// Three nodes with full disks, write errors and damaged files. A node that refuses to start is replaced.
     package static var disks: Scenario {
         var scenario = Scenario()

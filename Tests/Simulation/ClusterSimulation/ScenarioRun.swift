@@ -115,6 +115,7 @@ final class ScenarioRun {
         cluster.add(userOperator)
         cluster.add(reader)
         for volunteer in volunteers { cluster.add(volunteer, after: cluster.draw(0...500)) }
+        auditor.trustsClocks = scenario.failures.wrongDate == 0
         cluster.add(adversary)
         if scenario.vouches { startVouching(for: volunteers[1]) }
         crawl?.start(in: cluster)
@@ -155,6 +156,12 @@ final class ScenarioRun {
         try adversary.heal(cluster)
         cluster.latencies.slowMessage = Latencies().slowMessage
         cluster.latencies.slowMessageOneIn = Latencies().slowMessageOneIn
+        if !auditor.trustsClocks {
+            // After this time, every entry must have the true time again. The work goes on, so that there are entries.
+            try cluster.run(for: .seconds(20))
+            auditor.trustsClocks = true
+            try cluster.run(for: .seconds(10))
+        }
         userOperator.isStopped = true
         reader.isStopped = true
         for volunteer in volunteers { volunteer.isSteady = true }

@@ -137,6 +137,14 @@ struct ScenarioTests {
         }
     }
 
+    @Test("any or all clocks have a wrong date, and are corrected")
+    func wrongDates() throws {
+        try Seeds.each(4, from: 7501) { seed in
+            let scenario = Scenario.wrongDates(nodes: seed.isMultiple(of: 2) ? 3 : 1)
+            _ = try run(scenario, seed: seed, atLeast: Floor(grants: 20, reports: 100))
+        }
+    }
+
     @Test("nodes are added, removed and replaced under load")
     func changes() throws {
         try Seeds.each(2, from: 8001) { seed in

@@ -60,6 +60,34 @@ struct WrongClockTests {
         #expect(try #require(leads) > 0, "seed \(seed)")
     }
 
+    @Test("is not suspected because messages are late", arguments: 81...83 as ClosedRange<UInt64>)
+    func lateMessages(seed: UInt64) throws {
+        let three = try ThreeNodes(seed: seed)
+        let busy = try three.node("n1")
+        for name in ["n2", "n3"] { three.cluster.stall(try three.node(name), busy, by: 400...1_500) }
+        for round in 0..<8 {
+            busy.pause()
+            try three.cluster.run(for: .milliseconds(600 + 300 * round))
+            try busy.resume()
+            try three.cluster.run(for: .seconds(1))
+        }
+        for case .clockSkewed(let milliseconds) in three.cluster.nodes.flatMap(\.alarms) {
+            Issue.record("seed \(seed): a skew of \(milliseconds) ms")
+        }
+    }
+
+    @Test("begins no era if it is the only wrong one", arguments: [3_600_000, -3_600_000])
+    func outvoted(error: Int64) throws {
+        let three = try ThreeNodes(seed: 91)
+        let wrong = try three.busiest()
+        wrong.setWallClock(ahead: error)
+        try three.addWork(to: ShardID(index: 0))
+        try three.cluster.run(for: .seconds(10))
+        wrong.correctClock()
+        try three.cluster.run(for: .seconds(10))
+        #expect(wrong.registry?.clocks.currentEra == 0)
+    }
+
     /// The remaining nodes know that their clocks are wrong, so none would start an election.
     @Test(
         "takes over the leaderships when the last node with a correct clock stops",

@@ -89,7 +89,7 @@ struct BlueskyTiesTests {
         let samples = try Samples.read()
         let api = StandIn(samples)
         let ties = BlueskyTies(BlueskyChecker(api: api))
-        for (freshSince, expected) in [(0.0, 1), (0, 1), (60, 2)] {
+        for (freshSince, expected) in [(0.0, 1), (0, 1), (60, 2), (0, 2), (30, 3)] {
             _ = await ties.read(lease(of: samples, freshSince: freshSince))
             #expect(await api.listRequests.count { $0.hasSuffix("/blocking") } == expected)
         }

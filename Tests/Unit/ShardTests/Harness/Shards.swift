@@ -15,6 +15,7 @@ final class Shards {
     private(set) var outcomes: [ShardID: [Outcome]] = [:]
     var summaries: [ShardID: ShardSummary] = [:]
     var now = Timestamp(milliseconds: 1_700_000_000_000)
+    private(set) var clocks = ClockHistory()
     var random: SplitMix64
     /// The settings of the service under test.
     var service = ServiceSettings()
@@ -81,7 +82,8 @@ final class Shards {
         services.removeAll { $0.name == name }
         services.append(service)
         let configuration = DomainConfiguration(
-            version: version, services: services, settings: cluster, shardCount: ids.count, stateVersion: stateVersion)
+            version: version, services: services, settings: cluster, shardCount: ids.count, stateVersion: stateVersion,
+            clocks: clocks)
         for id in ids { try apply(.configure(configuration), to: id) }
     }
 
@@ -117,6 +119,14 @@ final class Shards {
     }
 
     func advance(seconds: Int) { now = now.adding(seconds: seconds) }
+
+    /// Sets the clock back, and begins the era that the registry would begin.
+    func setClockBack(seconds: Int) throws {
+        let start = now.adding(seconds: -seconds).inEra(now.era + 1)
+        _ = clocks.note(ClockHistory.Era(start: start, previousEnd: now))
+        now = start
+        try configure()
+    }
 
     /// Lets time pass in a cluster that is on: each shard is purged whenever it asks for that.
     func idle(seconds: Int) throws {
