@@ -31,6 +31,9 @@ package struct ViewDataset: APIOperation {
     @QueryItem(note: "a heading by which the matching rows are counted; by groups, a row counts in each of its groups")
     package var by: String? = nil
     @QueryItem(.range(0...Int(Int32.max)), note: "matching rows to pass over") package var offset: Int? = nil
+    @QueryItem(
+        .range(0...Int(UInt32.max)), note: "a row's number; the rows begin after it, even if it no longer matches")
+    package var after: Int? = nil
     @QueryItem(.range(0...ViewDataset.mostRows), note: "25 if not given") package var limit: Int? = nil
     @QueryItem(note: "true: answer at once, from the first rows alone") package var glimpse: Bool = false
     @QueryItem(.length(1...4000), note: "just the rows with these numbers, with commas; nothing is filtered or counted")
@@ -62,6 +65,19 @@ package struct ShowDatasetWaits: APIOperation {
 extension Call {
     package static func datasetWaits(_ name: String) -> Self where Answer == DatasetWaits {
         Self(ShowDatasetWaits()) { $0.$name = name }
+    }
+
+    /// Counts, as `matching`, the rows of an export that are flagged `demo`, and gives the first of them.
+    package static func madeUpRows(
+        _ name: String, only: String? = nil, changedSince: String? = nil, notContacted: Bool = false,
+        glimpse: Bool = false
+    ) -> Self where Answer == DatasetView {
+        let view: ViewDataset = ViewDataset(
+            only: only, notContacted: notContacted, flags: AnswerFlag.demo.rawValue, glimpse: glimpse)
+        return Self(view, waitSeconds: secondsForAllRows) {
+            $0.$name = name
+            $0.$changedSince = changedSince
+        }
     }
 }
 
@@ -114,6 +130,7 @@ package struct DatasetView: Model {
     package var accountColumn: String = ""
     package var added: [String: String] = [:]
     package var rows: [Row] = []
+    package var offset: Int?
     package var matching: Int = 0
     package var total: Int = 0
     package var groups: [Group] = []
@@ -125,6 +142,7 @@ package struct DatasetView: Model {
 
     package static let schemaNote: String =
         "added: the heading of each added column; groupTitles: the values of the parameter group; flags: of all rows; "
+        + "offset: how many matching rows come before these; "
         + "outdatedSince: answers that came after this time may be missing from the counts and the choice of rows, while a large dataset is being checked"
     package init() {}
 }

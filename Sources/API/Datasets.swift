@@ -82,12 +82,14 @@ package struct ExportDatasetChanges: APIOperation {
 package struct PreviewDataset: APIOperation {
     package static let endpoint: Endpoint<DatasetPreview> = Endpoint(
         Self(), .POST, "/v1/dataset-previews", "Show how a file, or its beginning, would be read; nothing is stored",
-        access: .operator, body: .file, answers: .json(200, "The first rows"))
+        access: .operator, body: .file, answers: .json(200, "The first rows"), problems: [.notFound, .conflict])
     @QueryItem(.length(1...1000), note: FileReading.columnNote) package var column: String? = nil
     @QueryItem(.length(1...1000), note: FileReading.idColumnNote) package var idColumn: String? = nil
     @QueryItem(.length(1...100), note: FileReading.encodingNote) package var encoding: String? = nil
     @QueryItem(.length(1...200), note: "the first if not given") package var sheet: String? = nil
     @QueryItem(.length(1...10), note: FileReading.headerRowNote) package var headerRow: String? = nil
+    @QueryItem(.length(1...32), note: "the dataset that this whole file would replace; it gives removedRows")
+    package var replaces: String? = nil
 }
 
 package struct ListDatasets: APIOperation {
@@ -163,7 +165,7 @@ package struct DeleteDataset: APIOperation {
 
 extension Call {
     /// A call that goes through all rows of a dataset may take this much longer than others, in seconds.
-    private static var secondsForAllRows: Int { 3600 }
+    static var secondsForAllRows: Int { 3600 }
 
     /// All datasets.
     public static var datasets: Call<Page<Dataset>> { .init(ListDatasets()) }
@@ -409,9 +411,12 @@ package struct DatasetPreview: Model {
     package var reading: FileReading?
     package var byPlatform: [String: Int] = [:]
     package var contactedColumn: String?
+    package var senders: [String]?
+    package var removedRows: Int?
 
     package static let schemaNote: String =
         "column: the number of the accounts' column, from 1; byPlatform: the rows that name an account there; "
-        + "contactedColumn: a heading that seems to say who was contacted"
+        + "contactedColumn: a heading that seems to say who was contacted; senders: those on Bluesky in the column via; "
+        + "removedRows: the rows of the replaced dataset that the file lacks"
     package init() {}
 }

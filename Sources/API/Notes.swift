@@ -116,9 +116,12 @@ public struct DatasetNote: Model {
     public var doNotContact: Bool?
     /// Its ticks and notes in other datasets.
     public var elsewhere: [ContactRecord]?
+    /// Only in the answer to a change with `contacted: true`: `false` if the account had been contacted already.
+    public var isNewContact: Bool?
 
     package static let schemaNote: String =
-        "contactedBy: an operator; revision: rises with each change of the text; elsewhere: in other datasets"
+        "contactedBy: an operator; revision: rises with each change of the text; elsewhere: in other datasets; "
+        + "isNewContact: after a PUT with contacted true, whether the account had not been contacted before"
     package init() {}
 }
 

@@ -52,8 +52,10 @@ package struct DatasetUpload: Sendable {
                     purpose: .dataset, choices: choices, scratchFolder: access.environment.scratchFolder)
                 var hasAccount: Bool = false
                 var contacts: ContactImport?
+                var campaign = EarlierCampaign()
                 var layout: TableLayout = try await TableReader.read(file, options) { layout, rows in
                     hasAccount = hasAccount || rows.contains { $0.user != nil }
+                    campaign.add(rows)
                     contacts =
                         try contacts
                         ?? ContactImport(
@@ -64,6 +66,9 @@ package struct DatasetUpload: Sendable {
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
                 while let rows = try contacts?.release() { try await take(rows) }
                 contacts?.finish(&layout)
+                if let hint = campaign.hintAboutContacts { layout.notes.hints.append(hint) }
+                let hasChosenSenders: Bool = settings.senders != nil || replaced?.hasSenders == true
+                if !hasChosenSenders, let hint = campaign.hintAboutSenders { layout.notes.hints.append(hint) }
                 return layout
             })
     }

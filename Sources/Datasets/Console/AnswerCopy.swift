@@ -212,6 +212,13 @@ package actor AnswerCopy {
         }
     }
 
+    /// The place and the cells of the row that has this number in the dataset; `nil` if it is gone.
+    func find(row number: Int) throws -> (place: Int, cells: JoinedCells)? {
+        try sql.first("SELECT number, cells FROM answers WHERE row = ?", number) { row in
+            try (place: row[0] as Int, cells: JoinedCells(bytes: row[1]))
+        }
+    }
+
     package func rows(numbered numbers: [Int]) throws -> [ShownRow] {
         try numbers.compactMap { number in
             try sql.first("SELECT row, cells, account, look FROM answers WHERE number = ?", number) { row in

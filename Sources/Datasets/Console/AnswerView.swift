@@ -40,6 +40,23 @@ package struct AnswerView: Sendable {
     /// Whether the view is a list of people to write to, which leaves out the marked and the doubtful.
     private var isWorkList: Bool { conditions.only != nil || conditions.isReachable }
 
+    /// How many matching rows do not sort after the row with this number; 0 if that row is gone.
+    ///
+    /// Rows leave a work list while it is read, so a page that began at a fixed position would skip or repeat some.
+    package func position(afterRow number: Int) async throws -> Int {
+        guard let last = try await copy.find(row: number) else { return 0 }
+        let lastKey: [UInt8] = key(of: last.cells)
+        var position: Int = 0
+        try await copy.scan(conditions) { rows in
+            for row in rows where matches(row) && omission(of: row) == nil {
+                let own: [UInt8] = key(of: row.cells)
+                let isPassed: Bool = own == lastKey ? row.number <= last.place : own.lexicographicallyPrecedes(lastKey)
+                if isPassed { position += 1 }
+            }
+        }
+        return position
+    }
+
     /// The matching rows at these positions, with the counts of all.
     package func page(_ positions: Range<Int>, scratchFolder: String) async throws -> DatasetView {
         let order = try RowOrder(keeping: positions.upperBound, in: scratchFolder)
@@ -53,7 +70,7 @@ package struct AnswerView: Sendable {
                     continue
                 }
                 view.matching += 1
-                try order.add(key(of: row), number: row.number)
+                try order.add(key(of: row.cells), number: row.number)
                 guard let groupColumn else { continue }
                 let cell: String = row.cells[groupColumn]
                 for value in groupColumn == titlesColumn && !cell.isEmpty ? GroupTitles.titles(in: cell) : [cell] {
@@ -87,7 +104,7 @@ package struct AnswerView: Sendable {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         try await copy.scan(conditions) { rows in
             for row in rows where matches(row) && omission(of: row) == nil {
-                try order.add(key(of: row), number: row.number)
+                try order.add(key(of: row.cells), number: row.number)
             }
         }
         let writer = try TableWriter(format, headings: copy.table.headings, scratchFolder: scratchFolder)
@@ -115,8 +132,8 @@ package struct AnswerView: Sendable {
         return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
     }
 
-    private func key(of row: AnswerCopy.Row) -> [UInt8] {
-        sortColumn.map { SortKey.of(row.cells[$0], isDescending: isDescending) } ?? []
+    private func key(of cells: JoinedCells) -> [UInt8] {
+        sortColumn.map { SortKey.of(cells[$0], isDescending: isDescending) } ?? []
     }
 }
 

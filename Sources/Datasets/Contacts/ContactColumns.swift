@@ -44,8 +44,8 @@ package struct ContactColumns: Sendable {
     ]
     private static let negations: Set<String> = ["not", "never", "don", "dont", "no", "be"]
 
-    /// The columns `contactedAt` and `note` of an answer table.
-    let pair: (time: Int, note: Int)?
+    /// The columns `contactedAt` and `note` of an answer table. A `note` alone is the owner's column.
+    let pair: (time: Int, note: Int?)?
     /// The column of the owner's that has ticks.
     let ticks: Int?
 
@@ -57,8 +57,8 @@ package struct ContactColumns: Sendable {
             own.filter { Self.withoutPrefixes(layout.headings[$0]) == name }
                 .max { (layout.headings[$0].utf8.count, $0) < (layout.headings[$1].utf8.count, $1) }
         }
-        let found: [Int] = layout.shape.answerColumns.isEmpty ? [] : AnswerTable.noteColumns.compactMap(added)
-        pair = found.count == 2 ? (found[0], found[1]) : nil
+        let found: [Int?] = AnswerTable.noteColumns.map(added)
+        pair = layout.shape.answerColumns.isEmpty ? nil : found[0].map { (time: $0, note: found[1]) }
         guard let wanted = contactedColumn else {
             ticks = nil
             return
@@ -91,10 +91,11 @@ package struct ContactColumns: Sendable {
 
     /// What a preview says about the pair.
     package func hint(about layout: TableLayout) -> String? {
-        pair.map {
-            "the columns \(TableError.quoted(layout.headings[$0.time])) and "
-                + "\(TableError.quoted(layout.headings[$0.note])) become the dataset's ticks and notes"
-        }
+        guard let pair else { return nil }
+        let time: String = TableError.quoted(layout.headings[pair.time])
+        guard let note = pair.note else { return "the column \(time) becomes the dataset's ticks" }
+        return
+            "the columns \(time) and \(TableError.quoted(layout.headings[note])) become the dataset's ticks and notes"
     }
 
     /// The text that a row shows in a column, which may come from a merged cell above.

@@ -46,6 +46,8 @@ final class ContactImport {
 
     /// Returns the rows that can be stored at once.
     func add(_ rows: [TableRow]) async throws -> [UploadRow] {
+        let tickColumns: [Int] = [columns.ticks, takesPair ? columns.pair?.time : nil].compactMap(\.self)
+        try ContactedCells(in: tickColumns, headings: headings).requireValues(in: rows)
         let read: [UploadRow] = rows.map { UploadRow($0, contact: contact(in: $0)) }
         guard let waiting else { return counted(read) }
         if longNote == nil { try await findLongNote(in: read, lines: rows.map(\.line), waiting) }
@@ -83,11 +85,13 @@ final class ContactImport {
     /// The columns that are no longer the owner's, the last one first.
     private var takenColumns: [Int] {
         guard takesPair, let pair = columns.pair else { return [] }
-        return ((unclearTime == nil ? [pair.time] : []) + (longNote == nil ? [pair.note] : [])).sorted(by: >)
+        let time: Int? = unclearTime == nil ? pair.time : nil
+        let note: Int? = longNote == nil ? pair.note : nil
+        return [time, note].compactMap(\.self).sorted(by: >)
     }
 
     private func contact(in row: TableRow) -> FiledContact {
-        let pair: (time: Int, note: Int)? = takesPair ? columns.pair : nil
+        let pair: (time: Int, note: Int?)? = takesPair ? columns.pair : nil
         let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time))
         if tick == .unclear { unclearTime = unclearTime ?? row.line }
         let own = ContactColumns.Tick(ContactColumns.text(of: row, in: columns.ticks))
@@ -133,12 +137,13 @@ final class ContactImport {
             hints.append("the column \(TableError.quoted(headings[ticks])) says of nobody that they were contacted")
         }
         guard let pair = columns.pair else { return hints }
-        let (time, note) = (TableError.quoted(headings[pair.time]), TableError.quoted(headings[pair.note]))
+        let time: String = TableError.quoted(headings[pair.time])
+        let note: String? = pair.note.map { TableError.quoted(headings[$0]) }
         if !takesPair {
-            hints.append(
-                "\(time) and \(note) stay your own columns, because the cluster has nodes of an earlier release")
+            let kept: String = note.map { "\(time) and \($0) stay your own columns" } ?? "\(time) stays your own column"
+            hints.append("\(kept), because the cluster has nodes of an earlier release")
         }
-        if let longNote {
+        if let longNote, let note {
             hints.append(
                 "\(note) stays your own column, because the note in row \(longNote) would be too long: the limit is "
                     + "\(CommonLimits.rowNoteLength) characters, with what the account has already")

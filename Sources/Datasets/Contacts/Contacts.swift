@@ -33,11 +33,14 @@ extension DatasetAccess {
 
     // MARK: One account
 
-    /// - Throws: a ``Refusal`` if the dataset has no such account.
+    /// A tick and a note outlast their row, and other datasets still see them. So they can still be read and changed.
+    ///
+    /// - Throws: a ``Refusal`` if the dataset has neither a row, nor a tick, nor a note for the account.
     package func note(about account: AccountID, in record: DatasetRecord) async throws -> DatasetNote {
         try await requireContacts()
-        try await require(account, in: record)
-        return DatasetNote(try await contacts(of: [account], in: record, withHistory: true)[0])
+        let contact: Contact = try await contacts(of: [account], in: record, withHistory: true)[0]
+        if contact.note == RowNote() { try await require(account, in: record) }
+        return DatasetNote(contact)
     }
 
     /// - Throws: a ``Refusal`` if the dataset has no such account, or if the edit would replace a text unseen.
@@ -53,7 +56,10 @@ extension DatasetAccess {
         guard let contact = try await perform(.edit(record.name, account, signed)).contact else {
             throw Refusal.internalError("the catalog gave no result for a changed note")
         }
-        return DatasetNote(contact)
+        var answer = DatasetNote(contact)
+        // A tick keeps its first author, so of two operators who tick at once, only one finds their own name.
+        if edit.contacted == true { answer.isNewContact = known.contactedAt == nil && contact.contactedBy == author }
+        return answer
     }
 
     private func applyDuringUpgrade(_ edit: NoteEdit, to account: AccountID, in record: DatasetRecord) async throws

@@ -53,9 +53,11 @@ extension Endpoints {
         }
         let view = try AnswerView(operation, conditions, of: copy, in: record)
         guard let format = operation.format else {
-            let first: Int = operation.offset ?? 0
+            var first: Int = operation.offset ?? 0
+            if let row = operation.after { first += try await view.position(afterRow: row) }
             var page: DatasetView = try await view.page(
                 first..<first + (operation.limit ?? Self.viewedRows), scratchFolder: folder)
+            page.offset = first
             page.accountColumn = copy.keys[record.accountColumn]
             page.groupTitles = record.groupTitles
             page.outdatedSince = outdatedSince?.date

@@ -132,6 +132,8 @@ extension Endpoints {
         let options = ReadingOptions(purpose: .dataset, choices: choices, scratchFolder: environment.scratchFolder)
         var preview: DatasetPreview = DatasetPreview()
         var contactHint: String?
+        var campaign = EarlierCampaign()
+        let removed: RemovedRows? = try await removedRows(of: operation.replaces, call)
         do {
             let whole: TableLayout = try await TableReader.read(file.bytes, options) { layout, rows in
                 for user in rows.compactMap(\.user) {
@@ -142,6 +144,8 @@ extension Endpoints {
                 let contacts = try ContactColumns(of: layout)
                 preview.contactedColumn = contacts.suggestion(in: layout)
                 contactHint = contacts.hint(about: layout)
+                campaign.add(rows)
+                try removed?.add(rows, of: layout)
                 preview.rows += rows.prefix(Self.previewRows - preview.rows.count).map { row in
                     .with {
                         $0.cells = row.cells.map(\.text)
@@ -152,15 +156,28 @@ extension Endpoints {
             }
             preview.reading = FileReading(whole.notes)
         } catch let error as TableError {
-            // A preview gets a truncated file, so an error after the first rows is expected.
-            if preview.rows.isEmpty { throw HTTPProblem(error).closing() }
+            // A preview gets a truncated file, so an error after the first rows is expected. A count needs the whole file.
+            if preview.rows.isEmpty || removed != nil { throw HTTPProblem(error).closing() }
         }
         if !knowsContacts { preview.contactedColumn = nil }
-        if knowsContacts, let contactHint {
-            let hints: [String] = preview.reading?.hints ?? []
-            preview.reading?.hints = hints + [contactHint]
-        }
+        let contactHints: [String?] = [knowsContacts ? contactHint : nil, campaign.hintAboutContacts]
+        let hints: [String] = (preview.reading?.hints ?? []) + contactHints.compactMap(\.self)
+        if !hints.isEmpty { preview.reading?.hints = hints }
+        if !campaign.senders.isEmpty { preview.senders = campaign.senders }
+        preview.removedRows = try await removed?.count()
         return preview
+    }
+
+    private func removedRows(of dataset: String?, _ call: Call) async throws -> RemovedRows? {
+        guard let dataset else { return nil }
+        guard let name = DatasetName(dataset) else {
+            throw MalformedCall(.invalidRequest("replaces must be a dataset's name.", field: "replaces").closing())
+        }
+        do {
+            return try await RemovedRows(of: access(call).record(named: name), with: access(call))
+        } catch let refusal as Refusal {
+            throw HTTPProblem(refusal, trace: call.trace.traceID).closing()
+        }
     }
 
     private func summary(of name: DatasetName, _ call: Call, patiently: Bool) async throws -> Dataset {

@@ -170,6 +170,66 @@ struct ContactRouteTests {
         }
     }
 
+    @Test("contactedAt counts without note, and an upload says what it does not take from an answer table")
+    func partsOfAnAnswerTable() async throws {
+        try await run { office, _ in
+            let header = "handle,accountID,currentName,verdict,canWrite,why,via,checkedAt,flags,contactedAt"
+            let rows = [
+                "h1.example,did:plc:person0,h1.example,dm,yes,open,me.example,,,2026-03-04",
+                "h2.example,did:plc:person1,h2.example,dm,yes,open,me.example you.example,,contactedElsewhere,",
+            ]
+            let added = try await office.add("back", rows, header: header)
+            #expect(added["columns"] == ["handle"])
+            #expect(try await office.column("contactedAt", "back") == ["2026-03-04T00:00:00.000Z", ""])
+            #expect(added["reading"]["hints"].description.contains("--from me.example,you.example"))
+            let preview = try await office.preview([header] + rows)
+            #expect(preview["senders"] == ["me.example", "you.example"])
+            for answer in [added, preview] {
+                #expect(answer["reading"]["hints"].description.contains("1 row has the flag contactedElsewhere"))
+            }
+        }
+    }
+
+    @Test("a preview counts the rows that a file would remove, and their contacts can still be taken back")
+    func removedRows() async throws {
+        try await run { office, _ in
+            try await office.add("twice", Self.people + [Self.people[0], "n/a,"], header: "handle,did")
+            let files: [[String]: Int] = [
+                Self.people + ["H1.example,", "n/a,"]: 0, Self.people: 2,
+                ["renamed.example,did:plc:person1", "h3.example,did:plc:other", "h4.example,", "h5.example,"]: 4,
+            ]
+            for (rows, count) in files {
+                let preview = try await office.preview(
+                    ["handle,did"] + rows, query: "?replaces=twice&column=handle&idColumn=did")
+                #expect(preview["removedRows"].int == count, "\(rows)")
+            }
+            try await office.note("winter", 1, ["contacted": true])
+            try await office.add("winter?replace=true", Array(Self.people.suffix(2)), header: "handle,did")
+            #expect(try await office.column("flags", "spring").first == "contactedElsewhere")
+            try await office.note("winter", 1, ["contacted": false])
+            #expect(try await office.column("flags", "spring").first == "")
+            let path = "/v1/datasets/winter/notes/did:plc:person1"
+            #expect(try await office.node.api.operate(.PUT, path, ["contacted": true]).status == 404)
+        }
+    }
+
+    @Test("only the first tick is new, and a work list goes on after a row that has left it")
+    func workingThrough() async throws {
+        try await run { office, _ in
+            #expect(try await office.note("winter", 2, ["contacted": true])["isNewContact"] == true)
+            #expect(try await office.note("winter", 2, ["contacted": true])["isNewContact"] == false)
+            let pages: [String: [Int]] = [
+                "after=1": [2, 3], "after=2": [3], "after=3": [], "after=1&sort=verdict": [2, 3],
+                "after=1&sort=handle&descending=true": [0], "after=99": [0, 2, 3],
+            ]
+            for (query, numbers) in pages {
+                let view = try await office.call(.GET, "datasets/winter/view?worklist=true&\(query)").json
+                #expect(view["rows"].array.compactMap { $0["number"].int } == numbers, "\(query)")
+                #expect(view["offset"].int == 3 - numbers.count, "\(query)")
+            }
+        }
+    }
+
     @Test("a search takes words and phrases, while q takes one text")
     func words() async throws {
         try await run { office, _ in
@@ -198,6 +258,12 @@ extension Office {
     @discardableResult
     fileprivate func note(_ dataset: String, _ number: Int, _ change: JSON) async throws -> JSON {
         try await call(.PUT, "datasets/\(dataset)/notes/did:plc:person\(number - 1)", change).json
+    }
+
+    fileprivate func preview(_ lines: [String], query: String = "") async throws -> JSON {
+        let file = ByteBuffer(string: lines.joined(separator: "\n"))
+        return try await node.api.raw(.POST, "/v1/dataset-previews\(query)", token: node.api.operatorToken, body: file)
+            .json
     }
 
     fileprivate func column(_ heading: String, _ dataset: String) async throws -> [JSON] {
