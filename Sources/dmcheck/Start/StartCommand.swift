@@ -201,6 +201,7 @@ struct StartCommand: AsyncParsableCommand {
         defer { working?.cancel() }
         try await NodeProgram.run(configuration, logger: logger) { node in
             if open {
+                if isNew { Terminal.printError(Welcome.newConsole(in: configuration.dataFolder)) }
                 try await Self.openConsole(of: OwnNode(configuration), requiringInvites: isNew)
             }
             working = volunteer.map { volunteer in Task { await volunteer.work() } }

@@ -6,6 +6,12 @@ import Values
 
 /// What a node tells the person who has started it on a terminal.
 package enum Welcome {
+    /// For somebody who may have started it in another folder than the last time.
+    static func newConsole(in folder: String) -> String {
+        "This console is new and empty. It keeps its data in \(URL(filePath: folder).standardizedFileURL.path)\n"
+            + "To see your earlier lists, stop it and start it in the folder that you used then, or give --data."
+    }
+
     /// - Parameters:
     ///   - http: where the node listens.
     ///   - hasToken: whether its folder has an operator's token. Only the founding node's has.
