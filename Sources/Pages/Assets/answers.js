@@ -2,6 +2,7 @@
 
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
+import { showMadeUpRows } from "./madeup.js";
 import { follow } from "./progress.js";
 import { flagWords, senders, whyWords } from "./rows.js";
 import { ShownRows } from "./table.js";
@@ -9,11 +10,11 @@ import { canWriteWords, counted, verdictWords } from "./words.js";
 
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
- * @typedef {import("./rows.js").Table & { matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
+ * @typedef {import("./rows.js").Table & { offset: number, matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
  *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string, groupTitles?: string[] }} View
  */
 
-const unsettledFlags = ["unconfirmed", "disputed", "conditional", "demo"];
+const unsettledFlags = ["unconfirmed", "disputed", "conditional"];
 const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
@@ -23,14 +24,25 @@ const filters = ["only", "flags", "changed", "q", "cells", "worklist", "via", "l
 const restFactor = 10;
 const leftOutWords = { contacted: "contacted", contactedElsewhere: "contacted in other datasets", doNotContact: "with “do not contact”" };
 
-/** The added columns that a dataset with senders is filtered and counted by. Each has a field with its name as the id. */
-const senderColumns = { canWrite: { label: "Answer", words: canWriteWords }, why: { label: "Reason", words: whyWords } };
+/** The added columns by which the menu "Answer" filters a dataset with senders. */
+const senderColumns = ["canWrite", "why"];
+/** The choices of that menu that a work list can have. Any other one ends the work list. */
+const writableAnswers = ["", "only=dm", "canWrite=yes", "why=open", "why=followsYou"];
 
 /** @param {string} id @returns {HTMLSelectElement} */
 const select = id => find(id, HTMLSelectElement);
 
 /** @param {Map<string, string>} cells @returns {string} */
 const cellsText = cells => (cells.size > 0 ? JSON.stringify(Object.fromEntries(cells)) : "");
+
+/** The menu "Answer". A value names a parameter or an added column, and its text. @returns {HTMLElement[]} */
+function answerOptions() {
+  /** @type {(kind: string, words: Record<string, string>) => HTMLOptionElement[]} */
+  const options = (kind, words) =>
+    Object.entries(words).flatMap(([value, text]) => (value || kind === "canWrite" ? new Option(text, `${kind}=${value}`) : []));
+  if (senders().length === 0) return options("only", verdictWords);
+  return [...options("canWrite", canWriteWords), element("optgroup", { label: "Because" }, ...options("why", whyWords))];
+}
 
 class AnswerTable {
   #address = new URLSearchParams(location.search);
@@ -42,7 +54,8 @@ class AnswerTable {
   #restsUntil = 0;
   /** Whether the node has answered with an earlier state. */
   isBehind = false;
-  #matching = 0;
+  /** How many matching rows come before those on the screen. */
+  #offset = 0;
   /** The column that is counted by until the reader chooses one. */
   #usualGroups = "";
   /** What each part shows. Replacing one needlessly would take the focus and the selection. @type {Map<string, string>} */
@@ -61,8 +74,10 @@ class AnswerTable {
       onSort: (sort, isDescending) => this.change({ sort, descending: isDescending ? "true" : "" }),
       onSaved: () => this.#recount(),
     });
+    if (this.#address.size === 0 && senders().length > 0) this.#address.set("worklist", "true");
+    if (this.#address.get("worklist") === "false") this.#address.delete("worklist");
     this.#fillForm();
-    if (["flags", "changed"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
+    if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
 
   /** A row stays on the work list's page after its tick, so that it can get a note, and the tick can be taken back. @returns {boolean} */
@@ -70,7 +85,7 @@ class AnswerTable {
     return this.#address.has("worklist") && this.#rows.hasDealtWith;
   }
 
-  /** @returns {number} */
+  /** An address may name a page by its number. The buttons name the row before it, in `after`. @returns {number} */
   get #page() {
     return Math.max(1, Number.parseInt(this.#address.get("page") ?? "1", 10) || 1);
   }
@@ -90,25 +105,26 @@ class AnswerTable {
     const query = new URLSearchParams(this.#address);
     if (query.get("changed")) query.set("changedSince", part("state").dataset.checked ?? "");
     if (query.has("q")) query.set("words", query.get("q") ?? "");
-    for (const name of ["changed", "page", "by", "q"]) query.delete(name);
+    for (const name of ["changed", "page", "after", "by", "q"]) query.delete(name);
     return query;
   }
 
   /** @returns {void} */
   #fillForm() {
     input("search").value = this.#address.get("q") ?? "";
-    select("only").value = this.#address.get("only") ?? "";
     input("changed").checked = this.#address.has("changed");
     input("worklist").checked = this.#address.has("worklist");
   }
 
   /** @param {Record<string, string>} values An empty one is removed. @returns {Promise<void>} */
   async change(values) {
-    for (const [name, value] of Object.entries({ page: "", ...values })) {
+    for (const [name, value] of Object.entries({ page: "", after: "", ...values })) {
       if (value) this.#address.set(name, value);
       else this.#address.delete(name);
     }
-    history.replaceState(null, "", `${location.pathname}?${queryText(this.#address)}`.replace(/\?$/, ""));
+    // With a sender, the bare address means the work list.
+    const search = queryText(this.#address) || (senders().length > 0 ? "worklist=false" : "");
+    history.replaceState(null, "", location.pathname + (search && `?${search}`) + location.hash);
     this.#asked++;
     part("rows").ariaBusy = "true";
     if (Number(part("state").dataset.rows) > manyRows) this.say("Going through the rows…");
@@ -127,18 +143,28 @@ class AnswerTable {
 
   /** @param {1 | -1} step @returns {Promise<void>} */
   async turn(step) {
-    // Later rows have moved up into the places of the ticked ones, and the next page would pass over them.
-    const stays = step === 1 && this.#showsTicked;
-    const page = this.#page + (stays ? 0 : step);
-    if (!stays && (page < 1 || (page - 1) * pageRows >= this.#matching)) return;
-    await this.change({ page: page > 1 ? String(page) : "" });
+    if (this.#asked > 0 || part(step === 1 ? "later" : "earlier").ariaDisabled === "true") return;
+    const after = step === 1 ? this.#rows.numbers.at(-1) : await this.#numberAt(this.#offset - pageRows - 1);
+    await this.change({ after: String(after ?? "") });
     part("rows").focus({ preventScroll: true });
     part("found").scrollIntoView();
   }
 
-  /** @param {string} kind The plain name of an added column. @param {string} [value] @returns {void} */
-  filterByAdded(kind, value) {
-    this.#filterBy(this.#added[kind], value);
+  /** The number of the matching row at this position. @param {number} position @returns {Promise<number | undefined>} */
+  async #numberAt(position) {
+    if (position < 0) return undefined;
+    const query = new URLSearchParams([...this.#query, ["offset", String(position)], ["limit", "1"]]);
+    return (await call("GET", `${this.#path}/view?${queryText(query)}`)).rows[0]?.number;
+  }
+
+  /** @param {string} choice A value of the menu "Answer". @returns {void} */
+  filterByAnswer(choice) {
+    const [kind, value] = choice.split("=");
+    const cells = this.#cells;
+    for (const column of senderColumns) cells.delete(this.#added[column]);
+    if (senderColumns.includes(kind)) cells.set(this.#added[kind], value);
+    if (!writableAnswers.includes(choice)) input("worklist").checked = false;
+    this.change({ cells: cellsText(cells), only: kind === "only" ? value : "", worklist: input("worklist").checked ? "true" : "" });
   }
 
   /** Counts again where ticks and marks decide which rows match. @returns {Promise<void>} */
@@ -159,67 +185,82 @@ class AnswerTable {
   async update() {
     // The reading that is under way may have begun before the change, so this one is to be repeated.
     if (this.#asked > 0) throw new DOMException("", "AbortError");
-    const { rows, checked } = part("state").dataset;
+    const { rows } = part("state").dataset;
     if (!this.#rows.isDrawn && Number(rows) > manyRows) {
       this.say(`Going through ${counted(Number(rows), "row")}…`);
       const { signal } = this.#request;
-      if (this.#address.size === 0) this.#showRows(await call("GET", `${this.#path}/view?glimpse=true`, { signal }), 0);
+      const isFirstView = [...this.#address.keys()].every(name => name === "worklist");
+      const query = new URLSearchParams([...this.#query, ["glimpse", "true"]]);
+      if (isFirstView) this.#showRows(await call("GET", `${this.#path}/view?${queryText(query)}`, { signal }), 0);
     }
-    await this.#read(this.#showsTicked && this.#checkOfRows === checked);
+    await this.#read();
   }
 
-  /** @param {boolean} [keepsRows] Only the counts and the downloads are brought up to date. @returns {Promise<void>} */
-  async #read(keepsRows = false) {
+  /** @param {boolean} [onlyCounts] Only the counts and the downloads are brought up to date. @returns {Promise<void>} */
+  async #read(onlyCounts = false) {
     this.#request.abort();
     this.#request = new AbortController();
     const { signal } = this.#request;
     const query = this.#query;
-    for (const link of part("answers").querySelectorAll("a[data-format]")) {
-      link.setAttribute(
-        "href",
-        `${this.#path}/view?${queryText(new URLSearchParams([...query, ["format", link.getAttribute("data-format") ?? ""]]))}`,
-      );
-    }
     const isFiltered = filters.some(name => this.#address.has(name));
     part("clear").hidden = this.#rows.isDrawn ? !isFiltered : this.#address.size === 0;
     const by = this.#address.get("by") ?? this.#usualGroups;
     if (by) query.set("by", by);
-    const first = (this.#page - 1) * pageRows;
-    query.set("offset", String(first));
+    if (this.#page > 1) query.set("offset", String((this.#page - 1) * pageRows));
+    if (this.#address.has("after")) query.set("after", this.#address.get("after") ?? "");
     this.#readings++;
     await this.#rows.saving;
     const askedAt = performance.now();
     /** @type {View} */
     const view = await call("GET", `${this.#path}/view?${queryText(query)}`, { signal }).finally(() => this.#readings--);
+    const isWorkedOn = this.#asked === 0 && this.#showsTicked && this.#checkOfRows === part("state").dataset.checked;
+    const keepsRows = onlyCounts || isWorkedOn;
     // Nobody has asked for other rows, so they wait until the note is written.
     const isHeldBack = !keepsRows && this.#asked === 0 && this.#rows.isBeingWrittenIn;
-    this.#matching = view.matching;
+    this.#offset = view.offset;
     this.#added = view.added;
     this.isBehind = Boolean(view.outdatedSince) || isHeldBack;
     if (!keepsRows && !isHeldBack) {
-      if (first > 0 && first >= view.matching) return this.change({});
+      if (this.#page > 1 && view.offset >= view.matching) return this.change({});
       this.#showRows(view, askedAt);
     }
+    showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
     this.#showChoices(view);
     this.#showGroups(view, by);
     part("clear").hidden = !isFiltered;
-    part("earlier").ariaDisabled = String(first === 0);
-    part("later").ariaDisabled = String(first + pageRows >= view.matching && !this.#showsTicked);
-    this.say(this.#summary(view, first, isFiltered));
+    const hasMore = view.offset + pageRows < view.matching || !this.#rows.numbers.includes(view.rows.at(-1)?.number ?? -1);
+    part("earlier").ariaDisabled = String(view.offset === 0);
+    part("later").ariaDisabled = String(view.offset >= view.matching || !hasMore);
+    this.#showDownloads(view, isFiltered);
+    this.say(this.#summary(view, isFiltered));
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
-    const usual = view.added.groups ?? view.added.why ?? fewest;
+    const usual = view.added.groups ?? fewest;
     if (by || !usual || !view.added.verdict) return;
     this.#usualGroups = usual;
     await this.#read(keepsRows);
   }
 
-  /** @param {View} view @param {number} first The position of its first row. @param {boolean} isFiltered @returns {string} */
-  #summary({ matching, total, rows, flags, leftOut = {}, outdatedSince }, first, isFiltered) {
+  /** The downloads of a filtered view, which must not be taken for the whole table. @param {View} view @param {boolean} isFiltered @returns {void} */
+  #showDownloads({ matching }, isFiltered) {
+    for (const [format, label] of Object.entries({ xlsx: "Excel", csv: "CSV" })) {
+      const link = part("answers").querySelector(`[data-format=${format}]`);
+      if (!(link instanceof HTMLAnchorElement)) continue;
+      link.hidden = !isFiltered || matching === 0;
+      link.href = `${this.#path}/view?${queryText(new URLSearchParams([...this.#query, ["format", format]]))}`;
+      link.download = `${part("answers").dataset.name}-filtered.${format}`;
+      link.textContent = `Only the ${counted(matching, "filtered row")} (${label})`;
+    }
+  }
+
+  /** @param {View} view @param {boolean} isFiltered @returns {string} */
+  #summary({ offset, matching, total, rows, flags, leftOut = {}, outdatedSince }, isFiltered) {
+    const range = rows.length > 0 ? `These are ${number(offset + 1)} to ${number(offset + rows.length)}.` : "They are on earlier pages.";
     const all = counted(total, "row");
     const omitted = Object.entries(leftOutWords).flatMap(([kind, words]) => (leftOut[kind] ? `${number(leftOut[kind])} ${words}` : []));
     const sentences = [
       isFiltered ? `${number(matching)} of ${all} ${matching === 1 ? "matches" : "match"}.` : `${all}.`,
-      matching > pageRows && !this.#showsTicked ? `These are ${number(first + 1)} to ${number(first + rows.length)}.` : "",
+      (matching > pageRows || offset > 0) && !this.#showsTicked ? range : "",
+      matching === 0 && part("state").dataset.waiting !== "0" ? "Some answers are still to come." : "",
       omitted.length > 0 ? `Left out: ${omitted.join(", ")}.` : "",
       ...unsettledFlags.map(flag =>
         flags[flag] ? `${counted(flags[flag], "row")} with “${flagWords[flag]}”, counted like the others.` : "",
@@ -256,13 +297,14 @@ class AnswerTable {
     if (this.#isNew("titles", titles))
       select("in-group").replaceChildren(new Option("Any", ""), ...titles.map(title => new Option(title, title)));
     select("in-group").value = group;
+    if (this.#isNew("group", group) && group) part("more-filters").setAttribute("open", "");
     part("group-filter").hidden = titles.length === 0;
 
-    for (const kind of Object.keys(senderColumns)) {
-      select(kind).value = cells.has(added[kind]) ? `=${cells.get(added[kind])}` : "";
-      if (cells.delete(added[kind]) && this.#isNew(kind, select(kind).value)) select(kind).closest("details")?.setAttribute("open", "");
-    }
     if (cells.size > 0 && this.#isNew("cells", [...cells])) part("more-filters").setAttribute("open", "");
+    const answer = senderColumns.findLast(kind => cells.has(added[kind]));
+    const only = this.#address.has("only") ? `only=${this.#address.get("only")}` : "";
+    select("answer").value = answer ? `${answer}=${cells.get(added[answer])}` : only;
+    if (answer) cells.delete(added[answer]);
 
     const offered = new Map(choices.map(({ heading, values }) => [heading, values]));
     for (const [heading, value] of cells) offered.set(heading, [...new Set([...(offered.get(heading) ?? []), value])]);
@@ -279,11 +321,7 @@ class AnswerTable {
       select(`choice-${place}`).value = cells.has(heading) ? `=${cells.get(heading)}` : "";
 
     const own = headings.filter(heading => heading && heading !== accountColumn && !Object.values(added).includes(heading));
-    const groupings = [
-      ...(added.groups ? [["Group", added.groups]] : []),
-      ...Object.entries(senderColumns).flatMap(([kind, { label }]) => (added[kind] ? [[label, added[kind]]] : [])),
-      ...own.map(heading => [heading, heading]),
-    ];
+    const groupings = [...(added.groups ? [["Group", added.groups]] : []), ...own.map(heading => [heading, heading])];
     if (this.#isNew("by", groupings))
       select("by").replaceChildren(new Option("Choose a column", ""), ...groupings.map(([label, heading]) => new Option(label, heading)));
     part("counts").hidden = groupings.length === 0 || !added.verdict;
@@ -309,10 +347,9 @@ class AnswerTable {
       return answer ? (counts[answer] ?? 0) : Object.values(counts).reduce((rest, count) => rest - count, rows);
     };
     const answers = Object.keys(words).filter((answer, place) => place === 0 || groups.some(group => countOf(group, answer) > 0));
-    const column = Object.entries(senderColumns).find(([kind]) => added[kind] === by)?.[1];
     const isByGroup = by === added.groups;
     part("overlap").hidden = !isByGroup;
-    const heads = [isByGroup ? "Group" : (column?.label ?? by), "Rows", ...answers.map(answer => words[answer])].map(text =>
+    const heads = [isByGroup ? "Group" : by, "Rows", ...answers.map(answer => words[answer])].map(text =>
       element("th", { scope: "col" }, text),
     );
     const body = groups.map(group => {
@@ -324,11 +361,7 @@ class AnswerTable {
       const name =
         group.value === undefined
           ? "All others"
-          : element(
-              "button",
-              { type: "button", className: "plain", onclick },
-              column?.words[group.value] ?? (group.value || (isByGroup ? "(in no group)" : "(empty)")),
-            );
+          : element("button", { type: "button", className: "plain", onclick }, group.value || (isByGroup ? "(in no group)" : "(empty)"));
       const cells = answers.map(answer => {
         const count = countOf(group, answer);
         return element("td", {}, number(count), element("small", {}, count > 0 ? ` (${Math.round((100 * count) / group.rows)}%)` : ""));
@@ -353,14 +386,11 @@ export function enableAnswers(section) {
     clearTimeout(timer);
     timer = setTimeout(() => table.change({ q: input("search").value.trim() }), typingSeconds * 1000);
   });
-  for (const [id, name] of Object.entries({ only: "only", flag: "flags", via: "via", "in-group": "group", by: "by" })) {
+  for (const [id, name] of Object.entries({ flag: "flags", via: "via", "in-group": "group", by: "by" })) {
     select(id).addEventListener("change", () => table.change({ [name]: select(id).value }));
   }
-  for (const [kind, { words }] of Object.entries(senderColumns)) {
-    const field = select(kind);
-    field.append(...Object.entries(words).map(([value, text]) => new Option(text, `=${value}`)));
-    field.addEventListener("change", () => table.filterByAdded(kind, field.value ? field.value.slice(1) : undefined));
-  }
+  select("answer").append(new Option("Any", ""), ...answerOptions());
+  select("answer").addEventListener("change", () => table.filterByAnswer(select("answer").value));
   for (const id of ["worklist", "changed"])
     input(id).addEventListener("change", () => table.change({ [id]: input(id).checked ? "true" : "" }));
   part("filter").addEventListener("submit", event => event.preventDefault());
@@ -369,10 +399,11 @@ export function enableAnswers(section) {
   part("last-check").addEventListener("click", event => {
     if (!(event.target instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
+    part("tab-people").click();
     table.showOnly(Object.fromEntries(new URL(event.target.href).searchParams));
   });
   document.addEventListener("refreshed", () => table.catchUp());
-  part("earlier").addEventListener("click", () => table.turn(-1));
+  part("earlier").addEventListener("click", () => table.turn(-1).catch(error => table.say(error.message)));
   part("later").addEventListener("click", () => table.turn(1));
   follow(
     () => table.update().then(() => table.isBehind && "behind"),

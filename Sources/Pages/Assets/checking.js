@@ -26,11 +26,11 @@ export function enableChecking(section) {
 
   /** @param {string} state @param {string} [text] @returns {void} */
   function show(state, text) {
-    part("check").textContent = client ? "Stop" : "Start checking";
+    section.hidden = !client;
     // The style then hides the advice to start it.
     document.body.classList.toggle("checking", Boolean(client));
     part("status").dataset.state = state === "idle" ? "done" : state;
-    const usual = state === "idle" ? "Nothing is free for this tab now. It keeps asking." : "Checking accounts.";
+    const usual = state === "idle" ? "This tab waits for work." : "Checking accounts in this tab.";
     const whole = (text ?? usual) + (checked > 0 ? ` ${number(checked)} checked here.` : "");
     if (part("status").textContent !== whole) part("status").textContent = whole;
   }
@@ -48,7 +48,7 @@ export function enableChecking(section) {
     show(state, text);
   }
 
-  /** This section may be out of sight. @param {Error} error @returns {void} */
+  /** This section is hidden once the work has stopped. @param {Error} error @returns {void} */
   function fail(error) {
     stop("failed", error.message);
     tell(error.message);

@@ -7,8 +7,8 @@ import { enableChecking } from "./checking.js";
 import { enableBackup, enableNewOrganiser, enableRemoval } from "./duties.js";
 import { keepUpToDate } from "./live.js";
 import { enableNetwork } from "./network.js";
-import { enableCurve } from "./progress.js";
 import { enableSenders } from "./senders.js";
+import { enableTabs } from "./tabs.js";
 import { enableUpload } from "./upload.js";
 
 const parts = {
@@ -16,7 +16,7 @@ const parts = {
   upload: enableUpload,
   "senders-form": enableSenders,
   answers: enableAnswers,
-  plot: enableCurve,
+  tabs: enableTabs,
   picture: enableNetwork,
   "changed-rows": enableChanges,
   schedule: enableSchedule,

@@ -48,7 +48,11 @@ export async function refresh() {
   // The session has ended, or what the page was about is gone.
   if (response && [401, 404].includes(response.status)) return location.reload();
   const fresh = new DOMParser().parseFromString(text, "text/html").querySelector("main");
-  if (!shown || !fresh) return tell(outdated, "waiting");
+  if (!shown || !fresh) {
+    // The news that something has failed matters more.
+    if (!part("notice").matches("[data-state=failed]:not(:empty)")) tell(outdated, "waiting");
+    return;
+  }
   if (part("notice").textContent === outdated) tell("");
   update(shown, fresh);
   document.dispatchEvent(new Event("refreshed"));

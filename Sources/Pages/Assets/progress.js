@@ -1,8 +1,8 @@
-// Keeps what a dataset's page shows in step with its progress: the curve here, and the other parts through `follow`.
+// Keeps what a dataset's page shows in step with its progress.
 
-import { call, part } from "./api.js";
+import { part } from "./api.js";
 import { element } from "./common.js";
-import { showCurve } from "./curve.js";
+import { untilShown } from "./tabs.js";
 
 // While work goes on, a part rests so many times as long as its reading took. Then a large dataset leaves the node time to work.
 const restFactor = 4;
@@ -46,20 +46,10 @@ export function follow(read, say, restSeconds = 0) {
   update();
 }
 
-/** Runs `begin` at once, or for a large dataset when a button is pressed. @param {HTMLElement} place @param {string} label @param {() => void} begin @returns {void} */
-export function beginUnlessLarge(place, label, begin) {
+/** Runs `begin` when its tab is first shown, or for a large dataset when a button is pressed. @param {HTMLElement} place @param {string} label @param {() => void} begin @returns {Promise<void>} */
+export async function beginUnlessLarge(place, label, begin) {
+  await untilShown(place);
   const { rows, follows } = part("state").dataset;
   if (Number(rows) <= manyRows && Number(follows) <= manyFollows) begin();
   else place.replaceChildren(element("div", { className: "buttons" }, element("button", { type: "button", onclick: begin }, label)));
-}
-
-/** @param {HTMLElement} plot @returns {void} */
-export function enableCurve(plot) {
-  async function read() {
-    const { points, isEstimate } = await call("GET", `${plot.dataset.path}/curve`);
-    showCurve(points);
-    part("estimate").hidden = !isEstimate;
-  }
-  // The page as a whole says when it cannot be updated.
-  follow(read, () => {});
 }

@@ -1,4 +1,4 @@
-// The columns of an answer table for people: who it is, the answer, the tick and the note, and then those that say something.
+// The columns of an answer table for people: who it is, the answer, the button, the tick and the note, and then the further ones.
 
 import { part } from "./api.js";
 import { element, number } from "./common.js";
@@ -6,11 +6,12 @@ import { canWriteWords, handle, outsideLink, profileLink, verdictWords } from ".
 
 /**
  * @typedef {import("./notes.js").Notes} Notes
- * @typedef {{ number: number, account?: string, contact?: import("./notes.js").Contact }} RowFacts
+ * @typedef {import("./ticks.js").Ticks} Ticks
+ * @typedef {{ number: number, account?: string, contact?: import("./contacts.js").Contact }} RowFacts
  * @typedef {{ headings: string[], accountColumn: string, added: Record<string, string>, rows: (RowFacts & { cells: string[] })[] }} Table
  * @typedef {RowFacts & { cells: Map<string, string>, added: Record<string, string | undefined> }} Row
  * `cells` go by their headings, and `added` has dmcheck's by their plain names.
- * @typedef {{ key: string, label: string, heading?: string, hasCounts?: boolean, className: string, content: (row: Row) => (Node | string)[] }} Column
+ * @typedef {{ key: string, label: string, heading?: string, hasCounts?: boolean, isOwn?: boolean, className: string, content: (row: Row) => (Node | string)[] }} Column
  * The rows can be sorted by a column that has a `heading`. Counts are sorted largest first.
  */
 
@@ -73,8 +74,8 @@ const laterColumns = {
 const flagsInReason = ["followingOnly", "optedOut"];
 /** The cells of the ticks say as much. */
 const flagsInTicks = ["contactedElsewhere", "doNotContact"];
-/** A longer cell is cut, and shown whole under the pointer. */
-export const longCell = 40;
+/** A longer cell may be cut, so it is shown whole under the pointer. */
+const longCell = 20;
 
 /** The dataset's senders, by their present names. @returns {string[]} */
 export const senders = () => (part("state").dataset.senders ?? "").split(" ").filter(Boolean);
@@ -109,17 +110,16 @@ function accountCell({ account, added: { accountID, currentName = "", displayNam
   return [
     link,
     ...(hasOtherName ? [element("small", {}, "now ", ...handle(currentName))] : []),
-    ...line(displayName, "name"),
-    ...line(bio, "bio"),
+    ...(displayName || bio ? [element("small", { className: "profile" }, ...line(displayName, "name"), " ", ...line(bio, "bio"))] : []),
     // Bluesky has no such address. The profile has the button there.
     ...(/^\d+$/.test(accountID ?? "") ? [outsideLink("New conversation", `https://x.com/messages/compose?recipient_id=${accountID}`)] : []),
   ];
 }
 
-/** @param {Row} row @param {Notes} notes @returns {(Node | string)[]} */
-function answerCell({ account, added: { accountID = "", canWrite, why, via, verdict, flags = "" } }, notes) {
+/** @param {Row} row @param {Ticks} ticks @returns {(Node | string)[]} */
+function answerCell({ account, added: { accountID = "", canWrite, why, via, verdict, flags = "" } }, ticks) {
   if (!account) return [];
-  if (notes.isTicked(accountID, "doNotContact")) return [element("span", { className: "pill bad" }, whyWords.doNotContact)];
+  if (ticks.isTicked(accountID, "doNotContact")) return [element("span", { className: "pill bad" }, whyWords.doNotContact)];
   // A dataset has senders only on Bluesky.
   const isOnX = !/\.|^id:did:/.test(account);
   if (canWrite === undefined || isOnX) {
@@ -148,42 +148,63 @@ const remarks = ({ added: { flags = "", canWrite, why } }) =>
 /** Whether a cell is empty, or only repeats the account of its row. @param {string} text @param {Row} row @returns {boolean} */
 const saysNothing = (text, { account, added }) => ["", account, added.accountID].includes(text.trim().replace(/^@/, "").toLowerCase());
 
-/** @param {Table} table @param {Row[]} rows @param {Notes} notes @returns {Column[]} */
-export function columnsOf({ headings, accountColumn, added }, rows, notes) {
-  /** @type {(key: string, label: string, heading: string, text: (row: Row) => string, className?: string) => Column[]} */
-  const unlessEmpty = (key, label, heading, text, className = "other") => {
+/** Whether the reader's message may be accepted. @param {Row} row @returns {boolean} */
+function mayAccept({ added: { accountID = "", canWrite, why = "", verdict = "", flags = "" } }) {
+  if (canWrite) return canWrite === "yes";
+  // A verdict is for a stranger. Only Bluesky says whether its "no" holds for everybody.
+  if (verdict === "non_dm" && accountID.startsWith("did:") && !flags.includes("followingOnly")) return false;
+  return !["self", "optedOut"].includes(why) && !["suspended", "nonexistent"].includes(verdict);
+}
+
+/** @param {Table} table @param {string} heading @returns {string} */
+const labelOf = ({ headings }, heading) => heading || `column ${headings.indexOf(heading) + 1}`;
+
+/** The columns that are always shown. @param {Table} table @param {Row[]} rows @param {Ticks} ticks @param {Notes} notes @returns {Column[]} */
+export function mainColumns(table, rows, ticks, notes) {
+  const { accountColumn, added } = table;
+  /** @type {(key: string, label: string, heading: string | undefined, content: Column["content"]) => Column} */
+  const column = (key, label, heading, content) => ({ key, label, heading, className: key, content });
+  /**
+   * A row without an id keeps the cells of its file until it has one.
+   * @type {(key: string, label: string, heading: string | undefined, cell: (id: string, account: string, row: Row) => HTMLElement[]) => Column}
+   */
+  const contactColumn = (key, label, heading, cell) =>
+    column(key, label, heading, row =>
+      row.added.accountID ? cell(row.added.accountID, row.account ?? "", row) : line(heading && row.cells.get(heading)),
+    );
+  const contactColumns = [
+    contactColumn("write", "Message", undefined, (id, account, row) => ticks.writeCell(id, account, mayAccept(row))),
+    contactColumn("contacted", "Contacted", added.contactedAt, (id, account) => ticks.tickCell(id, account)),
+    contactColumn("own-note", "Note", added.note, (id, account) => notes.noteCell(id, account)),
+    contactColumn("never", "Do not contact", undefined, (id, account) => ticks.markCell(id, account)),
+  ];
+  const answer = column("answer", added.verdict ? "Answer" : "Remarks", added.canWrite ?? added.verdict ?? added.flags, row => [
+    ...answerCell(row, ticks),
+    ...line(remarks(row), "remarks"),
+  ]);
+  return [
+    column("account", labelOf(table, accountColumn), accountColumn, row => accountCell(row, row.cells.get(accountColumn) ?? "")),
+    ...(added.verdict || rows.some(remarks) ? [answer] : []),
+    ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? contactColumns : []),
+  ];
+}
+
+/** The other columns that say something about these rows. @param {Table} table @param {Row[]} rows @returns {Column[]} */
+export function furtherColumns(table, rows) {
+  const { headings, accountColumn, added } = table;
+  /** @type {(key: string, label: string, heading: string, text: (row: Row) => string) => Column[]} */
+  const unlessEmpty = (key, label, heading, text) => {
     if (rows.every(row => saysNothing(text(row), row))) return [];
     const hasCounts = rows.every(row => /^\d*$/.test(row.cells.get(heading) ?? ""));
-    return [{ key, label, heading, hasCounts, className, content: row => [text(row)] }];
+    const content = (/** @type {Row} */ row) => [
+      text(row) && element("span", { title: text(row).length > longCell ? text(row) : "" }, text(row)),
+    ];
+    return [{ key, label, heading, hasCounts, isOwn: !(key in laterColumns), className: `other ${key}`, content }];
   };
-  /** @type {(key: string, label: string, heading: string | undefined, cell: (id: string, account: string) => HTMLElement[]) => Column} */
-  const noteColumn = (key, label, heading, cell) => ({
-    key,
-    label,
-    heading,
-    className: key,
-    // A row without an id keeps the cells of its file until it has one.
-    content: ({ account = "", added: { accountID }, cells }) =>
-      accountID ? cell.call(notes, accountID, account) : line(heading && cells.get(heading)),
-  });
-  const noteColumns = [
-    noteColumn("contacted", "Contacted", added.contactedAt, notes.tickCell),
-    noteColumn("own-note", "Note", added.note, notes.noteCell),
-    noteColumn("never", "Do not contact", undefined, notes.markCell),
-  ];
-  const labelOf = (/** @type {string} */ heading) => heading || `column ${headings.indexOf(heading) + 1}`;
   const own = headings.filter(heading => heading !== accountColumn && !Object.values(added).includes(heading));
-  const account = (/** @type {Row} */ row) => accountCell(row, row.cells.get(accountColumn) ?? "");
-  const answer = (/** @type {Row} */ row) => answerCell(row, notes);
   return [
-    { key: "account", label: labelOf(accountColumn), heading: accountColumn, className: "account", content: account },
-    ...(added.verdict
-      ? [{ key: "answer", label: "Answer", heading: added.canWrite ?? added.verdict, className: "answer", content: answer }]
-      : []),
-    ...unlessEmpty("remarks", "Remarks", added.flags, remarks, "remarks"),
-    ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? noteColumns : []),
-    ...unlessEmpty("groups", "Groups", added.groups, row => row.added.groups ?? "", "other groups"),
-    ...own.flatMap((heading, place) => unlessEmpty(`own${place}`, labelOf(heading), heading, row => row.cells.get(heading) ?? "")),
+    ...unlessEmpty("groups", "Groups", added.groups, row => row.added.groups ?? ""),
+    ...own.flatMap((heading, place) => unlessEmpty(`own${place}`, labelOf(table, heading), heading, row => row.cells.get(heading) ?? "")),
     ...Object.entries(laterColumns).flatMap(([kind, label]) =>
       unlessEmpty(kind, label, added[kind], row => inWords(kind, row.added[kind] ?? "")),
     ),

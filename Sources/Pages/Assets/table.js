@@ -1,10 +1,13 @@
 // The rows on the screen. They are read again every few seconds, and only what differs is changed.
 
 import { call } from "./api.js";
+import { ColumnChoice } from "./columns.js";
 import { element } from "./common.js";
+import { Contacts } from "./contacts.js";
 import { update } from "./live.js";
 import { Notes } from "./notes.js";
-import { columnsOf, longCell, rowsOf } from "./rows.js";
+import { furtherColumns, mainColumns, rowsOf } from "./rows.js";
+import { Ticks } from "./ticks.js";
 
 /** @typedef {import("./rows.js").Table} Table */
 
@@ -19,7 +22,10 @@ export class ShownRows {
   #isReading = false;
   #path;
   #place;
+  #contacts;
+  #ticks;
   #notes;
+  #columns;
 
   /**
    * @param {string} path The dataset's. @param {HTMLElement} place
@@ -28,7 +34,10 @@ export class ShownRows {
   constructor(path, place, { onSort, onSaved }) {
     this.#path = path;
     this.#place = place;
-    this.#notes = new Notes(path, place, () => this.#draw(), onSaved);
+    this.#contacts = new Contacts(path, () => this.#draw(), onSaved);
+    this.#ticks = new Ticks(this.#contacts, place);
+    this.#notes = new Notes(this.#contacts, place);
+    this.#columns = new ColumnChoice(path, () => this.#draw());
     place.addEventListener("click", ({ target }) => {
       const { heading, counts } = target instanceof HTMLElement ? target.dataset : {};
       if (heading !== undefined) onSort(heading, heading === this.#order.sort ? !this.#order.isDescending : counts === "true");
@@ -42,6 +51,11 @@ export class ShownRows {
     return this.#table !== undefined;
   }
 
+  /** The rows' numbers in the dataset, as they are shown. @returns {number[]} */
+  get numbers() {
+    return this.#table?.rows.map(row => row.number) ?? [];
+  }
+
   /** @returns {boolean} */
   get isBeingWrittenIn() {
     return this.#place.querySelector("textarea:focus, .two-texts button") !== null;
@@ -49,12 +63,12 @@ export class ShownRows {
 
   /** Whether a row is shown that a work list leaves out. @returns {boolean} */
   get hasDealtWith() {
-    return this.#table !== undefined && rowsOf(this.#table).some(({ added }) => this.#notes.isDealtWith(added.accountID ?? ""));
+    return this.#table !== undefined && rowsOf(this.#table).some(({ added }) => this.#ticks.isDealtWith(added.accountID ?? ""));
   }
 
   /** Resolves when every tick and note so far has been saved, or has failed. @returns {Promise<void>} */
   get saving() {
-    return this.#notes.saving;
+    return this.#contacts.saving;
   }
 
   /** @param {Table} table @param {number} askedAt When its reading began. @param {{ sort: string | null, isDescending: boolean }} [order] @returns {void} */
@@ -63,7 +77,7 @@ export class ShownRows {
     this.#order = order;
     for (const { contact, added } of rowsOf(table)) {
       const inCells = { contactedAt: added.contactedAt || null, note: added.note ?? "" };
-      if (added.accountID) this.#notes.learn(added.accountID, contact ?? inCells, askedAt);
+      if (added.accountID) this.#contacts.learn(added.accountID, contact ?? inCells, askedAt);
     }
     this.#draw();
   }
@@ -74,7 +88,7 @@ export class ShownRows {
     if (this.#isReading || !shown?.rows.length) return;
     this.#isReading = true;
     const askedAt = performance.now();
-    const numbers = shown.rows.map(row => row.number);
+    const numbers = this.numbers;
     // The page as a whole says when it cannot be updated.
     /** @type {Table | undefined} */
     const fresh = await call("GET", `${this.#path}/view?rows=${numbers}`, { signal: AbortSignal.timeout(30_000) }).catch(() => undefined);
@@ -97,14 +111,16 @@ export class ShownRows {
   #draw() {
     if (!this.#table) return;
     const rows = rowsOf(this.#table);
-    const columns = columnsOf(this.#table, rows, this.#notes);
+    const columns = [
+      ...mainColumns(this.#table, rows, this.#ticks, this.#notes),
+      ...this.#columns.offer(furtherColumns(this.#table, rows)),
+    ];
     const body = rows.map(row => {
       const id = `row-${row.number}-${row.added.accountID ?? ""}`;
       const cells = columns.map(({ key, label, className, content }) => {
         const cell = element("td", { id: `${id}-${key}`, className }, ...content(row).filter(Boolean));
         // A phone shows the label before the cell.
         cell.dataset.label = label;
-        if (className === "other" && cell.textContent.length > longCell) cell.title = cell.textContent;
         return cell;
       });
       return element("tr", { id }, ...cells);
@@ -114,6 +130,7 @@ export class ShownRows {
     const focused = this.#place.contains(document.activeElement) ? document.activeElement : null;
     if (rows.length > 0 && this.#place.firstChild) update(this.#place.firstChild, table);
     else this.#place.replaceChildren(...(rows.length > 0 ? [table] : []));
+    this.#ticks.fill(this.#place);
     this.#notes.fill(this.#place);
     this.#keepHeadingsInSight();
     if (!focused || focused.isConnected) return;

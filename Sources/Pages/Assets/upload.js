@@ -1,8 +1,8 @@
 // The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
-import { call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
+import { ask, call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
 import { isAskedToCheck } from "./checking.js";
-import { element } from "./common.js";
+import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
 import { rememberSenders, typedSenders } from "./senders.js";
@@ -12,7 +12,7 @@ import { counted } from "./words.js";
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
  *   emptyCells: number, invalidCells: number, firstInvalid: { line: number, value: string }[],
  *   doubtfulCells?: number, firstDoubtful?: { line: number, value: string }[], hints?: string[] }} Reading
- * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading, contactedColumn?: string,
+ * @typedef {{ columns: string[], column: number, byPlatform?: Record<string, number>, reading?: Reading, contactedColumn?: string, senders?: string[],
  *   rows: { cells: string[], account?: string, doubtful?: boolean }[] }} Preview
  */
 
@@ -72,6 +72,8 @@ class UploadForm {
   /** @type {import("./group.js").Source | undefined} */
   #source;
   #hasBluesky = false;
+  /** What a file has put into the field "Who will write?". */
+  #sendersOfFile = "";
   #setting;
 
   /** @param {DOMStringMap} setting */
@@ -109,6 +111,8 @@ class UploadForm {
   async takeFile() {
     const file = input("file").files?.[0];
     this.forget();
+    if (input("senders").value === this.#sendersOfFile) input("senders").value = "";
+    this.#sendersOfFile = "";
     find("pasted", HTMLTextAreaElement).value = "";
     part("header-rows").hidden = !file;
     if (file) await this.#take({ file, title: file.name.replace(/\.\w+(\.gz)?$/, ""), remarks: [] });
@@ -184,8 +188,8 @@ class UploadForm {
     if (!file) return;
     this.#say("Reading…");
     const body = await beginning(file);
-    const read = (/** @type {string} */ number) =>
-      call("POST", `/v1/dataset-previews?${queryText(this.#options(number))}`, { body, signal });
+    const read = (/** @type {string} */ chosen) =>
+      call("POST", `/v1/dataset-previews?${queryText(this.#options(chosen))}`, { body, signal });
     try {
       this.#show(await read(column), true, file.size / body.size);
     } catch (error) {
@@ -202,7 +206,7 @@ class UploadForm {
   }
 
   /** @param {Preview} preview @param {boolean} isChosen @param {number} scale How many times larger the file is than its sample. @returns {void} */
-  #show({ columns, column, reading, rows, contactedColumn, byPlatform = {} }, isChosen, scale) {
+  #show({ columns, column, reading, rows, contactedColumn, senders, byPlatform = {} }, isChosen, scale) {
     if (reading?.sheet && reading.otherSheets.length > 0 && this.#sheet.length === 0) {
       this.#sheet.replaceChildren(...[reading.sheet, ...reading.otherSheets].map(name => new Option(name, name)));
       [part("sheets").hidden, part("sheet-names").hidden] = [false, true];
@@ -229,6 +233,7 @@ class UploadForm {
     } else if (contactedColumn) {
       sentences.push(`If the column “${contactedColumn}” says whom you have contacted, choose it above.`);
     }
+    if (senders) sentences.push(this.#takeSenders(senders));
     if (scale > 1) sentences.push("Only the beginning of this large file has been looked at.");
     part("findings").replaceChildren(...sentences.map(text => element("li", {}, text)));
     if (reading?.encoding && reading.encoding !== "UTF-8") part("encodings").hidden = false;
@@ -249,6 +254,24 @@ class UploadForm {
       onX > 0 ? `${about}${counted(onX, "account")} on X` : "",
     ];
     this.#say(`The column “${headings[column - 1]}” names ${counts.filter(Boolean).join(" and ") || "no account"}.`);
+  }
+
+  /** Fills an empty field with the senders of an answer table, once. Returns a sentence about them. @param {string[]} senders @returns {string} */
+  #takeSenders(senders) {
+    const names = senders.join(", ");
+    if (typedSenders().length === 0 && this.#sendersOfFile !== names) input("senders").value = this.#sendersOfFile = names;
+    return `The column “via” says that this table was checked for ${names}. The new answers are for the account under “Who will write?”.`;
+  }
+
+  /** Asks first if the file lacks rows of the dataset. @param {File} file @param {string} name @param {number} rows The dataset's. @returns {Promise<boolean>} */
+  async #mayReplace(file, name, rows) {
+    const options = this.#options(this.#column.value);
+    options.set("replaces", name);
+    const { removedRows } = await call("POST", `/v1/dataset-previews?${queryText(options)}`, { body: file });
+    if (removedRows === 0) return true;
+    const question = `This removes ${number(removedRows)} of the dataset's ${counted(rows, "row")}, which the file does not have.`;
+    const advice = "Their cells in your own columns are lost. To keep them, download all rows and correct that file.";
+    return ask(question, `Remove ${counted(removedRows, "row")}`, element("p", {}, advice));
   }
 
   /** @param {number} accounts Those on X. @param {string} about @returns {void} */
@@ -292,14 +315,16 @@ class UploadForm {
     const { groups, optedOut } = this.#source ?? {};
     if (groups) options.set("source", groups.map(group => group.address).join(" "));
     if (groups) options.set("optedOut", String(optedOut));
-    this.#say("Adding the rows. Please keep this page open.", "waiting");
     try {
       if (replaces) {
         options.set("replace", "true");
-        const { about, source } = await call("GET", `/v1/datasets/${replaces}`);
+        this.#say("Comparing the rows…", "waiting");
+        const { about, source, rows } = await call("GET", `/v1/datasets/${replaces}`);
+        if (!(await this.#mayReplace(file, replaces, rows))) return this.#say("The dataset stays as it is.");
         options.set("about", about);
         if (source && !groups) options.set("keepSource", "true");
       }
+      this.#say("Adding the rows. Please keep this page open.", "waiting");
       if (groups && groups.length > 1) options.set("sourceTitles", groups.map(group => group.title).join("; "));
       // Without the titles, a volunteer looks them up.
       if (queryText(options).length > longestQuery) options.delete("sourceTitles");

@@ -8,7 +8,7 @@ struct DatasetPages {
     /// The query parameters that hold a table's filters and sort order. Only `answers.js` reads them.
     static let viewParameters: [QueryParameter] = [
         "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist", "via", "leftSince",
-        "group",
+        "group", "after",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
 
     let visit: Visit
@@ -19,7 +19,7 @@ struct DatasetPages {
         guard visit.source.isSignedIn else {
             return .section("Datasets", #"<p><a href="/signin">Sign in</a> to see and add datasets.</p>"#)
         }
-        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: Self.table)
+        let list: HTML = try await visit.paged("Your datasets", .datasets, cursor: "datasets", table: table)
         return "\(list)\(StartForm(setup: setup).html)"
     }
 
@@ -36,30 +36,61 @@ struct DatasetPages {
         async let waits = visit.ask(.datasetWaits(name.text))
         let dataset: Dataset = try await visit.ask(.dataset(name.text))
         let progress = ProgressSections(dataset: dataset, waits: try await waits, setup: setup)
+        let invitations: HTML = try await InviteSections(visit: visit).form()
+        let tabs: [Tab] = [
+            Tab(name: "people", label: "People", content: "\(Self.answers(of: dataset))\(Self.counts)"),
+            Tab(name: "graph", label: "Network", content: Self.network(progress)),
+            Tab(name: "history", label: "Changes", content: Self.changes(progress)),
+            Tab(name: "friends", label: "Invite", content: invitations),
+            Tab(name: "corrections", label: "Correct", content: Self.duties(of: dataset)),
+        ]
+        let about: HTML = dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>"
+        let head: HTML = """
+            <div id="head">\(progress.sentence)\(Self.senders(of: dataset))\(lastCheck(progress))\(checking)</div>
+            """
+        let sections: [HTML] = [about, head, progress.line, progress.advice, Self.unsaved]
+        let buttons: [HTML] = tabs.map(\.button)
         return DashboardPage(
-            title: dataset.title, labels: [Self.contents],
-            sections: [
-                dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>", progress.sentence,
-                lastCheck(progress), Self.senders(of: dataset), progress.bars, progress.advice,
-                Self.answers(of: dataset),
-                Self.counts(of: dataset), Self.network(progress),
-                Self.changes(progress), progress.history, checking,
-                try await InviteSections(visit: visit).form(), Self.duties(of: dataset),
-            ])
+            title: dataset.title, labels: ["<div id=\"tabs\" role=\"tablist\" data-own>\(buttons)</div>"],
+            sections: sections + tabs.map(\.panel))
     }
 
-    private static let contents: HTML = """
-        <p class="links"><a href="#network">Network</a><a href="#changes">Changes</a><a href="#inviting">Invite</a>\
-        <a href="#duties">Correct or remove</a></p>
-        """
+    /// `tabs.js` chooses one, and `dataset.css` shows its panel.
+    private struct Tab {
+        let name: String
+        let label: String
+        let content: HTML
 
-    private static func table(_ datasets: [Dataset]) -> HTML {
-        guard !datasets.isEmpty else { return #"<p id="no-datasets" class="none">none</p>"# }
+        var button: HTML {
+            """
+            <button id="tab-\(name)" type="button" role="tab" value="\(name)" aria-controls="panel-\(name)">\(label)</button>
+            """
+        }
+
+        var panel: HTML {
+            "<div id=\"panel-\(name)\" role=\"tabpanel\" aria-labelledby=\"tab-\(name)\">\(content)</div>"
+        }
+    }
+
+    /// `contacts.js` lists here what it could not save. No other message takes its place.
+    private static let unsaved: HTML = #"<p id="unsaved" role="alert" data-own></p>"#
+
+    /// Somebody who has started the node in another folder must not think that their lists are lost.
+    private var noDatasets: HTML {
+        guard let folder = setup.dataFolder else { return #"<p id="no-datasets" class="none">There is none yet.</p>"# }
+        return """
+            <p id="no-datasets" class="none">You have none here: this console is new, or has been emptied. It keeps its data in \
+            <code>\(folder)</code>. To see lists that you made in another folder, stop dmcheck and start it there.</p>
+            """
+    }
+
+    private func table(_ datasets: [Dataset]) -> HTML {
+        guard !datasets.isEmpty else { return noDatasets }
         let heads: [String] = ["dataset", "accounts", "fully answered", "you can write to", "contacted", "last check"]
         return .table(heads, datasets, id: { "dataset-\($0.name)" }) { dataset in
             [
                 "<a href=\"/dashboard/datasets/\(dataset.name)\">\(dataset.title.isEmpty ? dataset.name : dataset.title)</a>",
-                "\(dataset.accounts)", "\(dataset.shareAnswered)", writable(dataset),
+                "\(dataset.accounts)", "\(dataset.shareAnswered)", Self.writable(dataset),
                 dataset.contacted.map { "\($0)" } ?? "–", .time(dataset.recheckedAt ?? dataset.createdAt),
             ]
         }
@@ -107,58 +138,41 @@ struct DatasetPages {
 
     /// `answers.js` fills the table and the filters.
     private static func answers(of dataset: Dataset) -> HTML {
-        let asksDM: Bool = dataset.questions.contains("dm")
-        let options: [HTML] = Verdict.allCases.filter { $0 != .listed && $0 != .skipped }.map {
-            "<option value=\"\($0.name)\">\(PlainWords.verdict($0.name))</option>"
-        }
-        let hasSenders: Bool = dataset.from != nil
-        let verdicts: HTML = """
-            <div\(asksDM ? "" : " hidden")><label for="only">\(hasSenders ? "Answer for a stranger" : "Answer")</label>\
-            <select id="only"><option value="">Any</option>\(options)</select></div>
-            """
-        func menu(_ id: String, _ label: String, isShown: Bool) -> HTML {
-            """
-            <div\(isShown ? "" : " hidden")><label for="\(id)">\(label)</label>\
-            <select id="\(id)"><option value="">Any</option></select></div>
-            """
-        }
-        // The first line has room for three fields on a phone.
-        let hasSeveralSenders: Bool = (dataset.from?.count ?? 0) > 1
-        let reason: HTML = menu("why", "Reason", isShown: hasSenders)
-        let senderFilters: [HTML] = [
-            menu("canWrite", "Answer", isShown: hasSenders), menu("via", "Sender", isShown: hasSeveralSenders),
-            hasSeveralSenders ? "" : reason,
-        ]
+        let unlessAsked: String = dataset.questions.contains("dm") ? "" : " hidden"
+        let unlessSeveralSenders: String = (dataset.from?.count ?? 0) > 1 ? "" : " hidden"
+        let path: String = "/v1/datasets/\(dataset.name)"
         return """
-            <section id="answers" class="card" aria-label="Answers" data-own data-path="/v1/datasets/\(dataset.name)">
-            <form id="filter" role="search"><div class="fields">
-            <div><label for="search">Search</label><input id="search" type="search" maxlength="200" placeholder="words, or &quot;a phrase&quot;"></div>
-            \(senderFilters)\(hasSenders ? "" : verdicts)
-            <div id="group-filter" hidden><label for="in-group">Group</label><select id="in-group"></select></div></div>
-            <label class="check"\(asksDM ? "" : " hidden")><input id="worklist" type="checkbox">\
+            <section id="answers" class="card" aria-label="Answers" data-own data-path="\(path)" data-name="\(dataset.name)">
+            <form id="filter" role="search">
+            <input id="search" type="search" maxlength="200" aria-label="Search" placeholder="Search for words, or &quot;a phrase&quot;">
+            <label class="check"\(unlessAsked)><input id="worklist" type="checkbox">\
             Only those I can write to and have not contacted</label>
             <details id="more-filters"><summary>More filters</summary><div class="fields">
-            \(hasSeveralSenders ? reason : "")<div><label for="flag">Remark</label><select id="flag"></select></div>\(hasSenders ? verdicts : "")<div id="choices"></div></div>
-            <label class="check"\(asksDM ? "" : " hidden")><input id="changed" type="checkbox">\
-            Only \(hasSenders ? "settings" : "answers") that changed at the last check</label>
-            </details></form>
-            <div class="summary"><p id="found" role="status"></p><p class="links"><button id="clear" type="button" class="plain" hidden>Show all</button>
-            <a data-format="xlsx" download="\(dataset.name)-answers.xlsx">Download for Excel</a>
-            <a data-format="csv" download="\(dataset.name)-answers.csv">CSV</a></p></div>
+            <div\(unlessAsked)><label for="answer">Answer</label><select id="answer"></select></div>
+            <div\(unlessSeveralSenders)><label for="via">Sender</label><select id="via"></select></div>
+            <div id="group-filter" hidden><label for="in-group">Group</label><select id="in-group"></select></div>
+            <div><label for="flag">Remark</label><select id="flag"></select></div><div id="choices"></div></div>
+            <label class="check"\(unlessAsked)><input id="changed" type="checkbox">\
+            Only \(dataset.from == nil ? "answers" : "settings") that changed at the last check</label></details>
+            <details id="more-columns"><summary>Columns</summary><div id="columns"></div></details></form>
+            <div class="summary"><p id="found" role="status"></p><button id="clear" type="button" class="plain" hidden>Show all</button>
+            <p id="all-rows" class="links">All rows: \
+            <a href="\(path)/export?format=xlsx" download="\(dataset.name)-answers.xlsx">Download for Excel</a>
+            <a href="\(path)/export?format=csv" download="\(dataset.name)-answers.csv">CSV</a></p></div>
             <div id="rows" class="wide" tabindex="0"></div>
             <div class="buttons"><button id="earlier" type="button" class="quiet">Previous</button>\
-            <button id="later" type="button" class="quiet">Next</button><p id="note-saved" role="status"></p></div></section>
+            <button id="later" type="button" class="quiet">Next</button><p id="note-saved" role="status"></p>
+            <p class="links"><a data-format="xlsx" hidden></a><a data-format="csv" hidden></a>
+            <a href="/dashboard/datasets?replace=\(dataset.name)">Load a corrected file</a></p></div></section>
             """
     }
 
-    private static func counts(of dataset: Dataset) -> HTML {
-        """
-        <section id="counts" class="card" data-own\(dataset.questions.contains("dm") ? "" : " hidden")><h2>Answers by group</h2>
+    private static let counts: HTML = """
+        <details id="counts" class="card" data-own hidden><summary>Answers by group</summary>
         <div class="fields"><div><label for="by">Count the matching rows by</label><select id="by"></select></div></div>
         <div id="groups" class="wide" tabindex="0"></div>
-        <p id="overlap" class="note" hidden>An account is counted in each of its groups.</p></section>
+        <p id="overlap" class="note" hidden>An account is counted in each of its groups.</p></details>
         """
-    }
 
     /// `network.js` draws the picture.
     private static func network(_ progress: ProgressSections) -> HTML {
@@ -178,7 +192,7 @@ struct DatasetPages {
             <p id="all-follows" class="links">Download all follows: \(downloads(""))</p>
             <p id="own-follows" class="links">Download only these accounts: \(downloads("&within=true", suffix: "-within"))
             <a href="\(path)/graph?format=html" download="\(name)-follows.html">This picture as a web page</a></p>
-            <p class="note">GraphML has all your columns, and the web page those under “Colour by”.</p>
+            <p class="note">GraphML has all your columns, and the web page those under “Colour by”.</p>\(progress.coverage)
             """
         let more: HTML =
             progress.dataset.questions.contains("followings")
@@ -248,22 +262,20 @@ struct DatasetPages {
             """
     }
 
+    /// It is shown while this tab checks. The advice about accounts that nobody checks has the button that starts it.
     private var checking: HTML {
-        let need: String = setup.hasOwnVolunteer ? "This computer checks Bluesky accounts without it. " : ""
-        return """
-            <section id="checking" class="card half" data-own \(setup.attributes)><h2>Check in this tab</h2>
-            <p>\(need)This tab can look Bluesky accounts up, for all datasets, while the page is open.</p>
-            <div class="buttons"><button id="check" type="button">Start checking</button></div>
-            <p id="status" role="status" data-state="stopped">This tab is not checking.</p></section>
-            """
+        """
+        <section id="checking" aria-label="Checking in this tab" data-own hidden \(setup.attributes)>\
+        <p id="status" role="status" data-state="stopped"></p><button id="check" type="button" class="quiet">Stop</button></section>
+        """
     }
 
     private static func duties(of dataset: Dataset) -> HTML {
         let delete: HTML = .button(
             "Delete this dataset", call: "DELETE /v1/datasets/\(dataset.name)", action: "delete", about: dataset.title)
         return """
-            <section id="duties" class="card half"><h2>Correct or remove</h2>\(DutyPages.removal)
-            <p class="links"><a href="/dashboard/datasets?replace=\(dataset.name)">Load a corrected file</a></p>
+            <section id="duties" class="card"><h2>Correct or remove</h2>\(DutyPages.removal)
+            <p class="links"><a href="/dashboard/datasets?replace=\(dataset.name)">Replace the rows with a corrected file</a></p>
             <div class="buttons">\(delete)</div></section>
             """
     }

@@ -42,50 +42,38 @@ struct ProgressSections {
         return "<p id=\"sentence\">You can write to <b>\(counts.yes) of \(known)</b>.\(rest)\(onX)</p>"
     }
 
-    /// Whether the dataset is finished, and this node will do its later checks too.
-    private var needsNoHelp: Bool {
-        setup.hasOwnVolunteer && dataset.waiting == 0
-            && !waits.waits.contains { $0.reason == DatasetWaits.Reason.noVouchedVolunteer.rawValue }
+    /// One line, while work runs. The page's scripts read its attributes, so it is also there when it is hidden.
+    var line: HTML {
+        """
+        <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
+        data-follows="\(String(dataset.coverage?.read ?? 0))" data-questions="\(dataset.questions.joined(separator: " "))" \
+        data-senders="\(dataset.from?.joined(separator: " ") ?? "")" \
+        data-group-read="\(dataset.sourceReadAt.map { Timestamp($0).text } ?? "")" \
+        data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)"\(dataset.waiting > 0 ? "" : " hidden")>\
+        \(figures)</section>
+        """
     }
 
-    /// A progress bar for each question that still waits, and one for the ties with the senders.
-    var bars: HTML {
-        let hasSenders: Bool = dataset.from != nil
-        var bars: [HTML] = dataset.parts.map { question, part in
-            let coverage: String? = part.coverage.flatMap(Self.words)
-            guard part.waiting > 0 else { return coverage.map { "<p class=\"none\">\($0)</p>" } ?? "" }
-            return bar(
-                PlainWords.question(question), part,
-                note: coverage ?? (hasSenders ? "volunteers see this count" : nil))
+    private var figures: HTML {
+        guard dataset.waiting > 0 else { return "" }
+        let questions: [HTML] = dataset.parts.map { question, part in
+            "<span>\(PlainWords.question(question)) \(part.done) of \(dataset.accounts)</span>"
         }
-        if hasSenders, dataset.waiting > 0, accountsOnX < dataset.accounts {
-            bars.append(
-                bar(
-                    "All answers, and ties", dataset.whole,
-                    note: "only you and friends that you vouch for can read ties: who follows or blocks you"))
-        }
-        let left: String =
-            dataset.waiting == 0
-            ? "Done" : "Time left: " + (dataset.timeLeftSeconds.map(Self.roughly) ?? "not known yet")
+        let shown: [HTML] = questions.count > 1 ? questions : []
+        let left: String = dataset.timeLeftSeconds.map(Self.roughly) ?? "not known yet"
         return """
-            <section id="state" aria-label="Progress" data-waiting="\(String(dataset.waiting))" data-rows="\(String(dataset.rows))" \
-            data-follows="\(String(dataset.coverage?.read ?? 0))" \
-            data-senders="\(dataset.from?.joined(separator: " ") ?? "")" data-needs-no-help="\(String(needsNoHelp))" \
-            data-group-read="\(dataset.sourceReadAt.map { Timestamp($0).text } ?? "")" \
-            data-checked="\(Timestamp(dataset.recheckedAt ?? dataset.createdAt).text)">\
-            <div><p><b>\(dataset.shareAnswered)</b> \(hasSenders ? "fully answered" : "answered")</p><p id="time-left">\(left)</p></div>\(bars)</section>
+            <span><b>\(dataset.shareAnswered)</b> done, \(dataset.waiting) waiting</span>\
+            \(HTML.bar([("done", dataset.answered.count)], of: dataset.answered.total))\(shown)\
+            <span id="time-left">Time left: \(left)</span>
             """
     }
 
-    private func bar(_ label: String, _ part: Dataset.QuestionProgress, note: String?) -> HTML {
-        let notes: [String?] = [
-            "\(HTML.number(part.waiting)) waiting", part.failed > 0 ? "\(HTML.number(part.failed)) failed" : nil, note,
-        ]
-        return """
-            <div><p>\(label) <b>\(part.done) of \(dataset.accounts)</b></p>\
-            \(HTML.bar([("done", part.done), ("failed", part.failed)], of: dataset.accounts))\
-            <p class="note">\(notes.compactMap(\.self).joined(separator: ", "))</p></div>
-            """
+    /// How much of each kind of list has been read.
+    var coverage: HTML {
+        let sentences: [String] = dataset.parts.compactMap { question, part in
+            part.coverage.flatMap(Self.words).map { "\(PlainWords.question(question)) \($0)." }
+        }
+        return "<p id=\"coverage\" class=\"note\">\(sentences.joined(separator: " "))</p>"
     }
 
     private static func words(_ coverage: Dataset.Coverage) -> String? {
@@ -115,19 +103,6 @@ struct ProgressSections {
         return notes.compactMap(\.self).joined(separator: " ")
     }
 
-    /// `progress.js` draws the curve.
-    var history: HTML {
-        """
-        <section id="history" class="card half"><h2>Answers over time</h2><div id="plot" data-own data-path="\(path)">
-        <p id="no-curve" class="note">The curve begins with the first new answer.</p>
-        <div id="curve" role="img" hidden><div class="axis values"><span id="curve-top"></span><span id="curve-middle"></span><span>0</span></div>
-        <svg viewBox="0 0 100 100" preserveAspectRatio="none"><path class="grid" d="M0 0H100M0 50H100M0 100H100"/>\
-        <polygon id="curve-area"/><polyline id="curve-line"/></svg>
-        <div class="axis times"><span id="curve-start"></span><span id="curve-end"></span></div></div>
-        <p id="estimate" class="note" hidden>The curve is estimated from a sample of the rows.</p></div></section>
-        """
-    }
-
     // MARK: Advice
 
     var advice: HTML {
@@ -150,7 +125,8 @@ struct ProgressSections {
             "\(PlainWords.count(wait.accounts, "account", "accounts")) on \(platform.definition.title) "
             + (wait.accounts == 1 ? "waits" : "wait")
         let question: String = PlainWords.service(wait.service ?? "")
-        let inThisTab: HTML = #"<button type="button" data-starts-checking>Check in this tab</button>"#
+        let inThisTab: HTML =
+            setup.hasOwnVolunteer ? "" : #"<button type="button" data-starts-checking>Check in this tab</button>"#
         let client: String = wait.client ?? ""
         let end: String =
             wait.until.map { String(Timestamp($0).text.prefix(19)).replacing("T", with: " ") + " UTC" } ?? ""
@@ -287,8 +263,11 @@ extension Dataset {
     /// `nil` if the dataset has no source.
     var groupsInWords: String? { source.map { _ in (sources?.count ?? 1) > 1 ? "the groups" : "the group" } }
 
-    var shareAnswered: String {
-        guard from == nil else { return HTML.percent(done, of: accounts) }
-        return HTML.percent(parts.reduce(0) { $0 + $1.part.done }, of: accounts * questions.count)
+    /// Without senders, the answer to each question counts by itself.
+    fileprivate var answered: (count: Int, total: Int) {
+        guard from == nil else { return (done, accounts) }
+        return (parts.reduce(0) { $0 + $1.part.done }, accounts * questions.count)
     }
+
+    var shareAnswered: String { HTML.percent(answered.count, of: answered.total) }
 }

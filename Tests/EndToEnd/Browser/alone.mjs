@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
-import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, step } from "./rig.mjs";
+import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, step, untilDone } from "./rig.mjs";
 
 const hostile = "</script><img src=x onerror=alert(1)>";
 const [http, peer] = await freePorts(2);
@@ -36,6 +36,10 @@ async function paste(text, answer) {
   await tab.shows("#upload", answer);
 }
 
+step("a new console says so, and names its folder");
+assert.ok(readFileSync(`${folder}/node.log`, "utf8").includes(`is new and empty. It keeps its data in ${folder}/data`));
+await tab.shows("#no-datasets", new RegExp(`this console is new.* ${folder}/data`));
+
 step("what cannot be read is refused, and X is priced first");
 await paste(`https://bsky.app/profile/${star.name}/post/3k/quotes`, /cannot be read\. These links work/);
 await paste(`https://bsky.app/profile/${shy.name}/followers`, /asks not to be shown/);
@@ -49,10 +53,7 @@ step("a starter pack's short link becomes a dataset, which is checked");
 await paste("https://go.bsky.app/Pack", new RegExp(`${people.length} members read[\\s\\S]*1 more left out`));
 await tab.click("#start");
 await tab.shows("#sentence", new RegExp(`^${open.length} of ${people.length} accept messages from anybody\\.$`));
-assert.deepEqual(await tab.evaluate("[...document.querySelectorAll('#history, #checking')].map(card => card.checkVisibility())"), [
-  false,
-  false,
-]);
+assert.doesNotMatch(await tab.evaluate("document.body.innerText"), /this tab|Time left|Who follows whom|Invite friends/i);
 
 step("a corrected file adds a column and a question");
 writeFileSync(`${folder}/corrected.csv`, `Bluesky,party\n${people.map(person => `${person.name},${partyOf(person)}`).join("\n")}`);
@@ -62,13 +63,16 @@ await tab.choose("#file", `${folder}/corrected.csv`);
 await tab.click("[value=followings]");
 await tab.click("#start");
 const among = people.reduce((sum, { follows }) => sum + follows.length - 1, 0);
-await tab.shows("#state", /100\.0%/);
+await untilDone(tab);
+await tab.click("#tab-history");
 await tab.shows("#group", /Each check reads the group again/);
 
 step("the view is counted, is in the address, and is what a download has");
 const teal = open.filter(person => partyOf(person) === "Teal & Co").map(({ name }) => name);
+await tab.click("#tab-people");
+await tab.click("#counts summary");
 await tab.shows("#groups", new RegExp(`Teal & Co\\s+43\\s+${teal.length} `));
-await tab.fill("#only", "dm");
+await tab.fill("#answer", "only=dm");
 await tab.fill("#choice-0", "=Teal & Co");
 for (const order of ["ascending", "descending"]) {
   await tab.click("#rows th button");
@@ -78,7 +82,7 @@ await tab.reload();
 await tab.shows("#found", new RegExp(`^${teal.length} of ${people.length} rows match`));
 assert.deepEqual(await texts("#rows td:first-child a"), teal.sort().reverse());
 await tab.click("[data-format=csv]");
-const lines = readFileSync(await saved("answers.csv"), "utf8")
+const lines = readFileSync(await saved("filtered.csv"), "utf8")
   .trim()
   .split(/\r?\n/);
 assert.deepEqual(
@@ -100,6 +104,7 @@ async function checkPicture(page) {
   assert.equal(colours[parties.indexOf("Teal & Co")], "#009e73");
   assert.equal(await page.evaluate("document.querySelectorAll('main img').length"), 0);
 }
+await tab.click("#tab-graph");
 await tab.reload();
 await checkPicture(tab);
 await tab.click("#save-picture");
@@ -115,17 +120,21 @@ turned.allowIncoming = "none";
 const left = leaver.follows.pop();
 await tab.click("[data-action=recheck]");
 await tab.click("dialog button");
+await tab.click("#tab-history");
 await tab.shows("#changed-rows", new RegExp(`^1 changed answer, 1 unfollow[\\s\\S]*${leaver.name}\\s+No longer follows ${left.name}`));
 leaver.follows.push(left);
+await tab.click("#tab-people");
 await tab.click("#more-filters summary");
 await tab.click("#changed");
 await tab.shows("#rows tbody", new RegExp(`^${turned.name}\\s+Does not accept`));
 assert.deepEqual(await texts("#rows .account a"), [turned.name]);
+await tab.click("#tab-history");
 await tab.fill("#every", "604800");
 await tab.click("#schedule button");
 await tab.shows("#checks", /The next begins on/);
 
 step("a person is removed, after seeing who it is");
+await tab.click("#tab-corrections");
 await tab.fill("#person", `https://bsky.app/profile/${turned.name}`);
 await tab.click("#removal button");
 await tab.shows("dialog", new RegExp(`It is ${turned.name}, with the id ${turned.did}`));

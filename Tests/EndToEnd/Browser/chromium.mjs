@@ -107,6 +107,20 @@ class Tab {
     await this.evaluate(`{ const found = document.querySelector(${JSON.stringify(selector)}); found.focus(); found.click(); }`);
   }
 
+  /** Clicks with the pointer itself, `count` times in a row. Only such a click may open a tab. */
+  async point(selector, count = 1) {
+    await this.#waitFor(selector);
+    const place = await this.evaluate(`{
+      const found = document.querySelector(${JSON.stringify(selector)});
+      found.scrollIntoView({ block: "center" });
+      const { x, y, width, height } = found.getBoundingClientRect();
+      ({ x: x + width / 2, y: y + height / 2 });
+    }`);
+    for (let clickCount = 1; clickCount <= count; clickCount++) {
+      for (const type of ["mousePressed", "mouseReleased"]) await this.send("Input.dispatchMouseEvent", { type, ...place, button: "left", clickCount });
+    }
+  }
+
   async fill(selector, text) {
     await until(`${selector} is there`, () => this.evaluate(`document.readyState === "complete" && !!document.querySelector(${JSON.stringify(selector)})`));
     await this.evaluate(`{

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
-import { checkLayout, folder, signIn, step } from "./rig.mjs";
+import { checkLayout, folder, signIn, step, untilDone } from "./rig.mjs";
 import { sentenceAbout, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab: ann, steer, call } = await startWorld(3, 50);
@@ -34,7 +34,7 @@ await ann.fill("#senders", "me.example");
 await ann.click("#followers");
 await ann.shows("#sentence", sentenceAbout(followers));
 await ann.shows("#opted-out", /^[1-9]\d* members are left out/);
-await ann.shows("#time-left", /Done/);
+await untilDone(ann);
 await ann.shows(row(written), /You can write/);
 assert.deepEqual(await texts(ann, "#state svg"), []);
 assert.deepEqual(await texts(ann, "nav > a, nav summary"), ["Datasets", "Do not contact", "More"]);
@@ -46,10 +46,12 @@ for (const [width, height] of [
   await ann.send("Emulation.setDeviceMetricsOverride", { width, height, deviceScaleFactor: 1, mobile: false });
   assert.ok((await place("#rows .answer")).bottom < height, `the first row is below the screen at ${width} by ${height}`);
 }
-await ann.evaluate("scrollTo(0, 1200)");
+await ann.evaluate("scrollTo(0, 800)");
 await until("the headings are in sight", async () => Math.abs((await place("#rows th")).top) < 2);
 await ann.click("#later");
 await until("the next page shows its top", async () => (await place("#found")).top >= 0);
+await ann.click("#more-columns summary");
+await ann.click("#columns [value=followingsCount]");
 await ann.click("[name='sort followingsCount']");
 await ann.shows("#rows [aria-sort=descending]", /Follows/);
 
@@ -62,7 +64,7 @@ await type(ann, disputed, "Ann: not before");
 await ben.click(control("contacted", written));
 await type(ben, written, "Sent the <b>release</b>");
 await ben.click(control("doNotContact", refusing));
-await ann.shows(`${row(written)} .contacted`, /^\s*\d{4}-\d\d-\d\d by ben/);
+await ann.shows(`${row(written)} .contacted`, /^\s*\d{4}-\d\d-\d\d\s+by ben/);
 await ann.shows(`${row(refusing)} .answer`, /^Do not contact/);
 await ann.shows("#found", /Left out: 1 contacted, 1 with “do not contact”\.$/);
 const hisNote = `document.querySelector('${control("note", written)}').value`;
@@ -103,6 +105,7 @@ const take = async () => JSON.parse(await call("POST", "leases", { service: "dmc
 const results = [{ screenName: "on_x", accountID: "12", verdict: "dm", followsChecker: true }];
 await call("POST", `leases/${(await until("there is a lease", take)).id}/results`, { results }, `7.${secret}`);
 await ben.shows("#sentence", /^You can write to 4 of 5\. 1 more is on X/);
+await ben.click("#clear");
 await ben.shows(row(written), /Contacted in followers-of-me-example, \S+ by ben[\s\S]*Sent the <b>release<\/b>/);
 await ben.shows(row(onlyFriend), /You can write\s+As friend\.example/);
 await ben.shows(row({ accountID: "-12" }), /Accepts messages\s+From the account that checked/);
@@ -129,7 +132,8 @@ await checkLayout(ann, "second-visit");
 await ann.click("#followers");
 await ann.shows("#news", new RegExp(`^${joined.length} new, ${left.length} left since \\d+ [A-Z]`));
 assert.equal(await ann.evaluate("location.pathname"), `/dashboard/${dataset}`);
-await ann.shows("#time-left", /Done/);
+await untilDone(ann);
+await ann.click("#tab-corrections");
 await checkLayout(ann, "second-month");
 await ann.click("#news a");
 await showsOnly(ann, ids(joined));
@@ -143,6 +147,7 @@ await ann.shows("#found", new RegExp(`^${offered.length} of ${members.length} ro
 await showsOnly(ann, ids(offered).slice(0, 25));
 
 step("deleting says what is forgotten, and “do not contact” outlives the dataset");
+await ann.click("#tab-corrections");
 await ann.click("[data-action=delete]");
 await ann.shows("dialog", /^1 tick and 2 notes will be forgotten/);
 await ann.click("dialog button");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "./chromium.mjs";
-import { checkLayout, step } from "./rig.mjs";
+import { checkLayout, step, untilDone } from "./rig.mjs";
 import { count, objects, sentenceAbout, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab, steer, call } = await startWorld(3, 48);
@@ -41,13 +41,11 @@ async function paste(text, answer) {
 
 async function checkAgain() {
   const before = JSON.parse(await call("GET", path));
-  // An idle volunteer rests for up to half a minute, and one that is started asks at once.
-  await tab.click("#check");
-  await tab.shows("#status", /^Stopped/);
   await tab.click("[data-action=recheck]");
   await tab.click("dialog button");
   await tab.shows("#notice", /wait for a new check/);
-  await tab.click("#check");
+  // An idle volunteer rests for up to half a minute, and after a reload it asks at once.
+  await tab.reload();
   await until("the check has ended", async () => {
     const now = JSON.parse(await call("GET", path));
     return now.recheckedAt !== before.recheckedAt && now.sourceReadAt !== before.sourceReadAt && now.waiting === 0;
@@ -77,6 +75,8 @@ await tab.click("#start");
 await tab.shows("#sentence", sentenceAbout(first.members));
 assert.deepEqual(cells(await table()), cells(first.members));
 assert.deepEqual(await texts(tab, "#sources a"), titles);
+await tab.click("#clear");
+await tab.shows("#found", /^\d+ rows\./);
 await tab.shows("#rows .groups", /"Sun", wind/);
 assert.deepEqual(
   await texts(tab, "#rows .groups"),
@@ -84,6 +84,7 @@ assert.deepEqual(
 );
 
 step("an account is counted in each of its groups, and a group filters the rows and their download");
+await tab.click("#counts summary");
 for (const [place, group] of first.groups.entries()) {
   await tab.shows(
     "#groups",
@@ -101,7 +102,7 @@ assert.deepEqual((await download("[data-format=csv]")).match(/did:plc:\w+/g), li
 await tab.click("#clear");
 
 step("the graph's download can leave out the accounts that are only followed");
-await tab.shows("#state", /100\.0%/);
+await untilDone(tab);
 const nodesIn = async selector => [...(await download(selector)).matchAll(/<node id="([^"]+)"/g)].map(([, name]) => name).sort();
 assert.deepEqual(await nodesIn("#own-follows a"), first.members.map(one => one.handle).sort());
 assert.ok((await nodesIn("#all-follows a")).includes("me.example"));
@@ -128,6 +129,7 @@ await steer("month");
 const third = await readTruth();
 for (const fault of ["group?name=members&exists=false", "end?after=1&only=likes", "fail?text=getRepostedBy"]) await steer(fault);
 await checkAgain();
+await tab.click("#tab-history");
 await tab.shows("#sources", /wind could not be read\s+likes of \S+ cut short\s+reposts of \S+ could not be read\s+followers of \S+$/);
 await tab.shows("#waiting", /"Sun", wind.*does not have this list[\s\S]*likes of .*cut short[\s\S]*reposts of .*Bluesky fails/);
 const later = await table();

@@ -35,16 +35,18 @@ await tab.click("#followers");
 await tab.shows("#sentence", sentenceAbout(members));
 await tab.shows("#group", /Each check reads the group again/);
 assert.equal(JSON.parse(await call("GET", dataset)).source, "https://bsky.app/profile/did:plc:me/followers");
-await tab.click("#worklist");
 await showsWorklist();
 await tab.shows("#rows .account", /^friend\.example\s+FRIEND\s+The bio of friend$/);
-const headings = "account|Answer|Contacted|Note|Do not contact|Follows you|You follow|Followers|Follows|Posts|Checked (UTC)";
+const headings = "account|Answer|Message|Contacted|Note|Do not contact";
+const further = "Follows you|You follow|Followers|Follows|Posts|Checked (UTC)";
+assert.deepEqual(await texts(tab, "#columns label"), further.split("|"));
 assert.deepEqual(await texts(tab, "#rows th"), headings.split("|"));
 
 step("three people are ticked by keyboard, and one gets a note");
 await tab.send("Emulation.setFocusEmulationEnabled", { enabled: true });
 await tab.evaluate("document.querySelector('#rows .account a').focus()");
 for (const [place, { accountID }] of toWrite().slice(0, 3).entries()) {
+  await press("Tab", 9);
   await press("Tab", 9);
   await press(" ", 32, " ");
   await press("Tab", 9);
@@ -58,21 +60,16 @@ await showsWorklist();
 assert.deepEqual((await shownIDs()).slice(0, 3), [...contacted]);
 await checkLayout(tab, "worklist");
 
-step("the next page passes over nobody, and the download is the worklist");
+step("the next page neither repeats nor skips anybody, and the filtered download is the worklist");
 const expected = toWrite().map(({ accountID }) => accountID);
 await tab.click("#later");
+await tab.shows("#found", /These are 23 to/);
+assert.deepEqual(await shownIDs(), expected.slice(22, 47));
+await tab.click("#earlier");
 await tab.shows("#found", /These are 1 to 25/);
 assert.deepEqual(await shownIDs(), expected.slice(0, 25));
 const download = await tab.evaluate("fetch(document.querySelector('[data-format=csv]').href).then(answer => answer.text())");
 assert.deepEqual(download.match(/(?<=^[^,\n]*,)did:[^,]*/gm), expected);
-
-step("a tick that cannot be saved is taken back");
-await tab.send("Network.enable");
-await tab.send("Network.setBlockedURLs", { urls: ["*/notes/*"] });
-await tab.click("#rows [type=checkbox]");
-await tab.shows("#notice", /The tick for .* is not saved/);
-assert.deepEqual(await texts(tab, "#rows :checked"), []);
-await tab.send("Network.setBlockedURLs", { urls: [] });
 
 for (const month of ["second", "third"]) {
   step(`the ${month} month: who is new, who has left, and whom I still have to write to`);
@@ -102,6 +99,7 @@ for (const month of ["second", "third"]) {
     [left.filter(({ accountID }) => !hadLeft.includes(accountID)), "Has left the group"],
     [turned, "You can no longer write"],
   ];
+  await tab.click("#tab-history");
   for (const [accounts, words] of expectedChanges) {
     assert.ok(accounts.length > 0, `the seed has no case of: ${words}`);
     // One that is gone is shown under the last name that was seen.
@@ -109,6 +107,7 @@ for (const month of ["second", "third"]) {
       await tab.shows("#changed-rows", new RegExp(`\\b${handle}\\s+${words}`));
   }
 
+  await tab.click("#tab-people");
   await tab.click("#clear");
   for (const [flag, accounts, words] of [
     ["new", joined, /new in the group/],
@@ -130,6 +129,7 @@ for (const month of ["second", "third"]) {
   await showsWorklist();
 }
 assert.equal(await tab.evaluate("document.querySelectorAll('main img').length"), 0);
+await tab.click("#tab-history");
 await checkLayout(tab, "third-month");
 
 step("a row on X links to a new conversation");

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
 import { until } from "./chromium.mjs";
-import { binary, bluesky, folder, freePorts, openBrowser, run, signIn, step, takePart } from "./rig.mjs";
+import { binary, bluesky, folder, freePorts, openBrowser, run, signIn, step, takePart, untilDone } from "./rig.mjs";
 
 const [http, peer, plain, secure, acme, management] = await freePorts(6);
 // The name resolves on every machine. Caddy is told to treat it as a public one.
@@ -77,6 +77,7 @@ await tab.choose("#file", `${folder}/list.csv`);
 await tab.click("#start");
 await tab.shows("#status", /Checking|Starting/);
 await tab.click("#check");
+await tab.click("#tab-friends");
 await tab.fill("#asker", "The organiser");
 await tab.click("#invite-form button");
 const link = await until("there is a link", () => tab.evaluate("document.querySelector('#link').value"));
@@ -86,7 +87,8 @@ await friend.shows("#checked", /[1-9]/);
 const [status] = await once(run("distrust", binary, ["work", link, "--limit", "1"]), "exit");
 assert.equal(status, 1, "a terminal must not accept a certificate that its system does not trust");
 run("work", binary, ["work", link], { SSL_CERT_FILE: root });
-await tab.shows("#state", /100\.0%[\s\S]*2,999 of 2,999/);
+await untilDone(tab);
+await tab.shows("#sentence", / of 2,999 accept/);
 const operator = { authorization: `Bearer ${token}`, "content-type": "application/json" };
 const { items } = JSON.parse((await send(`${base}/v1/clients`, root, { headers: operator })).body);
 assert.deepEqual(

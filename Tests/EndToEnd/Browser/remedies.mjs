@@ -69,10 +69,12 @@ await tab.shows("#sentence", /^10 of 40 accept messages from anybody\.$/);
 step("a skipped list is read");
 await call("PATCH", "datasets/people", { ask: "followings", maxConnections: 1000 });
 await tab.shows("#skipped", /1 list was skipped as longer than 1,000/);
+await tab.click("#tab-friends");
 await checkLayout(tab, "skipped");
 await tab.click("#skipped button");
 await tab.click("dialog button");
-await tab.shows("#state", new RegExp(`${follows} of ${follows} follows read`));
+await tab.click("#tab-graph");
+await tab.shows("#coverage", new RegExp(`${follows} of ${follows} follows read`));
 await tab.shows("#network-summary", new RegExp(`^40 accounts, with ${among} follows among them\\.$`));
 assert.equal(await tab.evaluate("document.querySelector('#skipped, #failures')"), null);
 

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { BlueskyStandIn } from "./bluesky.mjs";
-import { Chromium } from "./chromium.mjs";
+import { Chromium, until } from "./chromium.mjs";
 
 export const [binary, chromium, screenshots] = process.argv.slice(2);
 export const folder = mkdtempSync(`${tmpdir()}/dmcheck-console-`);
@@ -56,6 +56,9 @@ export function openBrowser(checks) {
 
 export const step = title => console.log(`${process.uptime().toFixed().padStart(4)} s  ${title}`);
 export const checkLayout = (tab, name) => tab.checkLayout(screenshots && `${screenshots}/${name}`);
+
+/** A dataset's page has its line of progress only while work runs. */
+export const untilDone = tab => until("the work is done", () => tab.evaluate("document.querySelector('#state').hidden"));
 
 export async function signIn(tab, token) {
   await tab.fill("#token", token);

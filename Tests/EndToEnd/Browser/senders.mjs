@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
-import { checkLayout, step, takePart } from "./rig.mjs";
+import { checkLayout, step, takePart, untilDone } from "./rig.mjs";
 import { count, objects, reachOf, sentenceAbout, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab, steer, call } = await startWorld(7, 110);
@@ -95,7 +95,15 @@ const reasons = {
   gone: "The account is gone",
   optedOut: "Hidden from logged-out visitors",
 };
-for (const [why, words] of Object.entries(reasons)) await tab.shows("#groups", new RegExp(`${words}\\s+${count(truth, "why", why)}\\s`));
+await tab.click("#clear");
+await tab.click("#more-filters summary");
+for (const [why, words] of Object.entries(reasons)) {
+  await tab.fill("#answer", `why=${why}`);
+  await tab.shows("#rows .answer", new RegExp(words));
+  await tab.shows("#found", new RegExp(`^${count(truth, "why", why)} of`));
+}
+await tab.click("#clear");
+await tab.click("#counts summary");
 await checkLayout(tab, "senders");
 await tab.fill("#by", "team");
 const team = truth.filter((_, index) => index % 2 === 1);
@@ -103,9 +111,9 @@ await tab.shows(
   "#groups",
   new RegExp(`Team 1\\s+${team.length}\\s+${count(team, "canWrite", "yes")} \\S+\\s+${count(team, "canWrite", "no")} `),
 );
-await tab.fill("#canWrite", "=no");
+await tab.fill("#answer", "canWrite=no");
 await tab.shows("#found", new RegExp(`^${count(truth, "canWrite", "no")} of ${truth.length} rows match`));
-await tab.fill("#why", "=blocked");
+await tab.fill("#answer", "why=blocked");
 await tab.reload();
 await tab.shows("#rows .answer", /You cannot write\s+Blocked/);
 const blocked = written.filter((_, index) => truth[index].why === "blocked").map(({ handle }) => handle);
@@ -131,8 +139,9 @@ const few = truth.slice(0, 8);
 await call("PUT", "datasets/few?from=me.example,friend.example&ask=followings", few.map(({ accountID }) => accountID).join("\n"));
 await tab.send("Page.navigate", { url: `${base}/dashboard/datasets/few` });
 await tab.shows("h1", /few/);
-await tab.click("#check");
-await tab.shows("#state", /100\.0%/);
+await tab.click("[data-starts-checking]");
+await untilDone(tab);
+await tab.click("#tab-graph");
 await tab.shows("#network-legend", new RegExp(`^You can write \\(${count(few, "canWrite", "yes")}\\)\\s+You cannot write`));
 assert.deepEqual(browser.errors, []);
 
