@@ -127,6 +127,9 @@ package struct PageChecksums: Sendable {
             throw .corrupt(file: database + suffix, detail: "the checksums are gone")
         }
         let stored = try PageChecksums(of: database)
+        if try stored.missesForeignCheckpoint() {
+            throw .corrupt(file: database + suffix, detail: "another program has checkpointed the database")
+        }
         let isSameFile: Bool = try writeAhead.lastCommit?.salt == stored.word(at: words.salt)
         let frames: UInt64 = isSameFile ? writeAhead.lastCommit?.frames ?? 0 : 0
         guard try frames < stored.word(at: words.frames) else { return }
@@ -137,6 +140,18 @@ package struct PageChecksums: Sendable {
         // A checkpoint has already copied all frames into the database. Replaying only the remaining first frames would
         // overwrite newer pages with older ones.
         if isSameFile { try Disk.delete(database + "-wal") }
+    }
+
+    /// Whether another program has run `PRAGMA wal_checkpoint(TRUNCATE)` after a crash. That empties the spare too, and
+    /// leaves a sound database with newer pages. If the write-ahead file was merely lost, all pages still match.
+    private func missesForeignCheckpoint() throws(StoreError) -> Bool {
+        let spare: String = database + WriteAheadFile.spareSuffix
+        guard Disk.exists(spare), Disk.size(of: spare) == 0, WriteAheadFile.bytes(of: database) == 0,
+            try word(at: Self.words.salt) != 0, try !isCheckpointed
+        else { return false }
+        var scrubber = try Scrubber(database, recovered: WriteAheadFile.Contents())
+        let allPagesMatch: Bool = (try? scrubber.step(minimum: .max)) != nil
+        return !allPagesMatch && (try? Connection(unchanging: database).text("PRAGMA integrity_check(1)")) == "ok"
     }
 
     /// Creates the checksum file from the database's current pages, and removes a snapshot's trailer. O(size of the

@@ -229,6 +229,26 @@ struct ChecksumTests {
         #expect(isDamage { try open("copy.db").check() })
     }
 
+    @Test(
+        "after a kill and another program's truncating checkpoint, the advice loses nothing", arguments: [true, false])
+    func foreignCheckpoint(isLog: Bool) throws {
+        try kill(isLog: isLog)
+        try readWithShell("SELECT count(*) FROM sqlite_schema; PRAGMA wal_checkpoint(TRUNCATE)")
+        let error: StoreError? = storeError {
+            if isLog { _ = try recordsOfCopy() } else { try open("copy.db").check() }
+        }
+        #expect(error?.description.contains(#/copy.db-sums is damaged .another program.*delete that file/#) == true)
+        try FileManager.default.removeItem(atPath: folder.file("copy.db-sums"))
+        if isLog { #expect(try recordsOfCopy() == 3) } else { #expect(try letters(open("copy.db")) == ["b"]) }
+    }
+
+    @Test("a write-ahead file that was emptied without a checkpoint is still missed")
+    func emptiedLog() throws {
+        try kill(isLog: true)
+        for name in ["copy.db-wal", "copy.db-spare"] { try put(Data(), name) }
+        #expect(storeError { _ = try recordsOfCopy() }?.description.contains("has lost transactions") == true)
+    }
+
     @Test("what another program writes after a kill is damage", arguments: [true, false])
     func I15_foreignWrite(isLog: Bool) throws {
         try kill(isLog: isLog)
