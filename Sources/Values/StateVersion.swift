@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 10
+    package static let newest: UInt32 = 11
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -46,4 +46,8 @@ package enum StateVersion {
     /// Added the mark `doNotContact`, the authors and revisions of notes, ticks from a file, and a group that outlasts a
     /// corrected file.
     package static let contacts: UInt32 = 10
+    /// Added the eras of ``ClockHistory``, so that work goes on after the clocks were set back.
+    package static let eras: UInt32 = 11
+    /// Added the events with which a recovered shard comes to agree with the others, and gaps in the events' numbers.
+    package static let recoveryEvents: UInt32 = 11
 }

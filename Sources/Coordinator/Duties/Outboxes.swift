@@ -1,6 +1,7 @@
 import DequeModule
 import HashRing
 import ShardMessages
+import Values
 
 /// The source and target of a channel. Events are ordered within a pair.
 struct OutboxPair: Hashable, Sendable {
@@ -10,7 +11,7 @@ struct OutboxPair: Hashable, Sendable {
 
 /// The unacknowledged events of the shards that this node leads.
 struct Outboxes: Sendable {
-    /// The delivery state of one pair. Event numbers have no gaps.
+    /// The delivery state of one pair.
     private struct Channel: Sendable {
         /// The first event that the target has not confirmed.
         var next: UInt64
@@ -217,7 +218,7 @@ struct Outboxes: Sendable {
 
 /// Delivers one pair's events in batches until none is left.
 private struct Delivery: Duty {
-    enum Step { case read, applied }
+    enum Step { case read(from: UInt64), applied }
 
     let pair: OutboxPair
 
@@ -228,13 +229,18 @@ private struct Delivery: Duty {
         let events = node.cachedEvents(on: pair)
         guard events.isEmpty else { return send(events, from: next, in: &node) }
         let query = Query.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery)
-        node.ask(query, of: pair.source, then(.read))
+        node.ask(query, of: pair.source, then(.read(from: next)))
     }
 
     func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
         switch step {
-        case .read:
+        case .read(let next):
             guard case .answer(.outbox(let first, let events)) = reply else { return fail(in: &node) }
+            if !events.isEmpty, first > next, node.registry.stateVersion >= StateVersion.recoveryEvents {
+                // The target has lost events that it had acknowledged, or the source has skipped numbers.
+                return node.propose(
+                    .skipEvents(source: pair.source, through: first - 1), to: pair.target, then(.applied))
+            }
             guard events.isEmpty else { return send(events, from: first, in: &node) }
             // The outbox is empty, so all events were already acknowledged.
             if let open = node.undelivered(on: pair) { node.note(.delivered(pair, through: open.upperBound)) }
@@ -264,7 +270,7 @@ extension OutboxEvent {
         case .leaseEnded, .resultsAccepted: true
         case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
             .measured,
-            .rootChanged, .review, .contactsFiled:
+            .rootChanged, .review, .contactsFiled, .recovery:
             false
         }
     }

@@ -87,6 +87,13 @@ extension Registry {
         return registry
     }
 
+    /// Skips the versions and replica ids that lost entries may have used. A shard that has seen such a version would
+    /// ignore the next change of a service or a setting.
+    package mutating func skipNumbers(_ count: UInt64) {
+        version += count
+        nextReplica += count
+    }
+
     /// Applies the log entries that follow the image.
     ///
     /// - Throws: ``CodingError`` for an entry of a later version. The registry is then unusable.

@@ -6,6 +6,7 @@ import HashRing
 import Shard
 import ShardMessages
 import ShardStore
+import Values
 import Wire
 
 /// `dmcheck shard recover`: makes this folder's replicas the only voters of groups that lost their majority for good.
@@ -25,8 +26,11 @@ package enum Recovery {
     ///   - gone: names of the members that are lost for good; `nil` means all other members.
     ///   - shards: if there are any, only these shards are recovered. Their replicas on `gone` count as lost, but those
     ///     members stay, and get new copies.
+    ///   - healthy: what ``MajorityProbe`` has found. The recovery is refused if it would overwrite such a shard.
     /// - Throws: an error whose `description` is the line to print.
-    package static func run(_ path: String, gone: [String]?, shards: [String] = [], at moment: String) throws
+    package static func run(
+        _ path: String, gone: [String]?, shards: [String] = [], healthy: Set<String> = [], at moment: String
+    ) throws
         -> RecoveryReport
     {
         PrivateFile.makePrivateByDefault()
@@ -37,16 +41,18 @@ package enum Recovery {
         let lock = try FolderLock(path: folder.processNumber)
         defer { withExtendedLifetime(lock) {} }
         let isLastNode: Bool = gone == nil && shards.isEmpty
+        // Opening a log that has lost its end already changes the folder.
+        try refuse(healthy: isLastNode ? healthy : healthy.intersection(shards))
         let (log, isShort): (NodeLog, Bool) = try openLog(in: folder, acceptingLoss: isLastNode)
         guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
             let cluster = try log.value(for: IdentityKey.cluster.rawValue)
         else { throw RecoveryError.noNode(folder: path) }
         let replicas = try log.groups().map { try SurvivingReplica($0, Founding.records(of: $0, in: log)) }
-        let registry = try registry(of: replicas, in: log, folder)
+        var registry = try registry(of: replicas, in: log, folder)
         guard let own = registry.member(node) else { throw RecoveryError.noRegistry(folder: path) }
         let lost = try lostNodes(gone, registry, node)
         let wanted = try shards.map { id throws(RecoveryError) in
-            guard let replica = replicas.first(where: { $0.name == "shard \(id)" && !$0.isEmpty }) else {
+            guard let replica = replicas.first(where: { $0.shard?.description == id && !$0.isEmpty }) else {
                 throw .noReplica(shard: id)
             }
             return replica.key
@@ -56,15 +62,20 @@ package enum Recovery {
             try isLogBehind
             ? replicas.filter { !$0.isEmpty }
             : choose(replicas.filter { wanted.isEmpty || wanted.contains($0.key) }, registry, lost)
+        try refuse(healthy: healthy.intersection(chosen.compactMap { $0.shard?.description }))
+        guard shards.isEmpty || registry.stateVersion >= StateVersion.recoveryEvents else {
+            throw RecoveryError.unfinishedUpgrade
+        }
         if shards.isEmpty { try refuseIfNothingIsLeft(replicas, registry, lost) }
 
         // Verify every file before changing any, so that a damaged one leaves the folder as it was.
         for replica in chosen {
             if case .shard(let shard) = replica.key { try openShard(shard, of: replica, registry, folder).checkFile() }
         }
+        if chosen.contains(where: { $0.key == .registry }) { registry.skipNumbers(step) }
         var writes: [LogWrite] = []
         for replica in chosen { writes.append(try write(for: replica, registry, folder)) }
-        if isLogBehind { try reconcile(chosen, registry, folder) }
+        try reconcile(chosen, registry, folder)
         try log.write(writes)
         try log.checkpoint()
         if shards.isEmpty { PrivateFile.remove(folder.damageMarker) }
@@ -117,15 +128,18 @@ package enum Recovery {
         return applied > replica.last
     }
 
-    /// The shard files have kept different parts of what the log has lost. So they are of different moments, like
-    /// those of a backup.
+    private static func refuse(healthy shards: Set<String>) throws(RecoveryError) {
+        guard shards.isEmpty else { throw .healthyMajority(shards: shards.compactMap { Int($0) }.sorted()) }
+    }
+
+    /// Each recovered shard may have lost writes whose effects the other shards have kept.
     private static func reconcile(_ replicas: [SurvivingReplica], _ registry: Registry, _ folder: DataFolder) throws {
         var machines: [ShardID: ShardMachine] = [:]
         for replica in replicas {
             guard case .shard(let shard) = replica.key else { continue }
             machines[shard] = try openShard(shard, of: replica, registry, folder)
         }
-        try ShardMachine.reconcile(machines)
+        try ShardMachine.recover(machines, shardCount: registry.shardCount)
         for machine in machines.values { _ = try machine.checkpoint() }
     }
 
@@ -257,6 +271,7 @@ struct SurvivingReplica {
     }
 
     var id: ReplicaID { ReplicaID(stored.replica) }
+    var shard: ShardID? { ShardID(rawValue: stored.group.rawValue) }
     var last: UInt64 { entries.last?.index.rawValue ?? stored.baseIndex }
     var lastTerm: UInt64 { max(stored.hardState.term, entries.last?.term.rawValue ?? stored.baseTerm) }
     /// Whether the replica is new and has received no entries or configuration.
@@ -356,6 +371,10 @@ package enum RecoveryError: Error, Hashable, Sendable {
     case severalSurvivors(group: String, nodes: [String])
     /// These shards have no surviving replica with data.
     case nothingLeft(shards: [String])
+    /// Running members have good copies of these shards, which may be newer.
+    case healthyMajority(shards: [Int])
+    /// The other members may not understand what a recovered shard tells them.
+    case unfinishedUpgrade
     /// The log cannot be decoded.
     case damaged(file: String)
 }
@@ -375,6 +394,13 @@ extension RecoveryError: CustomStringConvertible {
                 + "ahead, name all others with --gone, and start those again with empty folders"
         case .nothingLeft(let shards):
             "no replica is left of shard \(shards.joined(separator: ", ")): recover on a node that has one, or restore a backup"
+        case .healthyMajority(let shards):
+            "the other nodes answer, and a majority has good copies of shard "
+                + "\(shards.map(\.description).joined(separator: ", ")), so nothing was changed: "
+                + "start this node, and see what dmcheck node list advises"
+        case .unfinishedUpgrade:
+            "--shard needs this release on every node, so nothing was changed: start all nodes with it, wait a minute, "
+                + "then stop this node and try again"
         case .damaged(let file): "\(file) contains unreadable data: use the version that wrote it, or restore a backup"
         }
     }

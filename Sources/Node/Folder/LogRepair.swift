@@ -55,7 +55,11 @@ struct LogRepair {
     /// Whether the node knows other members that could replace its log.
     var hasPeers: Bool { !peers.isEmpty }
 
-    private var peers: [KnownPeer] { (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? [] }
+    private var peers: [KnownPeer] { Self.peers(in: folder) }
+
+    static func peers(in folder: DataFolder) -> [KnownPeer] {
+        (try? [KnownPeer](encodedRows: PrivateFile.read(folder.peers) ?? [])) ?? []
+    }
 
     /// If the error is a damaged `node.db` and there are other members, restarts this program in the same process
     /// (`execv`). Otherwise it returns.

@@ -328,6 +328,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     func join(_ request: [UInt8], key: [UInt8]?) async -> [UInt8] {
         if request == LogRepair.request { return await LogRepair.answer(to: key, by: performer) }
+        if request == MajorityProbe.request { return await MajorityProbe.answer(to: key, in: registry, by: performer) }
         let handler = JoinHandler(performer: performer)
         guard let proof, ClusterSecret.isSealed(request) else { return await handler.answer(request, key: key) }
         return await proof.secret.answer(request, from: key, at: proof.key) { request in
@@ -340,6 +341,7 @@ final class ClusterNetwork: PeerEvents, Sendable {
 
     /// This node's current registry.
     var registry: Registry? { state.withLock { $0.registry } }
+    var clocks: ClockHistory { state.withLock { $0.registry?.clocks } ?? ClockHistory() }
 
     private func refuse(_ what: String) { refused[what]?.increment() }
 }

@@ -200,13 +200,27 @@ final class AccountWork: ShardPart {
 
     // MARK: Restoring
 
+    /// Sends all pointers again. That also erases the users of deleted accounts.
+    func announceAgain() { announced = 1 }
+
+    /// Sends each user's state to its aliases in a shard. If an alias is lost there, or its uid now belongs to another
+    /// account, that shard answers that the alias is to be forgotten.
+    func repeatAliases(to shard: ShardID) throws {
+        let messages: [AccountEvent.AliasMessage] = try identities.aliases(in: shard).map { uid, alias in
+            try AccountEvent.AliasMessage(from: uid, to: alias, state: live(uid).flatMap(state))
+        }
+        for piece in messages.pieces(of: Limits.aliasStatesPerEvent) {
+            channels.emit(.account(.aliasStates(piece)), to: shard)
+        }
+    }
+
     /// Repeats the effects of events that a backup lost. Every shard learns of every deleted account, and announces all
     /// its ids again.
     static func reconcile(_ shards: [AccountWork]) throws {
         let deletions: [AccountDeletion] = try shards.flatMap { try $0.graph.deleted.deletions() }
         for work in shards where work.context.hasAccounts {
             for deletion in deletions { try work.erasure.adopt(deletion) }
-            work.announced = 1
+            work.announceAgain()
         }
     }
 }

@@ -174,6 +174,10 @@ final class Identities {
         }
     }
 
+    func aliases(in shard: ShardID) throws -> [(uid: Int64, alias: Int64)] {
+        try sql.all("SELECT uid, twin FROM user_twins WHERE shard = ? ORDER BY 1, 2", shard) { try ($0[0], $0[1]) }
+    }
+
     /// Stores the state of an alias; `nil` forgets it.
     func keep(_ state: AliasState?, of alias: UserAddress, for uid: Int64) throws {
         try sql.run("DELETE FROM user_twins WHERE uid = ? AND shard = ? AND twin = ?", uid, alias.shard, alias.uid)
@@ -205,7 +209,7 @@ final class Identities {
 }
 
 extension Array {
-    fileprivate func pieces(of size: Int) -> [[Element]] {
+    func pieces(of size: Int) -> [[Element]] {
         stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
     }
 }

@@ -6,7 +6,7 @@ import Values
 extension ClientStore {
     func take(_ event: OutboxEvent) throws {
         switch event {
-        case .graph, .revert, .datasetDropped, .datasetChanged, .contactsFiled, .account, .review: break
+        case .graph, .revert, .datasetDropped, .datasetChanged, .contactsFiled, .account, .review, .recovery: break
         case .rootChanged(_, let status): if status.camp == .contested { try reinstateVictims() }
         case .trustChanged(let client, let status):
             try distrustAllies(of: client, status)

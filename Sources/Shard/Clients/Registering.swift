@@ -18,6 +18,10 @@ extension ClientStore {
                 id: id, screenName: registration.screenName, secret: registration.secret, capability: capability,
                 at: context.now)
             try clients.save(client)
+            if context.lastRecovery != nil, context.hasRecoveryEvents {
+                // The other shards may still trust a lost client that had this id.
+                for shard in context.shards { try reputations.repeatStatus(of: id, to: shard) }
+            }
             if let invite = registration.invite { try reputations.setInvite(invite, of: id) }
             if !context.sampledServices.isEmpty { try reputations.noteWork(of: id, isAsking: false) }
             try activity.add("registered", of: id, at: context.now)

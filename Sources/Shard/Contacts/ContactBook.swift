@@ -157,6 +157,16 @@ struct ContactBook {
             account == nil ? 1 : Limits.contactChanges)
     }
 
+    /// After a recovery: skips the numbers of lost changes, and returns a revision that no lost edit can have had.
+    func skipNumbers() throws -> Int {
+        guard context.hasContacts else { return 0 }
+        try sql.run(
+            "INSERT INTO contact_changes SELECT ifnull(max(number), 0) + ?, NULL FROM contact_changes",
+            LastRecovery.skippedNumbers)
+        let highest: Int = try sql.value("SELECT ifnull(max(revision), 0) FROM note_edits") ?? 0
+        return max(highest, context.lastRecovery?.firstRevision ?? 0) + LastRecovery.skippedNumbers
+    }
+
     // MARK: Erasing
 
     /// Erases all about an account, and returns the datasets that had a note.

@@ -15,6 +15,7 @@ struct DatasetCalls: ShardPart {
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
         guard context.configuration.stateVersion >= command.stateVersion else { return .refused(.notConfigured) }
+        guard !context.areDatasetsInDoubt else { return .refused(.notConfigured) }
         let catalog: DatasetCatalog = datasets.catalog
         do {
             let step: DatasetStep =

@@ -33,15 +33,19 @@ final class DatasetCatalog {
         guard replacing || !isTaken else { throw CheckRefusal.datasetExists }
         let entries: Int64 = try sql.value("SELECT count(*) FROM dataset_catalog") ?? 0
         guard entries < Limits.datasets else { throw CheckRefusal.tooManyDatasets }
+        let id = DatasetID(rawValue: try lastID().rawValue + 1)
+        try sql.run("INSERT INTO dataset_catalog VALUES(?, ?, ?, NULL, NULL)", id, name.text, context.now)
+        try noteExpiry()
+        return id
+    }
+
+    func lastID() throws -> DatasetID {
         // A dropped dataset keeps its row in `dataset_parts`, so its id is never reused.
         let last: DatasetID? = try sql.value(
             """
             SELECT max(ifnull((SELECT max(id) FROM dataset_catalog), 0), ifnull((SELECT max(id) FROM dataset_parts), 0))
             """)
-        let id = DatasetID(rawValue: (last?.rawValue ?? 0) + 1)
-        try sql.run("INSERT INTO dataset_catalog VALUES(?, ?, ?, NULL, NULL)", id, name.text, context.now)
-        try noteExpiry()
-        return id
+        return last ?? DatasetID(rawValue: 0)
     }
 
     func keep(_ id: DatasetID) throws -> DatasetStep {
@@ -50,6 +54,12 @@ final class DatasetCatalog {
         guard kept == 1 else { throw CheckRefusal.unknownDataset }
         try noteExpiry()
         return DatasetStep()
+    }
+
+    /// Counts every upload as active at that time.
+    func keepUploads(from time: Timestamp) throws {
+        try sql.run("UPDATE dataset_catalog SET touched = ? WHERE record IS NULL", time)
+        try noteExpiry()
     }
 
     /// Makes an upload visible, and returns the id of the dataset that it replaces. Idempotent.
@@ -70,7 +80,7 @@ final class DatasetCatalog {
                 record.terms?.timeline = terms.timeline
             }
         }
-        if context.hasReach { record.terms?.noteChecks(scheduledAt: nil) }
+        if context.hasReach { record.terms?.noteChecks(scheduledAt: nil, by: context.clocks) }
         record.hasNotes = try contacts.hasNotes(in: record.name)
         record.createdAt = context.now
         try sql.run(
@@ -110,12 +120,14 @@ final class DatasetCatalog {
     /// Notes that a period of a dataset's schedule has begun. Only the catalog's shard has the record.
     func noteScheduledCheck(of id: DatasetID, at start: Timestamp, after previous: Timestamp?) throws {
         guard context.hasReach, var record = try record(id) else { return }
-        for time in [previous, start] { record.terms?.noteChecks(scheduledAt: time) }
+        for time in [previous, start] { record.terms?.noteChecks(scheduledAt: time, by: context.clocks) }
         try save(record)
     }
 
     private func noteChecks(in terms: inout DatasetTerms) {
-        if context.hasReach { terms.noteChecks(scheduledAt: terms.lastScheduled(at: context.now)) }
+        if context.hasReach {
+            terms.noteChecks(scheduledAt: terms.lastScheduled(at: context.now, by: context.clocks), by: context.clocks)
+        }
     }
 
     /// Returns `nil` if the upload was published.
@@ -145,10 +157,25 @@ final class DatasetCatalog {
         let name: DatasetName? = try sql.value("SELECT name FROM dataset_catalog WHERE id = ?", id)
         try sql.run("DELETE FROM dataset_catalog WHERE id = ?", id)
         // An upload may have brought notes too. They stay if another version of the dataset is there.
-        if let name, try wasPublished || !sql.exists("SELECT 1 FROM dataset_catalog WHERE name = ?", name) {
+        if let name, try wasPublished || !isInUse(name) {
             try contacts.erase(in: name)
+            let lost: [DatasetName] = try lostNames()
+            if lost.contains(name) { try context.store("lostDatasets", lost.filter { $0 != name }) }
         }
         try noteExpiry()
+    }
+
+    /// Ends a dataset of which a restore or a recovery has lost rows. Its notes wait for the next upload of that name.
+    func deleteKeepingNotes(_ id: DatasetID) throws {
+        guard let name = try record(id)?.name, try contacts.hasNotes(in: name) else { return try delete(id) }
+        try context.store("lostDatasets", lostNames() + [name])
+        try sql.run("DELETE FROM dataset_catalog WHERE id = ?", id)
+    }
+
+    private func lostNames() throws -> [DatasetName] { try context.load("lostDatasets") ?? [] }
+
+    private func isInUse(_ name: DatasetName) throws -> Bool {
+        try sql.exists("SELECT 1 FROM dataset_catalog WHERE name = ?", name) || lostNames().contains(name)
     }
 
     private func noteExpiry() throws {

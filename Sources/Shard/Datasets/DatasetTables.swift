@@ -204,6 +204,13 @@ struct DatasetTables {
         return (found, nil)
     }
 
+    /// The number after that of the dataset's last row in this shard.
+    func endOfRows(of id: DatasetID) throws -> Int {
+        let last: Int? = try sql.value(
+            "SELECT max(key) FROM dataset_rows WHERE key BETWEEN ? AND ?", Self.key(id, 0), Self.key(id, .max))
+        return last.map { Self.row(withKey: $0).number + 1 } ?? 0
+    }
+
     /// - Parameter uid: the row's user, if `dataset_members` may have an entry for the row.
     func deleteRow(_ number: Int, of id: DatasetID, uid: Int64?) throws {
         try sql.run("DELETE FROM dataset_rows WHERE key = ?", Self.key(id, number))

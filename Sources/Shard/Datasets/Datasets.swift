@@ -339,7 +339,7 @@ final class Datasets {
         announce(terms, of: id)
     }
 
-    private func announce(_ terms: DatasetTerms, of id: DatasetID) {
+    func announce(_ terms: DatasetTerms, of id: DatasetID) {
         for shard in context.shards { channels.emit(.datasetChanged(id, terms), to: shard) }
     }
 
@@ -396,7 +396,7 @@ final class Datasets {
     // MARK: Restoring
 
     /// Drops the datasets that a backup does not hold whole: those that were added, replaced or deleted while its
-    /// shards were copied. The others get the catalog's terms.
+    /// shards were copied. The others get the newest terms that any shard has.
     static func reconcile(_ shards: [ShardParts]) throws {
         let current: [ShardParts] = shards.filter(\.datasets.context.hasDatasets)
         let published: [DatasetID] = try current.flatMap { try $0.datasets.catalog.publishedIDs() }
@@ -404,10 +404,18 @@ final class Datasets {
         let known: [DatasetID] = try current.flatMap {
             try $0.datasets.catalog.allIDs() + $0.datasets.tables.parts(includingErased: true).map(\.id)
         }
+        if let catalog = current.first(where: { $0.context.shard == DatasetID.catalog }) {
+            for shard in current {
+                for part in shard.datasets.wholeParts {
+                    try DatasetRecovery(stores: catalog.stores).catchUp(
+                        part.id, terms: part.terms, endOfRows: shard.datasets.tables.endOfRows(of: part.id))
+                }
+            }
+        }
         let records: [DatasetRecord] = try current.flatMap { try $0.datasets.catalog.publishedRecords() }
         for shard in current {
             for id in Set(known).subtracting(whole).sorted() {
-                try shard.datasets.catalog.delete(id)
+                try shard.datasets.catalog.deleteKeepingNotes(id)
                 try shard.datasets.drop(id)
             }
             for record in records where shard.datasets.context.hasJobs {

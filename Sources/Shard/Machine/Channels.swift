@@ -5,8 +5,8 @@ import ShardStore
 
 /// FIFO channels for events between shards, including from a shard to itself. Each event takes effect exactly once.
 ///
-/// An event is written in the same apply as its cause. Events are numbered per target, from 1 without gaps. The target
-/// stores the highest number that it has applied: its watermark.
+/// An event is written in the same apply as its cause. Events are numbered per target, from 1. Only a recovery
+/// leaves a gap. The target stores the highest number that it has applied: its watermark.
 package final class Channels {
     private struct Channel {
         /// The last outgoing event that the target has acknowledged.
@@ -82,14 +82,15 @@ package final class Channels {
             .sorted { $0.target < $1.target }
     }
 
-    /// Undelivered events for `target` after number `after`.
+    /// Undelivered events for `target` after number `after`, up to the next gap in their numbers.
     func events(_ target: ShardID, after: UInt64, limit: Int) throws -> (first: UInt64, events: [OutboxEvent]) {
         try write(to: target)
         let rows: [(number: UInt64, event: OutboxEvent)] = try sql.all(
             "SELECT number, event FROM outbox WHERE target = ? AND number > ? ORDER BY number LIMIT ?", target, after,
             limit
         ) { try ($0[0], $0.record(1)) }
-        return (rows.first?.number ?? after + 1, rows.map(\.event))
+        let first: UInt64 = rows.first?.number ?? after + 1
+        return (first, zip(first..., rows).filter { $0 == $1.number }.map(\.1.event))
     }
 
     /// The numbers of the last acknowledged and the last emitted event for `target`.
@@ -103,6 +104,12 @@ package final class Channels {
         channels[target, default: Channel()].sent = max(sent(to: target).last, number)
         changed.insert(target)
         try delivered(target, through: number)
+    }
+
+    /// Leaves out the numbers that lost events may have had. An event must follow, so that the target learns of the gap.
+    func leaveGap(of count: UInt64, toward target: ShardID) {
+        channels[target, default: Channel()].sent += count
+        changed.insert(target)
     }
 
     private func write(to target: ShardID) throws {

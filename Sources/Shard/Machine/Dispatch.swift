@@ -8,6 +8,7 @@ extension ShardMachine {
     /// Dispatches a command to the store that handles it.
     package func apply(_ entry: CommandEnvelope) throws -> Outcome {
         try parts.noteSilence(until: entry.stamp)
+        try parts.noteLeap(to: entry.stamp)
         context.begin(stamp: entry.stamp, seed: entry.seed)
         switch entry.command {
         case .configure(let configuration):
@@ -39,6 +40,9 @@ extension ShardMachine {
             try parts.datasetPasses.beginDue()
             return .done
         case .inbox(let source, let first, let events): return try take(events, from: source, first: first)
+        case .skipEvents(let source, let through):
+            channels.take(source, through: through)
+            return .inbox(source: source, through: channels.taken(source))
         case .outboxDelivered(let target, let through):
             try channels.delivered(target, through: through)
             return .done
@@ -101,6 +105,7 @@ extension OutboxEvent {
         case .datasetDropped: context.hasDatasets
         case .datasetChanged(_, let terms): context.configuration.stateVersion >= terms.stateVersion
         case .contactsFiled: context.hasContacts
+        case .recovery: context.hasRecoveryEvents
         case .account: context.hasAccounts
         case .measured, .rootChanged, .review: context.hasRoots
         }
@@ -132,6 +137,7 @@ extension ShardMachine {
             try home.take(event)
         case .graph(let event): try parts.graphWork.take(event, from: source)
         case .account(let event): try parts.accountWork.take(event, from: source)
+        case .recovery(let event): try inventoryExchange.take(event, from: source)
         case .datasetDropped(let id): try parts.datasets.drop(id)
         case .datasetChanged(let id, let terms): parts.datasetPasses.adopt(terms, of: id)
         case .contactsFiled(let id, let contacts): try ContactCalls(stores: parts.stores).take(contacts, of: id)

@@ -19,6 +19,7 @@ final class ShardContext {
     var asked: Timestamp?
     /// The shard's time, or the time of the current query if that is later.
     var now: Timestamp { asked.map { max($0, time) } ?? time }
+    var clocks: ClockHistory { configuration.clocks }
     /// The random seed of the current entry.
     private(set) var seed = RandomSeed(rawValue: 0)
     private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
@@ -26,6 +27,8 @@ final class ShardContext {
     private var downtime = Downtime()
     private var timeChanged = false
     private var credentialChanges: [CredentialChange] = []
+
+    private(set) var lastRecovery: LastRecovery?
 
     private let connection: Connection
 
@@ -37,6 +40,7 @@ final class ShardContext {
         time = try load("time") ?? time
         configuration = try load("configuration") ?? configuration
         downtime = try load("downtime") ?? downtime
+        lastRecovery = try load("recovery")
         index()
     }
 
@@ -129,12 +133,20 @@ final class ShardContext {
     /// Whether state version 10 is in force.
     var hasContacts: Bool { configuration.stateVersion >= StateVersion.contacts }
 
+    /// Whether state version 11 is in force.
+    var hasEras: Bool { configuration.stateVersion >= StateVersion.eras }
+
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }
 
     /// The shard that keeps a user. Needs state version 3.
     func shard(of name: ScreenName) -> ShardID {
         ShardID(index: Int(keys.placement(name) % UInt64(max(1, configuration.shardCount))))
+    }
+
+    func remember(_ recovery: LastRecovery) throws {
+        lastRecovery = recovery
+        try store("recovery", recovery)
     }
 
     /// Writes one named row of the shard's small state.

@@ -43,8 +43,9 @@ extension ShardMachine {
     }
 
     /// Whether the file still holds parts of a user or dataset that was deleted: rows that a job has yet to erase, or
-    /// events on their way to other shards. That ends by itself.
+    /// events on their way to other shards. So may a recovered shard that waits for the others. That ends by itself.
     package func holdsDeletedData() throws -> Bool {
+        if context.lastRecovery?.awaited.isEmpty == false { return true }
         if try parts.graph.jobs.isErasingUsers || parts.datasets.hasWork { return true }
         return try channels.heads.contains { head in
             try channels.events(head.target, after: head.first - 1, limit: .max).events.contains { event in
@@ -79,6 +80,7 @@ extension ShardMachine {
     ///   count against its client's cap for ever.
     /// - They also carry deletions, ids and discovered users. ``AccountWork`` and ``GraphWork`` repeat those.
     /// - They also carry the contacts of uploaded files, which ``FiledContacts`` hands over again.
+    /// - They also carry the trust in clients and the states of aliases, which are sent again.
     /// - A dataset that some shards do not hold whole is dropped.
     /// - Every revert is ordered again, so that it ends the same in all shards.
     package static func reconcile(_ machines: [ShardID: ShardMachine]) throws {
@@ -110,7 +112,11 @@ extension ShardMachine {
         for shard in machines.keys.sorted() {
             guard let machine = machines[shard] else { continue }
             try machine.file.openTransaction()
-            try machine.home.reverts.reconcile(with: orders)
+            try machine.home.reverts.adopt(orders)
+            try machine.home.reverts.repeatAll()
+            for peer in machines.keys.sorted() where losesEvents && peer != shard {
+                try machine.inventoryExchange.repeatCopies(to: peer)
+            }
             try machine.commit()
         }
     }
@@ -120,14 +126,10 @@ extension ShardMachine {
         context.begin(stamp: context.now, seed: RandomSeed(rawValue: 0))
         for slot in home.slots.living {
             guard let keeper = machines[slot.lease.shard] else { continue }
-            let lease = try keeper.parts.leases.find(slot.lease)
-            // An ask that was never counted is settled by the shard's next leader.
-            guard lease?.state != .live, lease != nil || slot.isCounted else { continue }
-            let ending: OutboxEvent.Ending = lease?.state == .done ? .done : .released
-            try home.take(
-                .leaseEnded(
-                    client: slot.client, slot: slot.id, lease: slot.lease, ending: ending,
-                    users: lease?.userCount ?? slot.allowance, at: context.now))
+            let open = OpenWork.ClientSlot(client: slot.client, ask: slot.ask)
+            if let ending = try keeper.inventoryExchange.ending(of: open, isGranted: slot.isCounted) {
+                try home.take(ending)
+            }
         }
     }
 }

@@ -144,6 +144,19 @@ struct Discovery: ShardPart {
     /// Follows all current lists again, after events were lost. O(owners).
     func restart() throws {
         try ledger.forgetUnanswered()
+        try followAllLists()
+    }
+
+    /// Like ``restart()``, but other shards still wait to hear of their candidates. So their budget is claimed again.
+    func restartWhileRunning() throws {
+        for claim in try ledger.claimsOfCandidates() {
+            try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard)
+        }
+        ledger.flow.inFlight = 0
+        try followAllLists()
+    }
+
+    private func followAllLists() throws {
         var next = OwnerID(rawValue: 0)
         while let owner = try graph.lists.firstOwner(from: next) {
             try followCurrentList(of: owner, again: true)

@@ -126,6 +126,13 @@ final class DiscoveryLedger {
         flow.inFlight = 0
     }
 
+    /// One claim for each candidate that waits.
+    func claimsOfCandidates() throws -> [GraphEvent.BudgetClaim] {
+        try sql.all("SELECT service, id FROM discovery_candidates ORDER BY id") {
+            try GraphEvent.BudgetClaim(service: $0[0], first: $0[1], count: 1)
+        }
+    }
+
     // MARK: Budgets
 
     /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.

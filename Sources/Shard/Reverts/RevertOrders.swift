@@ -137,13 +137,17 @@ final class RevertOrders {
         try Listing(all: all(of: client).map(\.record), page)
     }
 
-    /// After a restore, which can lose events: adopts the orders that only other shards' copies know, and repeats all.
-    func reconcile(with orders: [RevertOrder]) throws {
+    /// After a restore or a recovery: adopts the orders that only other shards know.
+    func adopt(_ orders: [RevertOrder]) throws {
         for order in orders where order.id.home == context.shard {
             let known = try find(order.id)
             guard known == nil || order.undoneAt != nil && known?.order.undoneAt == nil else { continue }
             try save(StoredRevert(order: order, results: 0, parts: context.shards.map { _ in .init() }))
         }
+    }
+
+    /// Orders every revert again, after events were lost.
+    func repeatAll() throws {
         for var revert in try sql.all("SELECT revert FROM reverts ORDER BY number", read: revert) {
             try send(&revert)
         }

@@ -269,6 +269,15 @@ final class Reputations {
         try update(client) { $0 = Reputation(reliability: $0.reliability, clearedAt: context.now, roots: roots) }
     }
 
+    func clients() throws -> [ClientID] { try sql.all("SELECT client FROM reputations ORDER BY 1") { try $0[0] } }
+
+    /// Replaces a shard's copy of the client's status, which may differ after a restore or a recovery.
+    func repeatStatus(of client: ClientID, to shard: ShardID) throws {
+        let reputation: Reputation = try find(client) ?? Reputation()
+        if context.hasRoots { channels.emit(.rootChanged(client: client, reputation.roots.status), to: shard) }
+        channels.emit(.trustChanged(client: client, reputation.status), to: shard)
+    }
+
     private func find(_ client: ClientID) throws -> Reputation? {
         try sql.first("SELECT record FROM reputations WHERE client = ?", client) { try $0.record(0) as Reputation }
     }

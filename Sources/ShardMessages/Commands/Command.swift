@@ -49,6 +49,8 @@ package indirect enum Command: Hashable, Sendable {
     case purge
     /// Events from the outbox of `source`, numbered from `first` without gaps. Events up to the watermark are skipped.
     case inbox(source: ShardID, first: UInt64, events: [OutboxEvent])
+    /// Moves the watermark past numbers for which `source` has no events, because one of the two shards was recovered.
+    case skipEvents(source: ShardID, through: UInt64)
     /// `target` has committed everything up to and including `through`.
     case outboxDelivered(target: ShardID, through: UInt64)
 
@@ -142,6 +144,7 @@ extension Command {
             Needs(version: StateVersion.relationsAndTrust, service: service)
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
         case .dataset(let command): Needs(version: command.stateVersion)
+        case .skipEvents: Needs(version: StateVersion.recoveryEvents)
         case .vouch: Needs(version: StateVersion.roots)
         case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
@@ -165,7 +168,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
             .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
-            .adoptDeletion, .vouch:
+            .adoptDeletion, .vouch, .skipEvents:
             nil
         }
     }
@@ -195,7 +198,7 @@ private struct CommandField: Numbered {
         case addUsers = 40, mark = 41, markUnmarked = 42, recheck = 43, recheckOlder = 44, deleteUser = 45
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
-        case deleteAccount = 110, adoptDeletion = 111, vouch = 120
+        case deleteAccount = 110, adoptDeletion = 111, vouch = 120, skipEvents = 121
     }
 
     func write(to writer: inout ByteWriter) {
@@ -210,6 +213,7 @@ private struct CommandField: Numbered {
                 $0.field(2, first)
                 $0.repeated(3, events)
             }
+        case .skipEvents(let source, let through): writer.message(Tag.skipEvents, source, through)
         case .outboxDelivered(let target, let through): writer.message(Tag.outboxDelivered, target, through)
         case .register(let client, let registration):
             writer.message(Tag.register) {
@@ -277,6 +281,7 @@ private struct CommandField: Numbered {
         case .purge: command = .purge
         case .inbox:
             command = try .inbox(source: payload.field(1), first: payload.field(2), events: payload.repeated(3))
+        case .skipEvents: command = try .skipEvents(source: payload.field(1), through: payload.field(2))
         case .outboxDelivered: command = try .outboxDelivered(target: payload.field(1), through: payload.field(2))
         case .register: command = try .register(payload.field(1), payload.value())
         case .reserve: command = try .reserve(payload.value())

@@ -20,6 +20,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     case revert(RevertEvent)
     case review(ReviewEvent)
     case account(AccountEvent)
+    case recovery(RecoveryEvent)
     /// A lease passed its deadline; counted dead once.
     case leaseDead(client: ClientID, slot: SlotID, lease: LeaseID, at: Timestamp)
     /// A live lease ended, so the home shard closes its slot. `users` is the number of users that were granted.
@@ -41,7 +42,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
     private enum Tag: UInt8, CaseTag {
         case leaseDead = 1, leaseEnded = 2, resultsAccepted = 3, faults = 4, graph = 60, compared = 70
         case trustChanged = 71, revert = 80, datasetDropped = 90, account = 110, measured = 120, rootChanged = 121
-        case review = 122, datasetChanged = 130, contactsFiled = 131
+        case review = 122, datasetChanged = 130, contactsFiled = 131, recovery = 132
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -50,6 +51,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .datasetDropped(let id): writer.put(Tag.datasetDropped, id)
         case .datasetChanged(let id, let terms): writer.put(Tag.datasetChanged, id, Counted(terms))
         case .contactsFiled(let id, let contacts): writer.put(Tag.contactsFiled, id, contacts)
+        case .recovery(let event): writer.put(Tag.recovery, event)
         case .revert(let event): writer.put(Tag.revert, event)
         case .review(let event): writer.put(Tag.review, event)
         case .account(let event): writer.put(Tag.account, event)
@@ -73,6 +75,7 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
         case .datasetDropped: self = try .datasetDropped(reader.take())
         case .datasetChanged: self = try .datasetChanged(reader.take(), reader.take(Counted<DatasetTerms>.self).value)
         case .contactsFiled: self = try .contactsFiled(reader.take(), reader.take())
+        case .recovery: self = try .recovery(reader.take())
         case .revert: self = try .revert(reader.take())
         case .review: self = try .review(reader.take())
         case .account: self = try .account(reader.take())
@@ -101,6 +104,19 @@ package enum OutboxEvent: Hashable, Sendable, Coded {
 }
 
 extension OutboxEvent {
+    /// How much of a log entry the event takes. An event with text counts one row for every 256 bytes.
+    var rows: Int {
+        switch self {
+        case .graph(let event): event.rows
+        case .account(let event): event.rows
+        case .review(let event): event.rows
+        case .contactsFiled, .datasetChanged, .recovery: encoded().count / 256
+        case .datasetDropped, .revert, .leaseDead, .leaseEnded, .resultsAccepted, .compared, .measured, .trustChanged,
+            .rootChanged, .faults:
+            0
+        }
+    }
+
     /// Whether the event is not urgent, so that its delivery can be batched with others.
     package var isRoutine: Bool {
         if case .compared(_, let evidence) = self { return evidence.isRoutine }
@@ -110,7 +126,7 @@ extension OutboxEvent {
     }
 }
 
-/// The undelivered events of an outbox toward one target: numbers `first` to `last`, without gaps.
+/// The undelivered events of an outbox toward one target: numbers `first` to `last`. Only a recovery leaves gaps.
 package struct OutboxHead: Hashable, Sendable, PackedRecord {
     package var target: ShardID
     /// The first unacknowledged event.

@@ -131,7 +131,7 @@ package enum CheckRefusal: Error, Hashable, Sendable, Coded {
     case tooManyDatasets
     /// The text of a note has changed since its editor saw it.
     case noteChanged
-    /// The shard has not yet adopted the state version that the command needs.
+    /// The shard has not yet adopted the state version that the command needs, or heard from others after a recovery.
     case notConfigured
     case renewalTooEarly
     case idempotencyMismatch

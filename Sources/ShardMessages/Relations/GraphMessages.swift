@@ -174,9 +174,7 @@ extension Sequence<OutboxEvent> {
         var events: [OutboxEvent] = []
         var rows = 0
         for event in self {
-            if case .graph(let event) = event { rows += event.rows }
-            if case .account(let event) = event { rows += event.rows }
-            if case .review(let event) = event { rows += event.rows }
+            rows += event.rows
             guard rows <= Limits.rowsPerEntry || events.isEmpty else { break }
             events.append(event)
         }

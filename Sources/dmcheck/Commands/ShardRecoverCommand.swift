@@ -4,7 +4,7 @@ import CommandIO
 import Foundation
 import Node
 
-struct ShardRecoverCommand: ParsableCommand {
+struct ShardRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Recover from this node's replicas after the permanent loss of a majority.",
         discussion: """
@@ -12,8 +12,12 @@ struct ShardRecoverCommand: ParsableCommand {
             Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
             Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
             a shard are damaged, give --shard: they then stay members. Their replicas of that shard are \
-            overwritten with this node's, even if they are healthy and newer: this command cannot see them.
+            overwritten with this node's, even if they are newer. The command first asks the other nodes, and \
+            refuses if a majority has good copies. It cannot see the copies of nodes that are stopped.
             """)
+
+    private static let lostDatasets: String =
+        "a dataset that has lost rows is removed, and must be added again: see \"After a recovery\" in Runbooks.md"
 
     @Flag(help: "Confirm that writes missing on this node are lost.")
     var acceptDataLoss = false
@@ -40,8 +44,10 @@ struct ShardRecoverCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        let report = try Recovery.run(data, gone: gone.isEmpty ? nil : gone, shards: shard, at: Wording.time(Date()))
+    func run() async throws {
+        let healthy: Set<String> = try await MajorityProbe.healthyShards(around: data)
+        let report = try Recovery.run(
+            data, gone: gone.isEmpty ? nil : gone, shards: shard, healthy: healthy, at: Wording.time(Date()))
         Terminal.output(json ? try report.line : text(report))
     }
 
@@ -60,14 +66,14 @@ struct ShardRecoverCommand: ParsableCommand {
         }
         return table.lines(rows).joined(separator: "\n") + "\n" + """
             \(report.node) recovered \(report.recovered) of \(report.groups.count) groups; noted in recoveries.log
+            \(report.recovered > 0 ? Self.lostDatasets : "nothing was lost")
             next: \(nextSteps(after: report))
             """
     }
 
     private func nextSteps(after report: RecoveryReport) -> String {
         guard shard.isEmpty else {
-            return "start this node. Its copy then OVERWRITES the other nodes' replicas, even healthy and newer ones. "
-                + "If dmcheck node list shows no damage there, do not start it: treat it as a lost node"
+            return "start this node. Its copy then OVERWRITES the other nodes' replicas, even newer ones"
         }
         guard !report.gone.isEmpty else { return "start this node" }
         // Advise no removal by name here: soon after the start, the name belongs to the healthy replacement.

@@ -146,7 +146,7 @@ struct SlotChecker {
             slots[place]?.isCounted = true
         case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .datasetChanged,
             .account, .measured,
-            .rootChanged, .review, .contactsFiled:
+            .rootChanged, .review, .contactsFiled, .recovery:
             break
         }
     }

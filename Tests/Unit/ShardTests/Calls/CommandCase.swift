@@ -9,7 +9,7 @@ enum CommandCase: CallCase {
     case quarantine, reinstate, vouch, keepSources
     case graph, dataset, reportedJob, deleteAccount, adoptDeletion
     case addUsers, mark, markUnmarked, recheck, recheckOlder, deleteUser, grant, fence, cancel, report, renew, giveBack
-    case addKnown
+    case addKnown, skipEvents
     case lapse, release
 
     init(_ value: Command) {
@@ -20,6 +20,7 @@ enum CommandCase: CallCase {
         case .adoptDeletion: self = .adoptDeletion
         case .jobStep: self = .jobStep
         case .purge: self = .purge
+        case .skipEvents: self = .skipEvents
         case .inbox: self = .inbox
         case .outboxDelivered: self = .outboxDelivered
         case .register: self = .register
@@ -67,6 +68,7 @@ enum CommandCase: CallCase {
         case .digest: [.digest]
         case .jobStep: [.jobStep]
         case .purge: [.purge]
+        case .skipEvents: [.skipEvents(source: shard, through: 1 << 32)]
         case .inbox: EventCase.allSamples.map { .inbox(source: shard, first: UInt64.max, events: [$0, $0]) }
         case .outboxDelivered: [.outboxDelivered(target: shard, through: 77)]
         case .register: Sample.registrations.map { .register(client, $0) }
@@ -154,12 +156,13 @@ enum CommandCase: CallCase {
 enum EventCase: CallCase {
     case compared, trustChanged, measured, rootChanged
     case graph, datasetDropped, datasetChanged, contactsFiled, account
-    case revert, review
+    case revert, review, recovery
     case leaseDead, leaseEnded, resultsAccepted, faults
 
     init(_ value: OutboxEvent) {
         switch value {
         case .revert: self = .revert
+        case .recovery: self = .recovery
         case .review: self = .review
         case .graph: self = .graph
         case .datasetDropped: self = .datasetDropped
@@ -201,6 +204,17 @@ enum EventCase: CallCase {
                     client: client, counts: $0, conclusive: Sample.tally, agreeing: 1, judged: 2,
                     at: Timestamp(milliseconds: -1))
             }
+        case .recovery:
+            [
+                .recovery(.dataset(DatasetSample.id, DatasetSample.terms, endOfRows: 1 << 31)),
+                .recovery(.openSlot(Sample.openWork.undecided[0], isGranted: true)),
+                .recovery(.revert(RevertOrder(id: RevertSample.id, work: RevertSample.works[0], startedAt: moment))),
+                .recovery(
+                    .inventory(
+                        ShardInventory(
+                            question: 7, answers: nil, lastEvent: 1 << 32, wholeDatasets: [DatasetSample.id],
+                            partialDatasets: []))),
+            ]
         case .review: RevertSample.reviews.map { .review($0) }
         case .revert: RevertSample.events.map { .revert($0) }
         case .faults:

@@ -128,7 +128,7 @@ struct ContactTests {
         try world.shards.load(catalog, into: DatasetID.catalog)
         #expect(try !world.contact("eve").isMarked)
         try ShardMachine.reconcile(world.shards.machines)
-        try world.shards.deliverCarelessly()
+        try world.settle()
         #expect(try world.contact("eve").isMarked)
     }
 

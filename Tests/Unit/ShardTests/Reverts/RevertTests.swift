@@ -190,15 +190,20 @@ struct RevertTests {
         #expect(try shards.counts().done == 1500 && shards.usersByVerdict() == [.dm: 1500])
     }
 
-    @Test("a revert ends in all shards of a backup, whichever was copied before it", arguments: 0...1)
-    func F11_restore(older: Int) throws {
+    @Test("a revert ends in all shards of a backup, whichever was copied before it", arguments: 0...1, [false, true])
+    func F11_restore(older: Int, whileOthersRun: Bool) throws {
         let shards = try shards(2, users: ["a", "b"])
         try shards.checkAll(liar, .dm)
         let shard = shards.ids[older]
         let copy = try shards.machine(shard).snapshot()
         let id = try shards.revert(liar)
-        try shards.load(copy, into: shard)
-        try ShardMachine.reconcile(shards.machines)
+        if whileOthersRun {
+            try shards.recover(shard, from: copy)
+            try shards.deliverAcrossGaps()
+        } else {
+            try shards.load(copy, into: shard)
+            try ShardMachine.reconcile(shards.machines)
+        }
         try shards.configure()
         try shards.finishJobs()
         #expect(try shards.progress(of: id).isDone && shards.progress(of: id).counts.observations == 2)
