@@ -32,8 +32,12 @@ class DamageTest(unittest.TestCase):
         first, second, third = trial.nodes
 
         damage.wait_until(lambda: trial.is_healthy("?digest=true"), "all replicas have the dataset")
-        # A change that no checksum shows, as in the data of an earlier release.
         second.stop(signal.SIGTERM)
+        refused = damage.run("shard", "recover", "--accept-data-loss", "--shard", "2", "--data", second.data)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("a majority has good copies of shard 2, so nothing was changed", refused.stderr)
+
+        # A change that no checksum shows, as in the data of an earlier release.
         file = next(second.data.glob("shards/0002-*.db"))
         with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as database:
             self.assertGreater(database.execute("UPDATE users SET added = 1").rowcount, 0)

@@ -64,6 +64,8 @@ struct SimulatedDisk {
         logs[group]?.compact(through: index, configuration)
     }
 
+    mutating func continueAlone(_ group: GroupKey, after mark: LogMark) { logs[group]?.continueAlone(after: mark) }
+
     /// Drops the group's entries after `index`.
     mutating func loseEntries(of group: GroupKey, after index: LogIndex = .zero) {
         logs[group]?.loseEntries(after: index)
@@ -127,6 +129,14 @@ struct SimulatedLog: Sendable {
     }
 
     mutating func loseEntries(after index: LogIndex) { entries.removeAll { $0.index > index } }
+
+    /// Begins a new log with this replica as the only voter.
+    mutating func continueAlone(after mark: LogMark) {
+        base = mark
+        hardState = HardState(term: mark.term, commit: mark.index)
+        configuration = Configuration(voters: [replica])
+        entries = []
+    }
 
     /// The state from which consensus restarts.
     func restored(applied: LogIndex) -> Restored {

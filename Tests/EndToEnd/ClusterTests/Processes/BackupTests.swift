@@ -109,7 +109,7 @@ extension RealNodes {
             }
         }
 
-        /// Runs `body` against a new node that has the contents of the backup.
+        /// Runs `body` against a new node that has the contents of the backup. Then audits a new dataset there.
         private func restore(_ backup: String, _ body: (API) async throws -> Void) async throws {
             let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
             let node = NodeProcess(1, in: folder, basePort: try Ports.freeBase(for: 1))
@@ -127,6 +127,12 @@ extension RealNodes {
                 (try? await api.call(.GET, "/readyz"))?.status == 200
             }
             try await body(api)
+
+            let lines: [String] = (0..<30).map { "fresh\($0),cell \($0)" }
+            try await api.addDataset("fresh", ["screenName,own"] + lines)
+            let table: String = try await api.operate(.GET, "/v1/datasets/fresh/export?format=csv").text
+            let rows: [Substring] = table.split(whereSeparator: \.isNewline)
+            #expect(rows.dropFirst().map { $0.split(separator: ",").prefix(2).joined(separator: ",") } == lines)
         }
     }
 }

@@ -32,6 +32,7 @@ struct RecoveryTests {
                     try await node.add(1, prefix: "later\(round)x")
                 }
             }
+            try await FolderNode.run(in: folder) { try await $0.expectNewWorkSucceeds() }
             let noted = try String(contentsOfFile: folder + "/recoveries.log", encoding: .utf8)
             #expect(noted.split(separator: "\n").count == 1 && noted.contains(Self.moment))
         }
@@ -80,8 +81,20 @@ struct RecoveryTests {
             #expect(throws: RecoveryError.noReplica(shard: "3")) {
                 try Recovery.run(folder, gone: nil, shards: ["3"], at: Self.moment)
             }
-            let report = try Recovery.run(folder, gone: nil, shards: ["2"], at: Self.moment)
+            for shards in [[], ["2"]] {
+                #expect(throws: RecoveryError.healthyMajority(shards: [2])) {
+                    try Recovery.run(folder, gone: nil, shards: shards, healthy: ["2"], at: Self.moment)
+                }
+            }
+            let report = try Recovery.run(folder, gone: nil, shards: ["2"], healthy: ["1"], at: Self.moment)
             #expect(report.groups.map(\.outcome) == [.leftAlone, .leftAlone, .recovered])
+
+            #expect(try Recovery.run(folder, gone: nil, at: Self.moment).recovered == 2)
+            try await FolderNode.run(in: folder) { node in
+                // A shard gives no snapshot before it has heard from the others.
+                try await node.backup(to: scratch + "/b")
+                try await node.expectNewWorkSucceeds()
+            }
         }
     }
 
@@ -101,6 +114,7 @@ struct RecoveryTests {
             #expect(error?.description.contains("shard recover --accept-data-loss --data \(folder)") == true)
             _ = try Recovery.run(folder, gone: nil, at: Self.moment)
             #expect(try await FolderNode.run(in: folder) { try await $0.export() } == before)
+            try await FolderNode.run(in: folder) { try await $0.expectNewWorkSucceeds() }
         }
     }
 
@@ -124,6 +138,7 @@ struct RecoveryTests {
             #expect(throws: StoreError.self) { try Recovery.run(folder, gone: nil, shards: ["1"], at: Self.moment) }
             #expect(try Recovery.run(folder, gone: nil, at: Self.moment).recovered == 3)
             #expect(try await FolderNode.run(in: folder) { try await $0.export() }.count == 10)
+            try await FolderNode.run(in: folder) { try await $0.expectNewWorkSucceeds() }
         }
     }
 

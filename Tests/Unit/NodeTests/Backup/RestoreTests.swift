@@ -38,6 +38,7 @@ struct RestoreTests {
                 try await volunteer.report(before.held, at: node)
                 try await node.add(10, prefix: "later")
                 #expect(try await node.export().count == 1010)
+                try await node.expectNewWorkSucceeds()
             }
         }
     }
@@ -80,6 +81,7 @@ struct RestoreTests {
                     let after = try await volunteer.statistics(at: node)
                     #expect(after.done == found.done + held.count + 4 && after.held == 0)
                 }
+                try await node.expectNewWorkSucceeds()
             }
         }
     }

@@ -43,10 +43,10 @@ struct FolderNode: Sendable {
 
     /// One call, as the operator unless another token is given.
     func call(
-        _ method: String, _ target: String, token: String? = nil, _ body: String? = nil
+        _ method: String, _ target: String, token: String? = nil, headers: [String] = [], _ body: String? = nil
     ) async throws -> RawAnswer {
         let request = TestServer.request(
-            method, target, token: token ?? operatorToken, body: body.map { Array($0.utf8) })
+            method, target, token: token ?? operatorToken, headers: headers, body: body.map { Array($0.utf8) })
         let answer = try await RawConnection.open(port: port) { connection in
             try await connection.send(request)
             return try await connection.answer()
