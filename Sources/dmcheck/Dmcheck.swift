@@ -41,19 +41,6 @@ struct Dmcheck: AsyncParsableCommand {
                 ]),
         ])
 
-    /// In the main help, replaces the list of the operators' commands by their names. The parser could only hide them,
-    /// and they would then be missing from the shells' completions and the manual pages too.
-    static func shortened(_ help: String) -> String {
-        guard let start = help.firstRange(of: "OPERATORS' SUBCOMMANDS:\n")?.upperBound else { return help }
-        let end: String.Index = help[start...].firstRange(of: "\n\n")?.lowerBound ?? help.endIndex
-        let names: [Substring] = help[start..<end].matches(of: /^  ([a-z-]+)/.anchorsMatchLineEndings()).map(\.1)
-        let namesPerLine: Int = 8
-        let lines: [String] = stride(from: 0, to: names.count, by: namesPerLine).map {
-            "  " + names[$0...].prefix(namesPerLine).joined(separator: ", ")
-        }
-        return help[..<start] + lines.joined(separator: ",\n") + help[end...]
-    }
-
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {
         Libcrypto.skipCleanupAtExit()

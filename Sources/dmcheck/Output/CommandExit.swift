@@ -24,7 +24,7 @@ package struct CommandExit: Hashable, Sendable {
         default:
             let message = Dmcheck.fullMessage(for: error).replacing(String.noBreakSpace, with: " ")
             switch Dmcheck.exitCode(for: error) {
-            case .success: self.init(standardOutput: Dmcheck.shortened(message), standardError: "", code: 0)
+            case .success: self.init(standardOutput: message, standardError: "", code: 0)
             case .validationFailure: self.init(standardOutput: "", standardError: message, code: 2)
             default: self.init(failure: "\(error)")
             }

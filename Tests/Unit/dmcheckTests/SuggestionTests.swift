@@ -30,10 +30,7 @@ struct SuggestionTests {
         while let words = commands.popLast() {
             let help = try #require(await CommandLineParsing.ending(of: words + ["--help"])).standardOutput
             let listed = help.split(separator: "SUBCOMMANDS:").dropFirst().joined()
-            // A line begins with one command and its summary, or has several commands.
-            let names = listed.matches(of: /\n  ((?:[a-z][a-z-]*, )*[a-z][a-z-]*)/).flatMap {
-                $0.1.split(separator: ", ")
-            }
+            let names = listed.matches(of: /\n  ([a-z][a-z-]*)/).map(\.1)
             try #require(names.isEmpty || words.count < 3, "\(words) is no command")
             commands += names.map { words + [String($0)] }
             #expect(!help.contains(/"dmcheck[^"]*\n/), "\(words)")
@@ -46,14 +43,14 @@ struct SuggestionTests {
         #expect(examples >= 3)
     }
 
-    @Test("the main help begins with what people come for, and names the operators' commands in a few lines")
+    @Test("the main help begins with what people come for, and then explains each operator's command")
     func mainHelp() async throws {
         let help = try #require(await CommandLineParsing.ending(of: ["--help"])).standardOutput
         let examples = help.split(separator: "\n").filter { $0.hasPrefix("  dmcheck ") }
         #expect(examples.map { $0.split(separator: " ")[2] } == ["--from", "--from", "--open"])
         let operators = try #require(help.firstMatch(of: /OPERATORS' SUBCOMMANDS:\n((?:.+\n)+)/)?.1)
-        #expect(operators.hasPrefix("  client, users, "))
-        #expect(operators.contains("backup, restore"))
-        #expect(help.split(separator: "\n", omittingEmptySubsequences: false).count <= 45)
+        for command in ["client", "node", "shard", "backup", "restore"] {
+            #expect(operators.contains(try Regex("  \(command)  +[A-Z]")), "\(command)")
+        }
     }
 }
