@@ -211,8 +211,8 @@ add_host() {
     operate node wait "$name" >&2
     # A move that takes longer is blocked by another node, which the list names.
     end=$((SECONDS + 60))
-    until nodes=$(operate node list) && [[ $nodes == *'healthy, balanced' ]] || ((SECONDS >= end)); do sleep 1; done
-    say "$nodes"
+    until [[ $(operate node list --json) == *'"balanced":true'* ]] || ((SECONDS >= end)); do sleep 1; done
+    say "$(operate node list)"
     echo "$name is a member and has its share: https://$advertise:7480"
 }
 

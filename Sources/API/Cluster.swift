@@ -117,6 +117,8 @@ public struct Cluster: Model {
         public var noUDPFrom: [String]?
         /// Damage that it still has, or has found within the last day; `nil` if there is none.
         public var damage: [Damage]?
+        /// The space that its logs, shards and snapshots take; `nil` if it does not answer, or is too old to say.
+        public var bytesOnDisk: Int?
 
         package init() {}
     }
@@ -191,6 +193,8 @@ public struct Cluster: Model {
         public var target: [String] = []
         /// The current move, if any.
         public var move: Move?
+        /// `true` if it has fewer working voters than it should have. Older nodes do not say.
+        public var underReplicated: Bool?
 
         package static let schemaNote = "target: the nodes that the ring assigns it to"
         package init() {}
@@ -212,6 +216,8 @@ public struct Cluster: Model {
     public var balanced = false
     /// Every shard is served, and no damaged replica waits for its replacement.
     public var healthy = false
+    /// The word for people: `healthy`, `degraded` or `unavailable`; `nil` from older nodes.
+    @Always(.oneOf(ClusterStatus.allCases.map(\.rawValue))) public var status: String? = nil
     /// Shards with fewer live replicas than they should have.
     public var underReplicated = 0
     /// How many more nodes may fail, whichever they are, before a shard stops serving; `nil` from older nodes.
@@ -220,8 +226,25 @@ public struct Cluster: Model {
     public var minority: Bool?
 
     package static let schemaNote =
-        "underReplicated: shards with an unreachable voter; survivesFailures: how many more nodes may fail"
+        "status: unavailable if not healthy, else degraded if a member is dead or a shard is under-replicated; "
+        + "underReplicated: shards with an unreachable voter; survivesFailures: how many more nodes may fail"
     package init() {}
+}
+
+/// The state of a cluster in one word.
+package enum ClusterStatus: String, CaseIterable, Sendable {
+    case healthy, degraded, unavailable
+
+    /// Uses only fields that every release sends, so that a command can also judge the answer of an older node.
+    package init(of cluster: Cluster) {
+        if !cluster.healthy {
+            self = .unavailable
+        } else if cluster.underReplicated > 0 || cluster.members.contains(where: { $0.health == "dead" }) {
+            self = .degraded
+        } else {
+            self = .healthy
+        }
+    }
 }
 
 /// An accepted order to drain, undrain or remove a node.

@@ -198,6 +198,8 @@ public struct UserRecord: Model {
     public var depth: Int?
     /// The shards that did not answer, so that relations to the user may be missing; `nil` if the record is whole.
     public var missingShards: [String]?
+    /// The shard that stores the user; `nil` from older nodes. ``Cluster/shards`` has its nodes.
+    @Always public var shard: String? = nil
 
     package static let schemaName = "User"
     package init() {}

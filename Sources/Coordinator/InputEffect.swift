@@ -80,6 +80,8 @@ package enum Input: Sendable {
     case digesting(ShardID, index: LogIndex)
     /// A digest has been computed in the background; `nil` if it was cancelled.
     case digested(ShardID, index: LogIndex, [UInt8]?)
+    /// The space that the node's files take. It is only reported, and decides nothing.
+    case diskMeasured(bytes: Int)
     /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver
     /// Transfer the remaining leaderships, then refuse new requests and finish the pending ones.
@@ -227,6 +229,8 @@ package enum Alarm: Hashable, Sendable {
     case storeFault(ShardID)
     /// This node's clock skew is too large. It gives up leadership until the clock is corrected.
     case clockSkewed(milliseconds: Int)
+    /// The clocks are behind the latest entry. Unless a new era handles that, nothing is granted until they reach it.
+    case clockSetBack(from: Timestamp, to: Timestamp, isHandled: Bool)
     /// The disk does not answer. Another replica leads the group meanwhile, if one can.
     case diskStalled(GroupKey)
     /// The node is reachable, but its replica has made no replication progress for that many seconds.

@@ -31,6 +31,10 @@ struct NodeState: ClusterFacts, Sendable {
     var outboxes = Outboxes()
     var batches: HomeBatches
     var sources: SourceCounts
+    /// How many checks in a row have found entries from the future.
+    var checksWithClockSetBack: Int = 0
+    /// 0 until it is measured.
+    var bytesOnDisk: Int = 0
 
     /// Creates the state from disk. The node leads no group yet.
     init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
@@ -120,6 +124,7 @@ struct NodeState: ClusterFacts, Sendable {
             if has(shard) { groups[shard.index + 1].digests.begin(at: index) }
         case .digested(let shard, let index, let bytes):
             if has(shard) { groups[shard.index + 1].digests.end(at: index, with: bytes) }
+        case .diskMeasured(let bytes): bytesOnDisk = bytes
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)

@@ -61,6 +61,8 @@ package struct ClusterView: Hashable, Sendable {
         /// The members to which it has a TCP link, but from which it receives no UDP datagrams.
         package var unheard: [NodeID] = []
         package var findings: [NodeReport.Finding] = []
+        /// The space that its files take; 0 if it does not say.
+        package var bytesOnDisk: Int = 0
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""
@@ -92,6 +94,8 @@ package struct ClusterView: Hashable, Sendable {
         package var target: [NodeID]
         /// The current change of replicas, if any.
         package var move: Move?
+        /// Whether a voter is dead or missing.
+        package var isUnderReplicated: Bool = false
         package init(
             id: ShardID, leader: NodeID?, term: UInt64, replicas: [Replica], target: [NodeID], move: Move? = nil
         ) {

@@ -20,6 +20,7 @@ extension ClusterView {
             shown.isDiskStalled = isStalled
             shown.unheard = survey.reports[member.node]?.condition.unheard ?? []
             shown.findings = survey.reports[member.node]?.condition.findings ?? []
+            shown.bytesOnDisk = survey.reports[member.node]?.condition.bytesOnDisk ?? 0
             return shown
         }
         let registryMoves = survey.leadership(of: .registry).map {
@@ -32,7 +33,7 @@ extension ClusterView {
                 && !registry.members.contains { $0.state == .joining || $0.isLeaving },
             healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil
                 && members.allSatisfy { $0.findings.allSatisfy(\.isReplaced) },
-            underReplicated: shards.count { Self.isUnderReplicated($0, survey, in: node) })
+            underReplicated: shards.count(where: \.isUnderReplicated))
         survivesFailures = registry.groups.map { Self.spareVoters(of: $0, survey, in: node) }.min() ?? 0
         replicationFactor = registry.replicationFactor
         isMinority = node.isMinority
@@ -55,7 +56,7 @@ extension ClusterView {
     }
 
     /// Whether a voter of the shard does not answer, or there are fewer than there should be.
-    private static func isUnderReplicated(_ shard: Shard, _ survey: ReportSurvey, in node: NodeState) -> Bool {
+    fileprivate static func isUnderReplicated(_ shard: Shard, _ survey: ReportSurvey, in node: NodeState) -> Bool {
         let alive = shard.replicas.count {
             $0.role == .voter && node.peers.health(of: $0.node) != .dead && !survey.isDiskStalled(at: $0.node)
                 && !survey.isDamaged(.shard(shard.id), at: $0.node)
@@ -104,6 +105,7 @@ extension ClusterView.Shard {
             id: shard, leader: leader?.node, term: leader?.term ?? 0,
             replicas: replicas.sorted { $0.node < $1.node }, target: node.ring.target(of: key).nodes,
             move: leader.flatMap { ClusterView.Move(shard, $0.node, $0.leadership, in: node) })
+        isUnderReplicated = ClusterView.isUnderReplicated(self, survey, in: node)
     }
 }
 

@@ -79,6 +79,8 @@ extension NodeState {
     mutating func announceAll() {
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         watchClock()
+        watchEra()
+        catchUpWithClock()
         watchDisk()
         watchCatchUps()
         watchIntegrity()
@@ -125,6 +127,7 @@ extension NodeState {
         report.condition.isDiskStalled = isDiskStalled
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
         report.condition.findings = findings
+        report.condition.bytesOnDisk = bytesOnDisk
         report.condition.unheard = peers.unheard(registry: registry, at: now.monotonic)
         return report
     }
@@ -156,7 +159,7 @@ extension NodeState {
 
     /// Raises an alarm and gives up leadership if the local clock is skewed.
     private mutating func watchClock() {
-        guard isClockSkewed else { return }
+        guard isClockSkewed, !agenda.clocks.mayBeDelay else { return }
         agenda.raise(.clockSkewed(milliseconds: Int(agenda.clocks.ownOffset)))
         _ = handLeadershipOver()
     }

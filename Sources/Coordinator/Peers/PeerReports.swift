@@ -180,11 +180,14 @@ package struct NodeReport: Sendable, PackedRecord {
         /// The linked members from which no datagram arrives.
         package var unheard: [NodeID] = []
         package var findings: [Finding] = []
+        /// 0 if it is not known. Older programs skip the field.
+        package var bytesOnDisk: Int = 0
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             try Self(
                 isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting),
-                unheard: coder.repeated(3, \.unheard), findings: coder.rows(4, \.findings))
+                unheard: coder.repeated(3, \.unheard), findings: coder.rows(4, \.findings),
+                bytesOnDisk: coder.field(5, \.bytesOnDisk))
         }
     }
 

@@ -41,6 +41,9 @@ package struct LeaderTable: Sendable {
         self.placement = placement
     }
 
+    /// The shard that stores the user with this key.
+    package func shard(of user: ScreenName) -> ShardID { placement(.user(user)) }
+
     /// - Parameters:
     ///   - owner: `nil` if any node can serve the call.
     ///   - isForwarded: whether the call came from another node. It is never forwarded twice.

@@ -12,6 +12,7 @@ import ServiceLifecycle
 import ShardMessages
 import ShardStore
 import Synchronization
+import Values
 
 /// Runs the coordinator, the log and the shard appliers, from opening to a clean stop.
 struct NodeServices: ServiceLifecycle.Service {
@@ -24,6 +25,7 @@ struct NodeServices: ServiceLifecycle.Service {
     private let appliers: [ShardApplier]
     private let checkpointer: Checkpointer
     private let threads: NodeThreads
+    private let diskMeter: DiskMeter
     private let clock: any NodeClock
     private let logger: Logger
 
@@ -85,12 +87,14 @@ struct NodeServices: ServiceLifecycle.Service {
         for applier in ordered { await applier.connect(host.post) }
         await log.connect(host.post)
         network.connect(host, fail: observer.fail, host.post)
+        let now: @Sendable () -> Timestamp = { host.wallTime.inEra(network.clocks.currentEra) }
         var environment = HTTPEnvironment(
-            performer: host, settings: { observer.settings }, now: { clock.now().wall },
+            performer: host, settings: { observer.settings }, now: now,
             monotonicMilliseconds: { clock.now().monotonic.milliseconds }, store: { observer.storeFigures },
             ownCaller: .node,
             authorityFingerprint: { SHA256.hash(network.registry?.secrets.authorityCertificate ?? []) },
             metrics: metrics, logger: logger)
+        environment.timeOfDate = { network.clocks.time(of: $0, seenAt: now()) }
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node, showing: publicCertificate)
         environment.leaders = { host.leaders.withLock { $0 } }
@@ -109,7 +113,7 @@ struct NodeServices: ServiceLifecycle.Service {
             host: host, observer: observer, environment: environment, routes: Endpoints(environment).table(),
             network: network, log: log,
             appliers: ordered, checkpointer: Checkpointer(appliers: ordered, log: log, clock: clock), threads: threads,
-            clock: clock, logger: logger)
+            diskMeter: DiskMeter(folder: folder, host: host), clock: clock, logger: logger)
     }
 
     /// Waits until every group has a ready leader, so that the first call can be authenticated and served. Used only in
@@ -142,6 +146,7 @@ struct NodeServices: ServiceLifecycle.Service {
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await checkpointer.run() }
+            group.addTask { await diskMeter.run() }
             group.addTask { await network.calls.watch(clock) }
             group.addTask {
                 for await fault in observer.faults { throw fault }

@@ -93,6 +93,7 @@ extension Cluster {
         healthy = view.healthy
         underReplicated = view.underReplicated
         survivesFailures = view.survivesFailures
+        status = ClusterStatus(of: self).rawValue
     }
 }
 
@@ -112,6 +113,7 @@ extension Cluster.Member {
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
         version = member.programVersion.isEmpty ? nil : member.programVersion
         diskStalled = member.isDiskStalled ? true : nil
+        bytesOnDisk = member.bytesOnDisk == 0 ? nil : member.bytesOnDisk
         guard !member.findings.isEmpty else { return }
         damage = member.findings.map { finding in
             .with {
@@ -140,6 +142,7 @@ extension Cluster.Shard {
             }
         }
         target = shard.target.map(name)
+        underReplicated = shard.isUnderReplicated ? true : nil
         move = shard.move.map { move in
             .with {
                 $0.to = move.to.map(name)

@@ -66,7 +66,9 @@ extension Endpoints {
         if let moment = operation.asOf {
             record.verdicts.removeAll { $0.validFrom > moment || $0.validTo.map { $0 <= moment } == true }
         }
-        return API.UserRecord(record)
+        var shown: API.UserRecord = API.UserRecord(record)
+        shown.shard = environment.leaders().shard(of: found.key).description
+        return shown
     }
 
     private func owner(_ operation: ShowOwner, _ call: Call) async throws -> NameOwner {

@@ -170,13 +170,18 @@ extension Client {
         ]
         if vouched == true { facts.append(("vouched for", "yes")) }
         if let invite { facts.append(("invite", invite)) }
-        if let rate = statistics.agreementRate { facts.append(("agreement", Wording.number(rate * 100) + " %")) }
+        // The rate starts at 1, and a result that decides alone agrees with itself. So 1 proves no comparison.
+        if let rate = statistics.agreementRate, rate < 1 || (reliability?.compared ?? 0) > 0 {
+            facts.append(("agreement", Wording.number(rate * 100) + " %"))
+        }
         return TextTable.facts(facts + (reliability?.facts ?? [("reliability", "not compared yet")]))
     }
 }
 
 extension Reliability {
-    fileprivate var summary: String { "\(Wording.number(score * 100)) % (\(agreed) of \(compared) agreed)" }
+    fileprivate var summary: String {
+        compared == 0 ? "not compared yet" : "\(Wording.number(score * 100)) % (\(agreed) of \(compared) agreed)"
+    }
 
     fileprivate var facts: [(name: String, value: String)] {
         var facts = [(name: "reliability", value: summary)]

@@ -15,6 +15,9 @@ struct NodeCommand: AsyncParsableCommand {
                 detector: alive, suspect or dead; a node whose disk hangs is suspect. A node in a minority calls the \
                 others unreachable. ARRIVING and LEAVING count the \
                 shards that are moving to and from the node.
+
+                The last line begins with the status: healthy, degraded (a node or a replica is missing, but every \
+                shard is served) or unavailable. It is "healthy, balanced" when all is well and no shard moves.
                 """)
 
         @OptionGroup var cluster: ClusterOptions

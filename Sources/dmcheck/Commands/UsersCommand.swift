@@ -254,9 +254,11 @@ struct UsersShowCommand: AsyncParsableCommand {
             let answer = try await cluster.connected { client in
                 let user = try await record(from: client)
                 let showsRelations = !cluster.json && user.value.relations?.isEmpty == false
-                return (user: user, lists: showsRelations ? try await client.listDirections() : [:])
+                let place: String? = cluster.json ? nil : await placement(of: user.value, client)
+                return (user: user, place: place, lists: showsRelations ? try await client.listDirections() : [:])
             }
-            Terminal.output(cluster.json ? try answer.user.json.line : text(answer.user.value, answer.lists))
+            Terminal.output(
+                cluster.json ? try answer.user.json.line : text(answer.user.value, in: answer.place, answer.lists))
             if !cluster.json { await explainWaiting(of: answer.user.value) }
             guard let missing = answer.user.value.missingShards else { return }
             Terminal.printError(
@@ -282,10 +284,19 @@ struct UsersShowCommand: AsyncParsableCommand {
         }
     }
 
-    private func text(_ user: UserRecord, _ lists: [String: ListDirection]) -> String {
+    /// The user's shard, with its nodes if the cluster says which they are.
+    private func placement(of user: UserRecord, _ client: ClusterClient) async -> String? {
+        guard let shard = user.shard else { return nil }
+        let view: Cluster? = try? await client.send(Call.cluster())
+        guard let view, let nodes = ClusterReport(view).holders(ofShard: shard) else { return shard }
+        return "\(shard), on \(nodes)"
+    }
+
+    private func text(_ user: UserRecord, in place: String?, _ lists: [String: ListDirection]) -> String {
         var facts = [
             ("name", user.screenName), ("account", user.accountID ?? "-"), ("added", Wording.time(user.addedAt)),
         ]
+        if let place { facts.append(("shard", place)) }
         if let name = user.currentName { facts.append(("current name", name)) }
         if let depth = user.depth, depth > 0 { facts.append(("discovered", "at depth \(depth)")) }
         for mismatch in user.accountMismatches ?? [] {

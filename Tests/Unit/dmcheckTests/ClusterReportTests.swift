@@ -1,5 +1,4 @@
 import CheckClient
-import CommandIO
 import Testing
 import dmcheck
 
@@ -78,6 +77,21 @@ struct ClusterReportTests {
         #expect(report.shards.contains("n1:voter@7 n2:voter@7  -"))
     }
 
+    @Test(
+        "the last line begins with the status, also if the answering node is too old to send one",
+        arguments: [
+            ("dead", 1, 0, "degraded: n2 is down. Nothing is lost, but no other node may fail."),
+            ("dead", 0, 1, "degraded: n2 is down. Nothing is lost, and 1 more node may fail."),
+            ("alive", 1, 0, "degraded: replicas are missing for 1 shard. Nothing is lost, but no node may fail."),
+            ("suspect", 0, 0, "healthy, balanced"),
+        ])
+    func status(health: String, underReplicated: Int, spare: Int, line: String) throws {
+        let members = [member("n1"), member("n2", health: health), member("n3")]
+        var cluster = try cluster(members, [shard(1, leader: "n1", on: ["n1", "n3"])], under: underReplicated)
+        cluster.survivesFailures = spare
+        #expect(ClusterReport(cluster).summary.last == line)
+    }
+
     @Test("a digest is missed on a live node, and not on a dead one")
     func digests() throws {
         let shards = [
@@ -124,8 +138,9 @@ struct ClusterReportTests {
         let report = ClusterReport(cluster)
         #expect(
             report.summary == [
-                "not healthy: no leader for shard 1", "n2 is dead", "under-replicated: 1 of 1 shards",
-                "moving: shard 1 waits for n2 (dead)", "not healthy, not balanced",
+                "n2 is dead", "under-replicated: 1 of 1 shards", "rebalancing waits for n2 (dead): shard 1",
+                "start n2 again; to replace a node that cannot return, see \"One node is lost\" in Runbooks.md",
+                "unavailable: n2 is down, and there is no leader for shard 1.",
             ])
         #expect(report.shards.contains("n2(dead):voter@7"))
         #expect(report.holdings(of: "n1")?.hasSuffix("; shard 1 waits for n2 (dead)") == true)

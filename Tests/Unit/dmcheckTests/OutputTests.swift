@@ -1,3 +1,4 @@
+import CheckClient
 import CommandIO
 import Foundation
 import Node

@@ -41,6 +41,12 @@ extension RealNodes {
                 }
                 #expect(await demo.ended().status == 0)
                 #expect(try await output("users", "show", " https://x.com/Ann ").contains("(demo)"))
+                let clients = try await api.operate(.GET, "/v1/clients").json["items"].array
+                try #require(!clients.isEmpty)
+                for client in clients {
+                    let shown: String = try await output("client", "show", client["id"].string ?? "")
+                    #expect(!shown.contains("100 %"), "a client that was never compared has no agreement")
+                }
                 #expect(try await output("users", "recheck", "@Ann").contains("queued again     1"))
             }
         }

@@ -1,12 +1,11 @@
-import CheckClient
-import CommandIO
 import Foundation
 
-/// Formats a cluster's status for display: health, leaders, moves and what blocks them.
+/// A cluster's state in words, for the commands and the console: health, leaders, moves and what blocks them.
 package struct ClusterReport: Sendable {
-    private let cluster: Cluster
-    private let members: [Cluster.Member]
-    private let health: [String: String]
+    package let cluster: Cluster
+    /// In natural order. A node in a minority calls the others `unreachable`, not `dead`.
+    package let members: [Cluster.Member]
+    package let health: [String: String]
 
     /// The clock offset above which a node gives up leadership (see the Protocols page).
     private static let safeClockOffsetSeconds = 0.5
@@ -22,53 +21,24 @@ package struct ClusterReport: Sendable {
     }
 
     /// Natural order: n2 before n10.
-    private static func precedes(_ one: String, _ other: String) -> Bool {
+    package static func precedes(_ one: String, _ other: String) -> Bool {
         one.compare(other, options: .numeric) == .orderedAscending
     }
 
-    /// A table of nodes, followed by the summary.
-    package var nodes: String {
-        var table = TextTable(
-            "NAME", "STATE", "HEALTH", "LEADERS", "SHARDS", "ARRIVING", "LEAVING", "ZONE", "WEIGHT", "CLOCK", "HTTP",
-            "PEER", "VERSION")
-        let rows = members.map { member in
-            [
-                member.name, member.state, member.health, "\(member.leaders)", "\(member.shards)",
-                "\(arriving(at: member.name))", "\(leaving(member.name))", member.zone.isEmpty ? "-" : member.zone,
-                "\(member.weight)", member.clockOffsetSeconds.map { Wording.number($0) + " s" } ?? "-", member.http,
-                member.peer, member.version ?? "unknown",
-            ]
-        }
-        return (table.lines(rows) + [""] + summary).joined(separator: "\n")
-    }
-
-    /// A table of shards with their leaders, replicas and moves, followed by the summary.
-    package var shards: String {
-        var table = TextTable("SHARD", "LEADER", "TERM", "REPLICAS", "MOVE")
-        let rows = cluster.shards.map { shard in
-            [
-                shard.id, shard.leader ?? "none", "\(shard.term)", replicas(of: shard), move(of: shard) ?? "-",
-            ]
-        }
-        return (table.lines(rows) + [""] + summary).joined(separator: "\n")
-    }
-
-    /// The cluster's status in sentences, problems first.
+    /// The notes, the advice, and then a line that begins with the status. Scripts wait for `healthy, balanced`.
     package var summary: [String] {
+        let lines: [String] = notes + (advice.map { [$0] } ?? [])
+        guard status == .healthy else { return lines + ["\(status.rawValue): \(explanation)"] }
+        let spare: [String] = cluster.survivesFailures.map { [tolerance(of: $0)] } ?? []
+        return lines + spare + [cluster.balanced ? "healthy, balanced" : "healthy, not balanced"]
+    }
+
+    /// What is wrong or under way. Empty if all is well.
+    package var notes: [String] {
         var lines: [String] = []
         if cluster.minority == true {
             lines.append(
                 "the node that answers is in a minority: the others may be serving; ask one of them with --url")
-        }
-        let orphans = cluster.shards.filter { $0.leader == nil }.map(\.id)
-        if !cluster.healthy {
-            lines.append(orphans.isEmpty ? "not healthy" : "not healthy: no leader for \(Wording.shards(orphans))")
-        }
-        let missing: Int = members.count { $0.health != "alive" }
-        if cluster.minority == true || !orphans.isEmpty && (missing > 1 || missing * 2 == members.count) {
-            lines.append(
-                "if the missing nodes cannot return, stop a remaining node and run dmcheck shard recover on it: "
-                    + "see \"A majority is lost\" in Runbooks.md")
         }
         for member in members where member.health != "alive" {
             let reason: String = member.diskStalled == true ? ": its disk does not answer" : ""
@@ -93,20 +63,46 @@ package struct ClusterReport: Sendable {
         if cluster.underReplicated > 0 {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
         }
-        let moving = cluster.shards.compactMap { shard in move(of: shard).map { "shard \(shard.id) \($0)" } }
-        if !moving.isEmpty {
-            lines.append("moving: " + moving.prefix(Self.movesShown).joined(separator: "; "))
-            if moving.count > Self.movesShown {
-                lines[lines.count - 1] += "; and \(moving.count - Self.movesShown) more"
-            }
-        }
-        if let failures = cluster.survivesFailures, cluster.healthy { lines.append(tolerance(of: failures)) }
-        lines.append(
-            "\(cluster.healthy ? "healthy" : "not healthy"), \(cluster.balanced ? "balanced" : "not balanced")")
-        return lines
+        return lines + moves
     }
 
-    private func tolerance(of failures: Int) -> String {
+    /// One line for the running moves, and one for each set of nodes that blocks the others.
+    private var moves: [String] {
+        let blocked: [Cluster.Shard] = cluster.shards.filter { $0.move?.stage == "waiting" }
+        let waits: [String] = Dictionary(grouping: blocked) { unreachableNodes(of: $0).sorted(by: Self.precedes) }
+            .map { nodes, shards in
+                let awaited: String = nodes.isEmpty ? "a node" : nodes.joinedWithAnd
+                return "rebalancing waits for \(awaited): \(Self.briefly(shards.map(\.id)))"
+            }.sorted()
+        let running: [String] = cluster.shards.filter { $0.move?.stage != "waiting" }.compactMap { shard in
+            move(of: shard).map { "shard \(shard.id) \($0)" }
+        }
+        guard !running.isEmpty else { return waits }
+        let more: String = running.count > Self.movesShown ? "; and \(running.count - Self.movesShown) more" : ""
+        return ["moving: \(running.prefix(Self.movesShown).joined(separator: "; "))\(more)"] + waits
+    }
+
+    /// Names shards, or only counts them if their ids would fill more than half a line.
+    static func briefly(_ ids: [String]) -> String {
+        let named: String = Wording.shards(ids)
+        return named.count <= 50 ? named : Wording.count(ids.count, "shard")
+    }
+
+    /// The nodes that hold a shard, such as "n2 (leader), n1, n3 (dead)".
+    package func holders(of shard: Cluster.Shard) -> String {
+        let others: [String] = shard.replicas.filter { $0.node != shard.leader }.map { replica in
+            let state: String = health[replica.node] ?? "unknown"
+            guard state == "alive" else { return "\(replica.node) (\(state))" }
+            return replica.role == "learner" ? "\(replica.node) (learner)" : replica.node
+        }
+        let leader: [String] = shard.leader.map { ["\($0) (leader)"] } ?? []
+        return (leader + others.sorted(by: Self.precedes)).joined(separator: ", ")
+    }
+
+    /// The same for a shard's id; `nil` if the cluster has no such shard.
+    package func holders(ofShard id: String) -> String? { cluster.shards.first { $0.id == id }.map(holders(of:)) }
+
+    func tolerance(of failures: Int) -> String {
         guard failures == 0 else { return "survives the failure of \(failures == 1 ? "1 node" : "\(failures) nodes")" }
         let drained: String? = members.first { $0.state == "draining" }?.name
         return "survives no failure of a node" + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
@@ -267,41 +263,18 @@ package struct ClusterReport: Sendable {
         return names.map { "\($0) (\(health[$0] ?? "unknown"))" }
     }
 
-    private func arriving(at node: String) -> Int { cluster.shards.count { $0.move?.to == node } }
+    /// The number of shards that are moving to a node. A blocked move does not count.
+    package func arriving(at node: String) -> Int {
+        cluster.shards.count { $0.move?.to == node && $0.move?.stage != "waiting" }
+    }
 
-    private func leaving(_ node: String) -> Int {
+    package func leaving(_ node: String) -> Int {
         cluster.shards.count { shard in
             shard.replicas.contains { $0.node == node } && !shard.target.isEmpty && !shard.target.contains(node)
         }
-    }
-
-    private func replicas(of shard: Cluster.Shard) -> String {
-        shard.replicas.sorted { Self.precedes($0.node, $1.node) }.map(text).joined(separator: " ")
-    }
-
-    private func text(_ replica: Cluster.Replica) -> String {
-        let absent = health[replica.node].map { $0 == "alive" ? "" : "(\($0))" } ?? "(unknown)"
-        return "\(replica.node)\(absent):\(replica.role)@\(replica.applied)" + (replica.digest.map { "=\($0)" } ?? "")
     }
 }
 
 extension Cluster.Damage {
     fileprivate var isInChecksums: Bool { detail.contains("-sums: ") }
-}
-
-extension Wording {
-    /// Formats shard ids, with consecutive ids as a range.
-    package static func shards(_ ids: [String]) -> String {
-        let numbers = ids.compactMap { Int($0) }.sorted()
-        var runs: [ClosedRange<Int>] = []
-        for number in numbers {
-            if let last = runs.last, last.upperBound + 1 == number {
-                runs[runs.count - 1] = last.lowerBound...number
-            } else {
-                runs.append(number...number)
-            }
-        }
-        let texts = runs.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }
-        return (numbers.count == 1 ? "shard " : "shards ") + texts.joined(separator: ", ")
-    }
 }
