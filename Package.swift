@@ -17,10 +17,11 @@ let packages: [String: String] = [
 /// The files of the pages, which are compiled into the program.
 let assets: [Resource] = [
     "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js", "client.js",
-    "common.js", "console.css", "console.js", "curve.js", "dataset.css", "duties.js", "followers.js", "group.js",
-    "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "network.js", "notes.js", "picture.css",
-    "picture.js", "private.js", "progress.js", "rows.js", "senders.js", "style.css", "table.js", "thanks.html",
-    "thanks.js", "ties.js", "timer.js", "upload.js", "volunteer.html", "volunteer.js", "words.js",
+    "columns.js", "common.js", "console.css", "console.js", "contacts.js", "curve.js", "dataset.css", "duties.js",
+    "followers.js", "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "madeup.js",
+    "network.js", "notes.js", "picture.css", "picture.js", "private.js", "progress.js", "ring.css", "rows.js",
+    "senders.js", "style.css", "table.js", "tabs.js", "thanks.html", "thanks.js", "ticks.js", "ties.js", "timer.js",
+    "upload.js", "volunteer.html", "volunteer.js", "words.js",
 ].map { .embedInCode("Assets/\($0)") }
 
 // swift-format-ignore
@@ -140,6 +141,7 @@ let otherTests: [Target] = [
     tests("Unit/CoordinatorTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing",
         "Membership", "SeededRandom", "ShardMessages", "Values"]),
     tests("Unit/TablesTests", imports: ["Files", "Packing", "SeededRandom", "Tables", "Values"]),
+    tests("Unit/PagesTests", imports: ["API", "HTTPServer", "Pages", "Values"]),
     tests("Unit/NodeTests", imports: ["API", "CheckClient", "Coding", "Coordinator", "Cryptography", "Datasets",
         "HashRing", "HTTPServer", "Networking", "Node", "Pages", "PeerNetwork", "Routes", "SeededRandom",
         "ShardMessages", "ShardStore", "Tables", "TestConditions", "Values", "Logging", "Metrics", "NIOCore",
@@ -150,7 +152,7 @@ let otherTests: [Target] = [
     tests("Unit/FuzzerTests", imports: ["FuzzedDecoders", "HashRing", "HTTPServer", "Routes", "ShardMessages",
         "TestConditions", "Values"]),
     tests("Unit/ChaosCheckerTests", imports: ["ChaosChecker", "CrawlModel"]),
-    tests("Unit/ChaosScheduleTests", imports: ["dmcheck-chaos"]),
+    tests("Unit/ChaosScheduleTests", imports: ["LocalCluster", "dmcheck-chaos"]),
     tests("Unit/PacketFaultsTests", imports: ["PacketFaults", "NIOCore", "NIOPosix"]),
     tests("Simulation/ClusterSimulationTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator",
         "CrawlModel", "HashRing", "PlantedFaults", "ShardMessages", "TestConditions", "Values"]),

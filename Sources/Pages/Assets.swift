@@ -22,8 +22,10 @@ package enum Assets {
             "changes.js": .text(200, script, PackageResources.changes_js),
             "checking.js": .text(200, script, PackageResources.checking_js),
             "client.js": .text(200, script, PackageResources.client_js),
+            "columns.js": .text(200, script, PackageResources.columns_js),
             "common.js": .text(200, script, PackageResources.common_js),
             "console.js": .text(200, script, PackageResources.console_js),
+            "contacts.js": .text(200, script, PackageResources.contacts_js),
             "curve.js": .text(200, script, PackageResources.curve_js),
             "duties.js": .text(200, script, PackageResources.duties_js),
             "followers.js": .text(200, script, PackageResources.followers_js),
@@ -32,6 +34,7 @@ package enum Assets {
             "layout.js": .text(200, script, PackageResources.layout_js),
             "lists.js": .text(200, script, PackageResources.lists_js),
             "live.js": .text(200, script, PackageResources.live_js),
+            "madeup.js": .text(200, script, PackageResources.madeup_js),
             "network.js": .text(200, script, PackageResources.network_js),
             "notes.js": .text(200, script, PackageResources.notes_js),
             "picture.js": .text(200, script, PackageResources.picture_js),
@@ -40,7 +43,9 @@ package enum Assets {
             "rows.js": .text(200, script, PackageResources.rows_js),
             "senders.js": .text(200, script, PackageResources.senders_js),
             "table.js": .text(200, script, PackageResources.table_js),
+            "tabs.js": .text(200, script, PackageResources.tabs_js),
             "thanks.js": .text(200, script, PackageResources.thanks_js),
+            "ticks.js": .text(200, script, PackageResources.ticks_js),
             "ties.js": .text(200, script, PackageResources.ties_js),
             "timer.js": .text(200, script, PackageResources.timer_js),
             "upload.js": .text(200, script, PackageResources.upload_js),
@@ -51,6 +56,7 @@ package enum Assets {
             "style.css": .text(200, style, PackageResources.style_css),
             "dataset.css": .text(200, style, PackageResources.dataset_css),
             "picture.css": .text(200, style, PackageResources.picture_css),
+            "ring.css": .text(200, style, PackageResources.ring_css),
         ]
     }()
 }

@@ -70,6 +70,9 @@ struct ClientPages {
                 ),
                 ("open disputes", HTML.number(reliability.disputed)),
                 ("results", HTML.number(Self.resultCount(client))),
+                ("buckets assigned", HTML.number(client.statistics.bucketsAssigned)),
+                ("buckets done", HTML.number(client.statistics.bucketsDone)),
+                ("buckets dead", HTML.number(client.statistics.bucketsDead)),
             ]),
             .section(
                 "Compared with",
@@ -116,9 +119,17 @@ struct ClientPages {
         return "\(HTML.section("Sampling", services))\(HTML.section("Least reliable", least))"
     }
 
+    private static func buckets(of client: Client) -> HTML {
+        """
+        \(client.statistics.bucketsAssigned) assigned<br>\
+        <small>\(client.statistics.bucketsDone) done, \(client.statistics.bucketsDead) dead</small>
+        """
+    }
+
     private func clients(_ clients: [Client]) -> HTML {
         let heads: [String] =
-            ["volunteer", "state", "reliability", "results", "last seen"] + (visit.source.isSignedIn ? ["actions"] : [])
+            ["volunteer", "state", "reliability", "results", "buckets", "last seen"]
+            + (visit.source.isSignedIn ? ["actions"] : [])
         return .table(heads, clients, id: { "client-\($0.id)" }) { client in
             let agreement: Agreement =
                 client.reliability.map { Agreement(compared: $0.compared, agreed: $0.agreed) } ?? Agreement()
@@ -127,7 +138,8 @@ struct ClientPages {
                 "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
                 "\(Self.state(client.state)) \(client.vouched == true ? HTML.pill("vouched for", "good") : "")",
                 "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : " (\(Self.ratio(agreement)))")",
-                "\(Self.resultCount(client))", .time(client.lastAccessAt), buttons(for: client),
+                "\(Self.resultCount(client))", Self.buckets(of: client), .time(client.lastAccessAt),
+                buttons(for: client),
             ]
             return Array(cells.prefix(heads.count))
         }

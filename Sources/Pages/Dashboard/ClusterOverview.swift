@@ -2,21 +2,28 @@ import API
 import Foundation
 import Values
 
-/// The cluster sections: a table of nodes and a compact grid of shards, because there may be a thousand.
+/// The Cluster page: the status with its advice, the ring, and the same facts in tables.
 struct ClusterOverview {
-    let cluster: Cluster
+    private let report: ClusterReport
+    private var cluster: Cluster { report.cluster }
+
+    init(_ cluster: Cluster) { report = ClusterReport(cluster) }
 
     static func page(_ visit: Visit) async throws -> DashboardPage {
-        async let work = visit.ifAvailable {
+        let overview: ClusterOverview = ClusterOverview(try await visit.ask(.cluster()))
+        // The totals would wait for a missing leader, and hold the ring back just when it matters.
+        let isServed: Bool = overview.cluster.shards.allSatisfy { $0.leader != nil }
+        let totals: HTML = isServed ? try await work(visit) : .leaderMissing
+        return DashboardPage(title: "Cluster", labels: overview.labels, sections: overview.sections + [totals])
+    }
+
+    private static func work(_ visit: Visit) async throws -> HTML {
+        try await visit.ifAvailable {
             async let counts = visit.ask(.counts())
             let totals: WorkTotals = try await visit.source.totals()
             return
                 "\(HTML.section("Storage", Self.storage(totals)))\(try await WorkOverview(totals, ofDM: counts).details)"
         }
-        let overview: ClusterOverview = ClusterOverview(cluster: try await visit.ask(.cluster()))
-        return DashboardPage(
-            title: "Cluster", labels: overview.status,
-            sections: overview.sections + [try await work])
     }
 
     private static func storage(_ totals: WorkTotals) -> HTML {
@@ -30,52 +37,56 @@ struct ClusterOverview {
 
     /// For the first page, which is silent while all is well.
     var troubles: [HTML] {
-        guard !cluster.healthy || cluster.underReplicated > 0 else { return [] }
-        let text: String = cluster.healthy ? "some data has too few copies" : "not healthy"
-        return [.pill(text, cluster.healthy ? "busy" : "bad"), #"<a href="/dashboard/cluster">See the cluster</a>"#]
+        report.status == .healthy ? [] : [status, #"<a href="/dashboard/cluster">See the cluster</a>"#]
     }
 
-    private var status: [HTML] {
-        [
-            .pill(cluster.healthy ? "healthy" : "not healthy", cluster.healthy ? "good" : "bad"),
-            .pill(cluster.balanced ? "balanced" : "not balanced", cluster.balanced ? "good" : "busy"),
-            cluster.underReplicated == 0 ? "" : .pill("\(cluster.underReplicated) under-replicated", "busy"),
-            cluster.survivesFailures != 0 || cluster.members.count == 1 ? "" : .pill("survives no failure", "busy"),
-        ]
+    private var status: HTML { .pill(report.status.rawValue, report.status.colour) }
+
+    private var labels: [HTML] {
+        guard report.status == .healthy else { return [status] }
+        return [status, cluster.balanced ? .pill("balanced", "good") : .pill("not balanced", "busy")]
     }
 
     private var sections: [HTML] {
+        let heads: [String] = [
+            "name", "state", "health", "version", "shards", "leads", "arriving", "leaving", "on disk", "clock", "zone",
+            "address",
+        ]
+        return [ring, .section("Nodes", .table(heads, report.members, row: row)), .section("Shards", shards)]
+    }
+
+    /// The words stand beside the picture, so that it stays in its place when they change.
+    private var ring: HTML {
+        let picture: RingPicture = RingPicture(report)
+        let advice: HTML = report.advice.map { "<p><strong>What to do:</strong> \($0).</p>" } ?? ""
+        let notes: [HTML] = report.notes.map { "<li>\($0)</li>" }
         let figures: HTML = .tiles([
-            ("nodes", HTML.number(cluster.members.count)),
             ("failures that it survives", cluster.survivesFailures.map(HTML.number) ?? "–"),
-            ("shards that move", HTML.number(cluster.shards.count { $0.move != nil })),
             ("state version", HTML.number(cluster.stateVersion)),
         ])
-        let heads = [
-            "name", "state", "health", "version", "shards", "leads", "arriving", "leaving", "clock", "zone", "address",
-        ]
-        let members = cluster.members.sorted { $0.name.compare($1.name, options: .numeric) == .orderedAscending }
-        return [figures, .section("Nodes", .table(heads, members, row: row)), .section("Shards", shards)]
+        return """
+            <section id="ring" class="card"><div class="diagnosis \(report.status.colour)">\
+            <p role="status"><b>\(report.status.rawValue):</b> \(report.explanation)</p>\(advice)<ul>\(notes)</ul></div>\
+            \(picture.drawing)<div class="ring-key">\(picture.key)\(figures)</div></section>
+            """
     }
 
     private func row(_ member: Cluster.Member) -> [HTML] {
-        let arriving = cluster.shards.count { $0.move?.to == member.name }
-        let leaving = cluster.shards.count { shard in
-            shard.replicas.contains { $0.node == member.name } && !shard.target.contains(member.name)
-        }
         let health: String = ["alive": "good", "suspect": "busy"][member.health] ?? "bad"
         return [
             "\(member.name)", member.state == "active" ? "active" : .pill(member.state, "busy"),
             .pill(member.diskStalled == true ? "disk stalled" : member.health, health),
             "\(member.version ?? "–")", "\(member.shards)", "\(member.leaders)",
-            "\(arriving)", "\(leaving)", Self.clock(member), member.zone.isEmpty ? "–" : "\(member.zone)",
+            "\(report.arriving(at: member.name))", "\(report.leaving(member.name))",
+            "\(member.bytesOnDisk.map(Wording.bytes) ?? "–")", Self.clock(member),
+            member.zone.isEmpty ? "–" : "\(member.zone)",
             "\(member.http)",
         ]
     }
 
     /// A member's clock offset. It is unknown for a dead member.
     private static func clock(_ member: Cluster.Member) -> HTML {
-        guard member.health != "dead" else { return "–" }
+        guard !member.isGone else { return "–" }
         let offset: Int = Int(((member.clockOffsetSeconds ?? 0) * 1000).rounded())
         let text = "\(offset) ms"
         return abs(offset) > tolerableOffset ? HTML.pill(text, "bad") : "\(text)"
@@ -84,40 +95,15 @@ struct ClusterOverview {
     /// The clock offset in milliseconds above which a node gives up leadership (see the Protocols page).
     private static let tolerableOffset = 500
 
-    /// One cell per shard, with its leader and a tooltip with details, followed by the list of moves.
+    /// What the ring shows, as text.
     private var shards: HTML {
-        let cells = cluster.shards.map { shard -> HTML in
-            let replicas = shard.replicas.map { "\($0.node) \($0.role), applied \($0.applied)" }
-            return """
-                <div class="\(Self.colour(shard))" title="term \(String(shard.term)); \(replicas.joined(separator: "; "))">\
-                <b>\(shard.id)</b><span>\(shard.leader ?? "no leader")</span></div>
-                """
+        let table: HTML = .table(["shard", "state", "nodes", "term", "move"], cluster.shards) { shard in
+            let state: ShardState = ShardState(shard)
+            return [
+                "<a href=\"#shard-\(shard.id)\">\(shard.id)</a>", .pill(state.meaning, state.colour),
+                "\(report.holders(of: shard))", "\(shard.term)", "\(report.move(of: shard) ?? "–")",
+            ]
         }
-        let legend = [("good", "in place"), ("busy", "moving"), ("bad", "no leader")].map { colour, meaning -> HTML in
-            "<li><i class=\"\(colour)\"></i>\(meaning) <b>\(cluster.shards.count { Self.colour($0) == colour })</b></li>"
-        }
-        return """
-            <div class="cells">\(cells)</div><ul class="legend">\(legend)</ul>\(moves)
-            """
-    }
-
-    private var moves: HTML {
-        let moves = cluster.shards.compactMap { shard in shard.move.map { (shard.id, $0) } }
-        guard !moves.isEmpty else { return "" }
-        let lines = moves.prefix(Self.movesShown).map { shard, move -> HTML in
-            let target = move.to.map { " to \($0)" } ?? ""
-            let progress = move.percent.map { ", \($0) %" } ?? ""
-            return "<li>\(shard) <b>\(move.stage)</b>\(target)\(progress)</li>"
-        }
-        let more: HTML = moves.count > lines.count ? "<li>and \(moves.count - lines.count) more</li>" : ""
-        return "<ul class=\"legend\">\(lines)\(more)</ul>"
-    }
-
-    /// Maximum number of moves listed, so that the list takes only a few lines.
-    private static let movesShown = 24
-
-    private static func colour(_ shard: Cluster.Shard) -> String {
-        guard shard.leader != nil else { return "bad" }
-        return shard.move == nil ? "good" : "busy"
+        return "<div id=\"shards\">\(table)</div>"
     }
 }

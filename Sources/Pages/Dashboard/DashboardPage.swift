@@ -36,7 +36,8 @@ struct DashboardPage {
         <meta name="viewport" content="width=device-width, initial-scale=1"><title>\(title) · dmcheck</title>
         <link rel="icon" href="/assets/icon.svg"><link rel="stylesheet" href="/assets/style.css">
         <link rel="stylesheet" href="/assets/console.css"><link rel="stylesheet" href="/assets/dataset.css">
-        <link rel="stylesheet" href="/assets/picture.css"><script type="module" src="/assets/console.js"></script></head>
+        <link rel="stylesheet" href="/assets/picture.css"><link rel="stylesheet" href="/assets/ring.css">
+        <script type="module" src="/assets/console.js"></script></head>
         <body><header><span class="brand"><img src="/assets/icon.svg" alt="">dmcheck</span>\(menu)</header>
         <main\(isLive ? " data-live" : "")><div class="title"><h1>\(title)</h1>\(labels)</div>
         <p id="notice" role="alert" data-own></p>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>

@@ -12,7 +12,7 @@ extension Visit {
         do {
             return try await content()
         } catch let problem as HTTPProblem where problem.slug == .unavailable || problem.slug == .timeout {
-            return .note("Not every shard has a leader that this node can reach, so this part is not available now.")
+            return .leaderMissing
         } catch let problem as HTTPProblem where problem.slug == .conflict {
             return .note("Not available: \(problem.detail).")
         }
@@ -47,6 +47,9 @@ extension Visit {
 
 /// Values and tables that several pages show.
 extension HTML {
+    static let leaderMissing: HTML = .note(
+        "Not every shard has a leader that this node can reach, so this part is not available now.")
+
     static func user(_ name: String) -> HTML { "<a href=\"/dashboard/users/\(name)\">\(name)</a>" }
 
     static func time(_ time: Date) -> HTML { "\(String(Timestamp(time).text.prefix(19)).replacing("T", with: " "))" }

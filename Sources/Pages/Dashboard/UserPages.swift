@@ -51,6 +51,7 @@ struct UserPages {
             return DashboardPage(title: name.folded, sections: [note, try await relations(of: name, .in)])
         }
         async let reports = visit.ifAvailable { try await observations(of: record) }
+        async let place = visit.ifAvailable { try await placement(of: record) }
         async let outgoing = relations(of: name, .out)
         async let incoming = relations(of: name, .in)
         async let events = visit.paged("Events", .userEvents(name.folded), cursor: "events") {
@@ -61,11 +62,19 @@ struct UserPages {
             labels: (record.possiblyRenamed == true ? [.pill("possibly renamed", "busy")] : [])
                 + (record.currentName.map { [.pill("now \($0)", "busy")] } ?? []),
             sections: [
-                Self.summary(record), .section("Verdicts", verdicts(record.verdicts)),
+                Self.summary(record), place, .section("Verdicts", verdicts(record.verdicts)),
                 .section("What volunteers reported", reports), .section("Questions", Self.tasks(record.tasks)),
                 outgoing,
                 incoming, events,
             ])
+    }
+
+    private func placement(of record: UserRecord) async throws -> HTML {
+        let report: ClusterReport = ClusterReport(try await visit.ask(.cluster()))
+        guard let shard = record.shard, let nodes = report.holders(ofShard: shard) else { return "" }
+        return """
+            <p class="none">Stored in <a href="/dashboard/cluster#shard-\(shard)">shard \(shard)</a>, on \(nodes).</p>
+            """
     }
 
     private func observations(of record: UserRecord) async throws -> HTML {

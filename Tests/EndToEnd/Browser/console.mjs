@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "./chromium.mjs";
-import { binary, bluesky, checkLayout, folder, freePorts, listen, openBrowser, run, signIn, step, takePart } from "./rig.mjs";
+import { binary, bluesky, checkLayout, folder, freePorts, listen, openBrowser, run, signIn, step, takePart, untilDone } from "./rig.mjs";
 import { writeWorkbook } from "./workbook.mjs";
 
 const hostile = "<img src=x onerror=alert(1)>";
@@ -64,7 +64,7 @@ assert.doesNotMatch(await tab.evaluate("document.body.innerText"), /nobody is ch
 await tab.click("#check");
 await tab.shows("#waiting", /nobody is checking them/);
 release();
-await tab.shows("#state", new RegExp(`Accepts messages\\?\\s+0 of ${people.length}\\s[^]*Follows whom\\?\\s+0 of`));
+await tab.shows("#state", new RegExp(`Accepts messages\\?\\s+0 of ${people.length}\\s+Follows whom\\?\\s+0 of`));
 
 step("the organiser says who asks, and makes a link");
 const volunteers = await browser.open(`${bases[1]}/dashboard/clients`);
@@ -73,6 +73,7 @@ await volunteers.fill("#public-about", "We want to write to our members.\nThank 
 await volunteers.click("#by-invite");
 await volunteers.click("#rules-form button");
 await volunteers.shows("#saved", /Saved/);
+await tab.click("#tab-friends");
 await tab.fill("#asker", "Open Parliament <b>asks</b>");
 await tab.fill("#uses", "4");
 await tab.click("#invite-form button");
@@ -81,10 +82,12 @@ const link = await tab.evaluate("document.querySelector('#link').value");
 const cluster = await browser.open(`${bases[2]}/dashboard/cluster`);
 await cluster.shows("main", /\sbalanced[\s\S]*\s1\s+failures that it survives/);
 await until("the replicas are in place", () => cluster.evaluate("!/not balanced|under-replicated/.test(document.body.innerText)"));
+await cluster.shows("#ring", /healthy:[\s\S]*3 of 3 nodes up/);
 await checkLayout(cluster, "cluster");
 await cluster.close();
 
 step("two tabs and a terminal check it, a node is killed, and the page keeps its focus");
+await tab.click("#tab-people");
 await tab.fill("#search", "");
 const anna = await browser.open(link);
 await anna.shows("main", /Open Parliament <b>asks<\/b>\s+We want to write to our members\.\s+Thank you!/);
@@ -96,7 +99,7 @@ nodes[2].kill("SIGKILL");
 await tab.shows("#time-left", /min/);
 const terminal = run("work", binary, ["work", link, "--display-name", "Carla at home"]);
 await checkLayout(tab, "dataset-running");
-await tab.shows("#state", /100\.0%/);
+await untilDone(tab);
 assert.equal(await tab.evaluate("document.activeElement.id"), "search");
 await anna.shows("#totals", new RegExp(`about ${people.length} accounts`));
 terminal.kill();
@@ -113,14 +116,16 @@ assert.deepEqual(
   table.map(cells => [cells[1], cells[5], cells[6]]),
   [...people.map(({ name, verdict, follows, error }) => [`@${name}`, verdict, error ? "" : String(follows.length)]), ["n/a", "", ""]],
 );
+await tab.click("#tab-graph");
 const edges = people.flatMap(({ name, follows }) => follows.map(other => `${name},${other.name}`));
 assert.deepEqual(lines(await download("-follows.csv")).sort(), edges.sort());
 assert.equal((await download(".graphml")).match(/<edge /g).length, edges.length);
+await tab.click("#tab-people");
 assert.match(await download("-answers.xlsx"), /^PK/);
 
 step("the answers can be searched and filtered, and every cell stays text");
 await tab.shows("#rows", new RegExp(hostile.replace(/[()]/g, "\\$&")));
-await tab.shows("#time-left", /Done/);
+await untilDone(tab);
 const among = people.flatMap(({ follows }) => follows.filter(other => people.includes(other)));
 await tab.shows("#network-summary", new RegExp(`with ${among.length} follows among them\\.$`));
 await tab.shows("#sentence", new RegExp(`^${people.filter(({ verdict }) => verdict === "dm").length} of ${people.length} accept`));
@@ -128,11 +133,11 @@ await checkLayout(tab, "dataset");
 await tab.click("#later");
 await tab.shows("#found", /These are 26 to 50/);
 await tab.fill("#search", "person 15");
-await tab.fill("#only", "dm");
+await tab.fill("#answer", "only=dm");
 const matching = people.filter(({ verdict }, index) => verdict === "dm" && String(index).startsWith("15"));
 await tab.shows("#found", new RegExp(`^${matching.length} of ${people.length + 1} rows match`));
 await tab.fill("#search", "");
-await tab.fill("#only", "");
+await tab.fill("#answer", "");
 
 step("a tab reads followers too, and a list that Bluesky cuts short twice is flagged");
 const [once, twice] = everybody.slice(-2);
@@ -198,8 +203,8 @@ await tab.shows("#state", /[1-9]\d* waiting/);
 
 step("the organiser's own tab checks again, and the change is shown");
 // A reverted verdict is no previous one, so the account is first given an answer that counts.
-await tab.click("#check");
-await tab.shows("#state", /100\.0%/);
+await tab.click("[data-starts-checking]");
+await untilDone(tab);
 const changed = people.find(({ verdict }) => verdict === "dm");
 changed.allowIncoming = "none";
 await tab.click("[data-action=recheck]");
@@ -207,6 +212,8 @@ await tab.click("dialog button");
 await tab.shows("#notice", /wait for a new check/);
 await tab.click("#more-filters summary");
 await tab.click("#changed");
+await tab.click("#more-columns summary");
+await tab.click("#columns [value=previousVerdict]");
 await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\s+Does not accept\\s[^]*Accepts messages`));
 await tab.shows("#found", /^1 of \d+ rows matches/);
 await volunteers.shows("#clients", /organiser\s*\d+\s+active vouched for/);
@@ -220,6 +227,8 @@ await fetch(`${bases[0]}/v1/datasets/numbers`, {
   body: '[{"handle":"@a1","ticket":1234567890123456789,"price":1.50,"note":"\\" 7"}]',
 });
 const numbers = await browser.open(`${bases[0]}/dashboard/datasets/numbers`);
+await numbers.click("#more-columns summary");
+await numbers.click("#columns [value=note]");
 await numbers.shows("#rows", /1234567890123456789\s+1\.50\s+" 7/);
 await numbers.close();
 await fetch(`${bases[0]}/v1/datasets/numbers`, { ...upload, method: "DELETE" });
@@ -238,6 +247,7 @@ await tab.shows("#datasets", /Members of parliament/);
 await until("the styles are loaded", () => tab.evaluate("document.readyState === 'complete'"));
 await checkLayout(tab, "first-page");
 await tab.click('a[href$="members-of-parliament"]');
+await tab.click("#tab-corrections");
 await tab.click("[data-action=delete]");
 await tab.click("dialog button");
 await tab.shows("#datasets", /none/);

@@ -48,6 +48,7 @@ export async function checkDashboard(browser, base, call, checkLayout) {
 
   await click('a[href$="/clients"]');
   await tab.shows("main", /helper201\s+helper202\s+\d of 2[^(]+\(2 volunteers\)/);
+  await tab.shows("#client-201", /[1-9]\d* assigned\s+[1-9]\d* done, 0 dead/);
   await checkLayout(tab, "clients");
   await click('a[href$="/201"]');
   await tab.shows("main", /compared with[^]+202\s+100\.0%/i);
