@@ -129,7 +129,7 @@ extension ClusterFacts {
         switch owner {
         case .client, .user: nil
         case .revert(let revert): has(revert.home) ? nil : Refusal(.unknownRevert)
-        case .shard(let shard): has(shard) ? nil : .notFound("no such shard")
+        case .shard(let shard): has(shard) ? nil : .noShard(shard, among: shards.count)
         }
     }
 }

@@ -118,7 +118,7 @@ package struct MemberCall: OperatorCall {
         case .refreshed:
             try reply.expect(registry: .current)
             member = node.registry.member(named: name)?.node
-            guard member != nil else { throw .notFound("no such node") }
+            guard member != nil else { throw .noNode(name, in: node.registry) }
             survey.begin(in: &node, then(.reported))
             if survey.isFinished { try propose(in: &node) }
         case .reported:
@@ -131,7 +131,7 @@ package struct MemberCall: OperatorCall {
     }
 
     private mutating func propose(in node: inout NodeContext) throws(Refusal) {
-        guard let member, node.registry.member(member) != nil else { throw .notFound("no such node") }
+        guard let member, node.registry.member(member) != nil else { throw .notFound("\(name) has just been removed") }
         if let shard = shardLost(without: member, in: node) {
             throw .conflict(
                 "shard \(shard) has no majority without \(name): bring its other nodes back first")
@@ -173,7 +173,7 @@ package struct UndrainCall: OperatorCall {
 
     func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         try reply.expect(registry: step == .refreshed ? .current : .done)
-        guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
+        guard let member = node.registry.member(named: name) else { throw .noNode(name, in: node.registry) }
         guard !member.isLeaving else {
             throw .conflict("\(name) is being removed, which cannot be undone: let it join again with an empty folder")
         }
@@ -196,7 +196,7 @@ package struct MoveCall: OperatorCall {
     var delivery: DeliveryOutcome { .unknown }
 
     func begin(in node: inout NodeContext) throws(Refusal) {
-        guard node.shards.contains(shard) else { throw .notFound("no such shard") }
+        guard node.shards.contains(shard) else { throw .noShard(shard, among: node.shards.count) }
         node.refreshRegistry(then(.refreshed))
     }
 
@@ -204,9 +204,9 @@ package struct MoveCall: OperatorCall {
         switch step {
         case .refreshed:
             try reply.expect(registry: .current)
-            guard let member = node.registry.member(named: name) else { throw .notFound("no such node") }
+            guard let member = node.registry.member(named: name) else { throw .noNode(name, in: node.registry) }
             guard member.state == .active, !member.isLeaving else {
-                throw .conflict("the node is \(member.state.rawValue): only an active node can take shards")
+                throw .conflict("\(name) is \(member.state.rawValue): only an active node can take shards")
             }
             node.propose(.pin(shard, member.node), then(.pinned))
         case .pinned:

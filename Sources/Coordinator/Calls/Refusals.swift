@@ -103,6 +103,18 @@ extension Refusal {
     static let clientsOnly = Refusal.forbidden("only a client may do this")
     static let ownOnly = Refusal.forbidden("a client may only do this for itself")
 
+    static func noNode(_ name: String, in registry: Registry) -> Refusal {
+        // Shorter names come first, so that n2 precedes n10.
+        let names: [String] = registry.members.map(\.name).sorted { ($0.count, $0) < ($1.count, $1) }
+        let others: String = names.dropLast().joined(separator: ", ")
+        let members: String = others.isEmpty ? "the only member is" : "the members are \(others) and"
+        return .notFound("no node \(name); \(members) \(names.last ?? "this node")")
+    }
+
+    static func noShard(_ shard: ShardID, among count: Int) -> Refusal {
+        .notFound("no shard \(shard); " + (count == 1 ? "the only shard is 1" : "the shards are 1 to \(count)"))
+    }
+
     /// Refuses a field whose value is out of range.
     static func ifOutside(_ range: ClosedRange<Int>, _ value: Int, _ field: String) -> Refusal? {
         range.contains(value) ? nil : .invalidFields(field: field, detail: "\(range.lowerBound) to \(range.upperBound)")

@@ -77,8 +77,9 @@ extension Endpoints {
             }
             if isPartlyStored {
                 if problem.outcome != nil { problem.outcome = .unknown }
-                problem.detail +=
-                    " At least \(tally.added + tally.existing) users were stored. It is safe to send the whole file again."
+                let stored: Int = tally.added + tally.existing
+                let extent: String = stored == 0 ? "partway" : "after at least \(Wording.count(stored, "user"))"
+                problem.detail += " The import stopped \(extent). Send the whole file again, which adds nobody twice."
             }
             throw problem.closing()
         }

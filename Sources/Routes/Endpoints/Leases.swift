@@ -11,8 +11,12 @@ import Values
 extension Endpoints {
     var leases: [Route] {
         [
-            Route(custom: RequestLeases.self, at: .callersHome, timeout: .longPoll) {
-                try await grant($0.request, $1)
+            Route(custom: RequestLeases.self, at: .callersHome, timeout: .longPoll) { operation, call in
+                do {
+                    return try await grant(operation.request, call)
+                } catch Refusal.rateLimited(let seconds) {
+                    throw await throttle(of: call, endingIn: seconds)
+                }
             },
             Route(custom: ListLeases.self, at: .callersHome) { _, call in
                 let leases: [LeaseRecord] = try await call.run(LeasesCall())
@@ -37,6 +41,19 @@ extension Endpoints {
                 return Done()
             },
         ]
+    }
+
+    /// The refusal of a throttled caller, with the reason from its record if that can be read.
+    private func throttle(of call: Call, endingIn seconds: Int) async -> any Error {
+        // A stale read waits for no other shard.
+        guard case .client(let client, _) = call.caller,
+            let record = try? await environment.performer.run(
+                ClientCall(client: client), for: .node, stale: StaleRead()),
+            record.state == .throttled, let reason = record.reason
+        else { return Refusal.rateLimited(retryAfterSeconds: seconds) }
+        let end: Timestamp = environment.now().adding(seconds: seconds)
+        return HTTPProblem.rateLimited(
+            "This client is throttled until \(end.text): \(reason).", retryAfterSeconds: seconds)
     }
 
     /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts
@@ -66,6 +83,10 @@ extension Endpoints {
             $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
             if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
+            if !grant.servicesWithWork.isEmpty {
+                $0.key(named: "servicesWithWork")
+                $0.raw(grant.servicesWithWork.map(\.text).jsonBytes)
+            }
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
         return answer.with("Retry-After", String(seconds))
@@ -107,10 +128,10 @@ extension Endpoints {
     /// Parses the key: 1 to 64 visible ASCII characters. An invalid key is reported only after authentication.
     private func idempotencyKey(_ call: Call) throws -> Reservation.Key? {
         guard let key = call.idempotencyKey, let body = call.json else { return nil }
-        guard (1...64).contains(key.utf8.count), key.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+        guard JSONStringRule.idempotencyKey.accepts(key) else {
             throw MalformedCall(
                 .invalidRequest(
-                    "Idempotency-Key must be 1 to 64 visible ASCII characters.", field: "Idempotency-Key"))
+                    "Idempotency-Key must be \(JSONStringRule.idempotencyKey.meaning).", field: "Idempotency-Key"))
         }
         return Reservation.Key(key: key, body: body.canonicalDigest)
     }

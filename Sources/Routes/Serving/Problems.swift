@@ -45,7 +45,7 @@ extension HTTPProblem {
             // Volunteers tell a throttle from a limit on requests by the word "throttled".
             case .rateLimited(let seconds):
                 .rateLimited(
-                    "This client is throttled, because too many of its leases expired or it asked too often.",
+                    "This client is throttled for \(seconds) s more. Its record has the reason.",
                     retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds):
                 .unavailable(

@@ -70,9 +70,8 @@ struct UserUpload: Sendable {
             case ClientError.refused(let problem) where stored == 0 && problem.status < 500: throw error
             case is CommandFailure where !hasSent: throw error
             default:
-                throw CommandFailure(
-                    "\(error); the import was cut off after at least \(stored) users were stored, "
-                        + "and it is safe to repeat it with the whole list")
+                let extent: String = stored == 0 ? "partway" : "after at least \(Wording.count(stored, "user"))"
+                throw CommandFailure("\(error); the import stopped \(extent); run it again, which adds nobody twice")
             }
         }
     }

@@ -24,7 +24,7 @@ struct GenericRequestTests {
 
         #expect(throws: Refusal.unauthenticated) { try answer(CommandCall(add, to: owner), by: .nobody) }
         #expect(throws: Refusal.notFound("no such user")) { try answer(QueryCall.user(user.screenName)) }
-        #expect(throws: Refusal.notFound("no such shard")) {
+        #expect(throws: Refusal.notFound("no shard 5; the shards are 1 to 4")) {
             try answer(CommandCall(add, to: .shard(ShardID(index: 4))))
         }
         try answer(CommandCall(add, to: owner))

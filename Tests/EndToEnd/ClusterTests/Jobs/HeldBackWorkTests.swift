@@ -68,8 +68,9 @@ struct HeldBackWorkTests {
             try await node.settled { try await node.counts(service: service)["leased"] == 0 }
             try await node.settled { try await office.volunteer.record()["state"] == "throttled" }
             _ = try await expectWait("throttled", remedy: "reinstate", in: office)
-            #expect(
-                try await office.volunteer.lease(service: service).json["detail"].string?.contains("throttled") == true)
+            let detail: String = try await office.volunteer.lease(service: service).json["detail"].string ?? ""
+            #expect(detail.hasPrefix("This client is throttled until "), "\(detail)")
+            #expect(detail.hasSuffix(" buckets died."), "\(detail)")
             try await office.call(.POST, "clients/\(office.volunteer.id)/reinstate")
             #expect(try await office.call(.GET, "datasets/people/waits").json["waits"][0]["reason"] == "noVolunteer")
         }

@@ -19,6 +19,11 @@ extension RealNodes {
         func drain() async throws {
             try await TestCluster.run(nodes: 3, shards: 2) { cluster in
                 #expect(try await run("node list", on: cluster).output.contains("survives the failure of 1 node"))
+                let view = try await cluster.api("n1").operate(.GET, "/v1/cluster").json
+                #expect(view["status"].string == "healthy")
+                for member in view["members"].array { #expect((member["bytesOnDisk"].int ?? 0) > 0) }
+                let unknown = try await cluster.api("n1").operate(.POST, "/v1/nodes/n9/drain").json
+                #expect(unknown["detail"].string == "no node n9; the members are n1, n2 and n3")
                 let drain = try await run("node drain n2 --wait", on: cluster)
                 #expect(drain.errorOutput.contains("warning: without n2 the cluster survives no failure"))
                 try await eventually("the drain is complete") { try await cluster.view().isSettled }
@@ -95,7 +100,11 @@ extension RealNodes {
                 #expect(try await api.operate(.GET, "/v1/users/\(user.name)").status == 503)
                 let command = try await run("users show \(user.name)", on: cluster)
                 #expect(command.output.contains("followings") && command.errorOutput.contains("no answer from shard"))
-                #expect(try await api.call(.GET, "/dashboard/users/\(user.name)").status == 200)
+                let record = try await api.operate(.GET, "/v1/users/\(user.name)?partial=true").json
+                #expect(!user.missing.contains(record["shard"]), "the user's own shard has answered")
+                let shard: String = try #require(record["shard"].string)
+                #expect(command.output.contains("  \(shard), on n"))
+                #expect(try await api.call(.GET, "/dashboard/users/\(user.name)").text.contains("#shard-\(shard)"))
             }
         }
     }

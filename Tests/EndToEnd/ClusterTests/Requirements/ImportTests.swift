@@ -85,7 +85,7 @@ struct ImportTests {
         try await TestNode.run { node in
             let text = "[" + (0..<10_500).map { "\"n\($0)\"," }.joined()
             let answer = try await add(text, as: "application/octet-stream", to: node)
-            #expect(answer["detail"].string?.contains("At least 10000 users were stored. It is safe") == true)
+            #expect(answer["detail"].string?.contains("stopped after at least 10000 users. Send") == true)
             #expect(try await node.counts()["unmarked"].int == 10_000)
         }
     }
