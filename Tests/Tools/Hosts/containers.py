@@ -143,7 +143,7 @@ def kubernetes():
     firewall(pods[0], "iif eth0 ip saddr != 10.77.0.1")
     alone = ["node", "list", "--url", f"https://{names[0]}:7480"]
     expect("a node that is cut off says so", lambda: "in a minority" in dmcheck(*alone).stdout, 30)
-    expect("node list asks another", lambda: dmcheck("node", "list").stdout.splitlines()[-1].startswith("healthy"), 30)
+    expect("node list asks another", lambda: dmcheck("node", "list").stdout.splitlines()[-1].startswith("degraded"), 30)
     people.add(100)
     expect("and so does dataset add", people.are_answered, 150)
     firewall(pods[0])
@@ -221,7 +221,7 @@ def rescue() -> None:
     start_controller("kube-controller-manager", "--controllers=statefulset,pvc-protection")
     shutil.copy(ROOT / "cluster/kubernetes-rescue.yml", ".")
     kubectl("apply", "-f", ROOT / "cluster/kubernetes.yml")
-    kubelet, book, people = Kubelet(pods), Runbook("On Kubernetes"), People(30)
+    kubelet, book, people = Kubelet(pods), Runbook("On Kubernetes"), People(90)
 
     def follow(*commands: str, **values: str) -> str:
         return [kubelet.run(book.quote(words, **values)) for words in commands][-1]
@@ -231,15 +231,16 @@ def rescue() -> None:
         authority = Container("job", ["cluster-secret", "authority", "--out=ca.pem"], kubelet.settings, {"/etc/dmcheck": "secrets"})
         expect("they serve", lambda: authority.run(check=False).returncode == 0 and sorted(members()) == pods, 180)
 
-    def back_up() -> None:
-        expect("all answers are there", people.are_answered, 120)
+    def work_and_back_up() -> None:
+        expect("the earlier answers are there", people.are_answered, 120)
+        people.add(30)
+        volunteer = start("volunteer", PROGRAM, "work", dmcheck("invite", "create").stdout.strip())
+        expect("a new list is answered too", people.are_answered, 120)
+        volunteer.kill()
         run_backup_job(listed("cronjobs")["dmcheck-backup"], kubelet.settings)
 
     await_cluster()
-    people.add(30)
-    volunteer = start("volunteer", PROGRAM, "work", dmcheck("invite", "create").stdout.strip())
-    back_up()
-    volunteer.kill()
+    work_and_back_up()
     stop, mount, resume = ["--replicas=0", "delete pod -l"], ["sed", "kubectl wait"], ["delete pod rescue", "--replicas=N"]
     file = follow(*mount, "busybox ls", VOLUME="dmcheck-backups").strip()
     follow("busybox cat", "delete pod rescue", FILE=file)
@@ -248,11 +249,13 @@ def rescue() -> None:
     expect("the copy has the node's files", lambda: "node/node.db" in run("tar", "-tf", "copy.tar").stdout)
     follow("pvc LOST", *resume, LOST="data-dmcheck-0 data-dmcheck-2", N="3")
     await_cluster()
-    back_up()
+    work_and_back_up()
 
+    # The backup is older than the second list.
+    people.datasets.popitem()
     follow(*stop, "--check", "pvc -l", "rescue=volume", *mount, "exec -i", *resume, VOLUME="data-dmcheck-0", FILE=file, N="3")
     await_cluster()
-    back_up()
+    work_and_back_up()
     book.expect_followed()
 
 

@@ -144,6 +144,12 @@ def file_is_damaged(cluster: Cluster, book: Runbook) -> None:
         write_ahead_log.unlink()
     cluster.start("c")
     expect("the file is named", lambda: file.name in book.run("node list"), 60)
+    cluster.settle()
+    run(*book.quote("operator create").split(), "second", "--data", folder("c"), "--out", "second.token")
+    cluster.stop("c")
+    refusal = run(*on("c"), *book.quote("shard recover").split(), "--accept-data-loss", "--data", folder("c"), check=False)
+    expect("a healthy majority is not overwritten", lambda: "nothing was changed" in refusal.stderr)
+    cluster.start("c")
 
 
 def one_node_is_lost(cluster: Cluster, book: Runbook) -> None:
@@ -174,6 +180,7 @@ def majority_is_lost(cluster: Cluster, book: Runbook) -> None:
     expect("so do the waiting nodes", lambda: all("shard recover" in log(host) for host in "bc"), 60)
     expect("the advice removes no replacement", lambda: "node remove" not in recover())
     cluster.settle()
+    cluster.work()
     # This time the machines do not return by themselves.
     cluster.lose("bc")
     recover()
@@ -183,6 +190,13 @@ def majority_is_lost(cluster: Cluster, book: Runbook) -> None:
     cluster.add("b")
     cluster.settle("ab")
     cluster.add("c")
+
+
+def after_recovery(cluster: Cluster, book: Runbook) -> None:
+    expect("the datasets are listed", lambda: all(name in book.run("dataset list") for name in cluster.people.datasets))
+    book.run("dataset recheck", NAME="list0")
+    book.run("client list")
+    cluster.work()
 
 
 def move_makes_no_progress(cluster: Cluster, book: Runbook) -> None:
@@ -243,7 +257,7 @@ def disk_is_full(cluster: Cluster, _: Runbook) -> None:
         names = "screenName\n" + "".join(f"u{os.urandom(6).hex()}\n" for _ in range(500))
         added = dmcheck("users", "add", "-", input=names, check=False)
         # If the node that exits leads a shard, the import is cut off, and must say so.
-        if added.returncode and "safe to repeat" not in added.stderr:
+        if added.returncode and "adds nobody twice" not in added.stderr:
             fail(f"an import failed in another way: {added.stderr}")
         return cluster.processes["c"].poll() == 1
 
@@ -314,6 +328,7 @@ TESTS: dict[str, Callable[[Cluster, Runbook], None]] = {
     "A file is damaged": file_is_damaged,
     "One node is lost": one_node_is_lost,
     "A majority is lost": majority_is_lost,
+    "After a recovery": after_recovery,
     "A move makes no progress": move_makes_no_progress,
     "All disks are lost": all_disks_are_lost,
     "Nodes do not find each other": nodes_do_not_find_each_other,
