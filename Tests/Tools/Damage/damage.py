@@ -3,7 +3,8 @@
 
 Of three nodes, the damaged one must heal by itself, and calls may fail only during an election. Where a node cannot heal,
 the advice of its message is followed as it is written, and the data is compared afterwards. An advice may lose data only
-if the damaged file held it. The seed fixes the choices but not the timing.
+if the damaged file held it. After each repair, new users and a new dataset must be right too. The seed fixes the choices
+but not the timing.
 """
 
 import argparse
@@ -187,10 +188,7 @@ class Trial:
         for node in self.nodes[1:]:
             self.join(node, first)
         wait_until(self.is_healthy, "the cluster is balanced")
-        table = self.folder / "people.csv"
-        table.write_text("".join(",".join(row) + "\n" for row in [["handle", "party"], *self.rows]))
-        added = first.command("dataset", "add", table)
-        require(added.returncode == 0, added.stderr)
+        self.add_dataset(first, "people", self.rows)
         if len(self.nodes) > 1:
             # The first operator is revoked if the founding node is removed.
             succeed(first.command("operator", "create", "tester", "--out", first.token))
@@ -198,6 +196,11 @@ class Trial:
             succeed(first.command("backup", "--out", self.folder / "yesterday"))
             first.stop(signal.SIGTERM)
             shutil.copytree(first.data, self.folder / "intact", ignore=shutil.ignore_patterns("*.sock"))
+
+    def add_dataset(self, node: Node, name: str, rows: list[list[str]]) -> None:
+        table = self.folder / f"{name}.csv"
+        table.write_text("".join(",".join(row) + "\n" for row in [["handle", "party"], *rows]))
+        succeed(node.command("dataset", "add", table))
 
     def join(self, node: Node, member: Node) -> None:
         token = self.folder / "join.token"
@@ -254,8 +257,8 @@ class Trial:
         is_whole = view["healthy"] and view["balanced"] and view["survivesFailures"] == len(self.nodes) // 2
         return is_whole and not (query and any(None in found for found in digests))
 
-    def check_table(self, text: str) -> None:
-        require([row[:2] for row in csv.reader(io.StringIO(text))][1:] == self.rows, "WRONG ROWS in an export")
+    def check_table(self, text: str, rows: list[list[str]] | None = None) -> None:
+        require([row[:2] for row in csv.reader(io.StringIO(text))][1:] == (rows or self.rows), "WRONG ROWS in an export")
 
     def write_and_count(self, node: Node) -> tuple[int, str]:
         """Adds ten users, the same ones after a failure, and checks that no earlier one is lost."""
@@ -265,6 +268,19 @@ class Trial:
             status, text = node.call("/v1/stats")
         require(status != 200 or json.loads(text)["users"] == self.users, f"WRONG COUNT, not {self.users}: {text}")
         return status, text
+
+    def check_new_work(self, node: Node) -> None:
+        """Adds users, and a dataset of old and new accounts. Neither it nor its deletion may change the first dataset."""
+        name = f"later{self.users}"
+        accounts = [f"{name}-{n}.test" for n in range(20)]
+        rows = [[handle, f"{handle} in {name}"] for handle in accounts + [row[0] for row in self.rows[:10]]]
+        self.add_dataset(node, name, rows)
+        self.users += len(accounts)
+        self.check_table(succeed(node.command("dataset", "export", name)), rows)
+        status, text = self.write_and_count(node)
+        require(status == 200, f"the repaired cluster does not serve: {text}")
+        succeed(node.command("dataset", "delete", name))
+        self.check_table(succeed(node.command("dataset", "export", "people")))
 
     def keep_calling(self, node: Node, done: threading.Event) -> None:
         failing_since = None
@@ -311,8 +327,7 @@ class Trial:
         way = self.follow(export.stderr, intact)
         wait_until(lambda: self.is_healthy() and self.is_healthy("?digest=true"), "the cluster has healed")
         self.check_table(succeed(victims[0].command("dataset", "export", "people")))
-        status, text = self.write_and_count(victims[1])
-        require(status == 200, f"the recovered cluster does not serve: {text}")
+        self.check_new_work(victims[1])
         return way
 
     def run_on_three(self, chance: random.Random) -> str:
@@ -345,7 +360,10 @@ class Trial:
                 done.set()
             calls.result()
         require([entry.findings(), other.findings()] == before[1:], "an intact node reports damage")
-        return way or ("replaced" if victim.findings() > before[0] else "harmless")
+        if not way and victim.findings() == before[0]:
+            return "harmless"
+        self.check_new_work(victim)
+        return way or "replaced"
 
     def check_backup(self, node: Node, on_error: Callable[[str], None]) -> None:
         backup = self.folder / "backup"
@@ -380,6 +398,8 @@ class Trial:
             ways.append(self.follow(error, node))
             if ways[-1] in ("recovered", "restored"):
                 self.check_loss(node, ways[-1], path, state, checkpointed)
+        if ways:
+            self.check_new_work(node)
         node.stop(signal.SIGTERM)
         return ", ".join(ways) or "harmless"
 
