@@ -78,7 +78,7 @@ jobs:
       options: --privileged
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update -q && apt-get install -y -q iproute2 libfaketime
+      - run: apt-get update -q && apt-get install -y -q iproute2
       # The run skips the faults that the machine does not permit, and lists them.
       - name: five nodes and every fault that this machine permits
         run: Scripts/chaos --nodes 5 --minutes "${MINUTES:-30}" ${SEED:+--seed "$SEED"} --dir .cluster-chaos-long

@@ -6,6 +6,8 @@ package enum ChaosError: Error, CustomStringConvertible {
     case noAddress(node: Int, String)
     case noFaults(String)
     case nothingPermitted([String])
+    case nothingToOverlap
+    case failed(String, String)
     case noNodeRuns
     case unreadable(String, String)
     case stopped
@@ -21,6 +23,12 @@ package enum ChaosError: Error, CustomStringConvertible {
         case .nothingPermitted(let skipReasons):
             "this machine permits none of these faults, so the run would test nothing; "
                 + skipReasons.joined(separator: "; ")
+        case .nothingToOverlap:
+            "overlap needs faults of two of these groups: "
+                + FaultKind.Layer.allCases.map { layer in
+                    FaultKind.allCases.filter { $0.layer == layer }.map(\.rawValue).joined(separator: ", ")
+                }.joined(separator: "; ")
+        case .failed(let what, let why): "\(what) failed: \(why)"
         case .noNodeRuns: "no node is running, so no fault can be injected"
         case .folderExists(let folder): "\(folder) exists; name another with --dir"
         case .unreadable(let file, let why): "cannot read \(file): \(why)"

@@ -40,6 +40,10 @@ enum Limits {
     // Faults.
     static let calmSeconds = 3.0...6.0
     static let faultSeconds = 2.0...8.0
+    /// The chance that one more fault joins those of a step. Half of the faults stay alone, and show their own effect.
+    static let overlapPercent: Int = 50
+    /// When an overlapping fault begins: before the shortest fault ends.
+    static let companionDelay: ClosedRange<Double> = 0...1.5
     /// A revert is requested up to this long before each fault: about the time that a small one takes.
     static let revertLeadMilliseconds: UInt64 = 80
     /// The crawl and the outreach add work for this share of the time of faults. They finish and read their results in
@@ -72,16 +76,24 @@ enum Limits {
     static let slowWrites = 10...40
     /// How far a clock jumps, in seconds: far beyond the half second that is tolerated.
     static let jumpSeconds = 2.0...60.0
-    /// The seconds that a drifting clock gains per second.
+    /// The seconds that a drifting clock gains or loses per second.
     static let driftRate = 0.1...0.4
-    /// The interval at which libfaketime rereads the clock's offset. It accepts only whole seconds.
-    static let clockFileSeconds = 1
+    /// A clock drifts in steps, each too small to count as a jump.
+    static let driftStepSeconds: Double = 1
+    /// The errors that clocks share. One outlasts leases and uploads, and the other also keys and certificates.
+    static let clockErrors: [(seconds: Double, text: String)] = [(3600, "an hour"), (400 * 86_400, "400 days")]
+    /// Work must go on within this time after the clocks are right.
+    static let clockHealingSeconds: Double = 30
+    /// Nodes announce their time once a second. Until they have heard each other, they may still use the wrong one.
+    static let clockNewsSeconds: Double = 3
+    /// Enough for a start and an election.
+    static let blindStartSeconds: Double = 4
     /// A leader whose clock jumped hands over in about a second. The margin is for a busy machine.
     static let skewSeconds = 20.0
     /// Old enough that a certificate (90 days, renewed after 60) is due, or has expired.
     static let certificateDays = 62...95
-    /// The remaining validity of a renewed certificate.
-    static let renewedDays = 85.0...91.0
+    /// The remaining validity at which a certificate is due.
+    static let dueDays: Double = 30
     static let renewalSeconds = 30.0
     /// The base delay of packets, in seconds. A packet takes up to twice as long.
     static let packetDelay = 0.005...0.06
@@ -90,6 +102,9 @@ enum Limits {
     static let packetsReordered = 10...50
     /// The duration of each pause and each run of a stuttering node, in seconds.
     static let pulse = 0.05...0.4
+
+    /// The users and rows of the work around a recovery: enough that nearly every shard gets some.
+    static let newUsers: Int = 80
 
     /// Twice a lease and its grace period. By then the last expiry has reached the client's home.
     static let lastLeaseSeconds = 2.0 * Double(leaseSeconds + graceSeconds)

@@ -20,7 +20,8 @@ package enum Checker {
             + SilentLeases.check(history, book)
             + Deletions.check(history)
             + FinishedTasks.check(history.final)
-            + VerdictHistory.check(history.final)
+            + VerdictHistory.check(history.final, book)
+            + TrueTimes.check(history, book)
             + Digests.check(history)
             + crawl
             + datasets

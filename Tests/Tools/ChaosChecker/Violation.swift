@@ -22,6 +22,8 @@ package struct Violation: Codable, Sendable, Hashable {
         case i8 = "I8"
         /// A lease lives long after its deadline and grace period.
         case i10 = "I10"
+        /// A lease or a verdict has a wrong time, although the clocks were right.
+        case times
         /// Relations or discovered users differ from the lists that were reported.
         case relations
         /// A verdict differs from what it would be if a reverted client had never reported.

@@ -54,6 +54,11 @@ package struct Crawl: Sendable {
     /// Reverts the current liar as soon as its reports are answered.
     package mutating func requestRevert() { isRevertDue = true }
 
+    /// Notes the times that wrong clocks are about to show, in milliseconds.
+    package mutating func noteWrongTimes(_ times: ClosedRange<Int64>) {
+        record.ledger.wrongTimes = (record.ledger.wrongTimes ?? []) + [times]
+    }
+
     /// Ends the work as soon as every kind of operation has happened once.
     package mutating func end() { shouldEnd = true }
 

@@ -79,6 +79,8 @@ package struct CrawlRules {
         for (position, verdict) in history.enumerated() {
             if isHonest(name, verdict) { hasHonestVerdict = true }
             let (end, next) = (verdict.validTo ?? .max, history.dropFirst(position + 1).first?.validFrom ?? .max)
+            let hasSuccessor: Bool = end != .max && next != .max
+            if hasSuccessor, ledger.isWrong(end) || ledger.isWrong(next) { continue }
             found += expect(end <= next, .exactlyOnce, "\(name) has two verdicts of \(verdict.service) at \(next)")
             found += expect(
                 end >= next || !hasHonestVerdict, .revert,
@@ -136,14 +138,16 @@ package struct CrawlRules {
 
     // MARK: Relations
 
-    /// At every moment, the relations are exactly the list of the verdict that was valid then.
+    /// At every moment, the relations are exactly the list of the verdict that was valid then. If one of the user's
+    /// times is wrong, its periods may overlap, and only the present is compared.
     private func checkRelations(_ name: String, _ account: Account) -> [CrawlViolation] {
         let history = account.history(.lists)
         let relations = account.outgoing.filter { !ledger.possiblyDeleted.contains($0.other) }
         let starts: [Int64] = history.map(\.validFrom) + relations.map(\.validFrom)
         let ends: [Int64] = history.compactMap(\.validTo) + relations.compactMap(\.validTo)
         var found: [CrawlViolation] = []
-        for time in Set(starts + ends).sorted() {
+        let moments: [Int64] = Set(starts + ends).sorted()
+        for time in moments.suffix(moments.contains(where: ledger.isWrong) ? 1 : moments.count) {
             let verdict = history.last { $0.validFrom <= time && time < $0.validTo ?? .max }
             let list = certain(ledger.report(about: name, under: verdict?.leases.last)?.related ?? [])
             let shown = relations.filter { $0.validFrom <= time && time < $0.validTo ?? .max }.map(\.other).sorted()

@@ -35,8 +35,12 @@ package struct Ledger: Codable, Sendable {
     package var reverted: Set<Int> = []
     /// Clients whose revert was undone some time ago. A late copy of the call to revert may have begun a new one.
     package var possiblyReverted: Set<Int> = []
+    /// The times that wrong clocks have shown, if any. They say nothing about the order of events.
+    package var wrongTimes: [ClosedRange<Int64>]?
 
     package init() {}
+
+    func isWrong(_ time: Int64) -> Bool { wrongTimes?.contains { $0.contains(time) } ?? false }
 
     func reports(about user: String, _ service: CrawlService) -> [Report] {
         reports[user]?.filter { $0.service == service } ?? []

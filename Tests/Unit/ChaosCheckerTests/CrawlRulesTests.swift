@@ -65,6 +65,17 @@ struct CrawlRulesTests {
         #expect(found == [])
     }
 
+    @Test("times of a wrong clock may go back, but the present list and the other times must be right")
+    mutating func wrongClock() {
+        setHistory([("first", 10, 900), ("lie", 900, 900), ("first", 30, 40), ("again", 40, nil)])
+        #expect(finds(.exactlyOnce, "two verdicts") { _ in })
+        ledger.wrongTimes = [800...1000]
+        #expect(found == [])
+        #expect(finds(.wholeLists, "its list is") { $0.accounts[seed]?.outgoing[2].validTo = nil })
+        #expect(finds(.exactlyOnce, "two verdicts") { $0.accounts[seed]?.verdicts[0].validTo = nil })
+        #expect(finds(.exactlyOnce, "two verdicts") { $0.accounts[seed]?.verdicts[2].validTo = 41 })
+    }
+
     @Test("a lost report, a doubled relation, a wrong lease and overlapping verdicts")
     func exactlyOnce() {
         #expect(finds(.exactlyOnce, "not there") { $0.report("lost", by: honest, []) })

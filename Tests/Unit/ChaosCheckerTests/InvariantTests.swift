@@ -25,6 +25,17 @@ struct InvariantTests {
         #expect(Checker.invariants(of: .twoLeases(at: 30, 45)) == [])
     }
 
+    @Test("a node that is cut off may answer that there is no work, but may grant none")
+    func loneNodeWithoutWork() {
+        let empty: Call = .on(nil, .lease, by: "1", at: 60, .done)
+        var fault = FaultRecord(number: 1, kind: "isolate", text: "", start: 58, end: 63, ending: "")
+        fault.isolation = .init(node: empty.node, from: 59, to: 62)
+        var (idle, granting) = (History.clean.with(empty), History.oneMore(at: 60))
+        (idle.faults, granting.faults) = ([fault], [fault])
+        #expect(Checker.invariants(of: idle) == [])
+        #expect(Checker.invariants(of: granting) == [.lone])
+    }
+
     @Test("a node that is cut off acknowledges a write")
     func loneNode() {
         var history = History.clean

@@ -57,6 +57,19 @@ struct OutreachTests {
         #expect(found[0].text.hasPrefix(start), "\(found[0].text)")
     }
 
+    @Test("while it rests, it repeats its open calls and begins no others")
+    func resting() {
+        var outreach = Outreach(seed: 1)
+        let call = outreach.next(for: 1, at: .zero)
+        outreach.isResting = true
+        _ = outreach.take(.retry, for: 1, at: .zero)
+        #expect(!outreach.isQuiet)
+        #expect(outreach.next(for: 1, at: .zero) == call)
+        _ = outreach.take(.done, for: 1, at: .zero)
+        #expect(outreach.next(for: 1, at: .zero) == nil)
+        #expect(outreach.isQuiet)
+    }
+
     @Test("a lost row is a violation")
     func lostRow() throws {
         let cluster = Cluster(rows: { $0.rows.dropLast().map { ["accountID": $0.id] } })

@@ -5,52 +5,76 @@ import NIOSSL
 import SeededRandom
 
 extension Injector {
-    /// Sets one node's wall clock ahead, then corrects it. The clock is never set behind: libfaketime would then delay
-    /// all absolute timers, even monotonic ones, which a real clock fault does not do.
+    /// Moves one node's wall clock ahead or back, then corrects it. The others outvote it, so it must do no harm.
     func moveClock(
         _ step: Schedule.Step, of name: String, _ random: inout SplitMix64, _ tell: (String) -> Void
     ) async throws -> String {
-        guard let clocks = tools.clocks, let folder = await cluster.nodes[name]?.folder else { return "" }
-        let file = "\(folder)/clock"
-        await undoActions.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
-        try clocks.set(file, ahead: 0)
-        _ = await cluster.stop(name)
-        try await cluster.start(name, through: clocks.entry(file))
-        var parts = [await back([name])]
+        guard let clocks = tools.clocks else { return "" }
+        await undoActions.add("the clock of \(name)") { try clocks.set(name, ahead: 0) }
+        let sign: Double = random.happens(50) ? 1 : -1
+        var parts: [String] = []
         if step.kind == .clockJump {
-            let jump = random.seconds(Limits.jumpSeconds)
+            let jump = sign * random.seconds(Limits.jumpSeconds)
             tell("the clock of \(name) jumps by \(tenths(jump)) s, for \(tenths(step.seconds)) s")
-            try clocks.set(file, ahead: jump)
+            try clocks.set(name, ahead: jump)
             parts.append(await expectNoLeader(name, within: max(step.seconds, Limits.skewSeconds)))
             // How long the fault lasts.
             try await Task.sleep(for: .seconds(step.seconds))
         } else {
-            let rate = random.seconds(Limits.driftRate)
-            tell("the clock of \(name) gains \(tenths(rate)) s a second, for \(tenths(step.seconds)) s")
+            let rate = sign * random.seconds(Limits.driftRate)
+            tell("the clock of \(name) drifts by \(tenths(rate)) s a second, for \(tenths(step.seconds)) s")
             let began = ContinuousClock.now
             while case let passed = (ContinuousClock.now - began) / .seconds(1), passed < step.seconds {
-                try clocks.set(file, ahead: rate * passed)
-                // The clock drifts in steps. Each step rewrites its file.
-                try await Task.sleep(for: .seconds(Limits.clockFileSeconds))
+                try clocks.set(name, ahead: rate * passed)
+                try await Task.sleep(for: .seconds(Limits.driftStepSeconds))
             }
         }
-        try clocks.set(file, ahead: 0)
-        await stop(name, forgetting: clocks)
-        try await cluster.start(name)
+        try clocks.set(name, ahead: 0)
         parts.append(await back([name]))
         return parts.joined(separator: "; ")
     }
 
-    private func stop(_ name: String, forgetting clocks: FakeClocks) async {
-        let process = await cluster.nodes[name]?.child?.identifier
-        _ = await cluster.stop(name)
-        if let process { clocks.forget(process) }
+    /// Gives some or all clocks the same large error, and then corrects them while the nodes run.
+    func moveClocks(
+        _ step: Schedule.Step, among running: [String], _ random: inout SplitMix64, _ tell: (String) -> Void
+    ) async throws -> String {
+        guard let clocks = tools.clocks else { return "" }
+        let spared: Int = step.kind == .someClocks ? (1..<running.count).randomElement(using: &random) ?? 0 : 0
+        let names: [String] = running.shuffled(using: &random).dropFirst(spared).sorted()
+        let isAhead: Bool = [.clocksAhead: true, .clocksBehind: false][step.kind] ?? random.happens(50)
+        let size = Limits.clockErrors[Int.random(in: Limits.clockErrors.indices, using: &random)]
+        let error: Double = isAhead ? size.seconds : -size.seconds
+        let restarted: [String] = step.kind == .clocksAtStart ? names : []
+        tell(
+            "the time at \(names.joined(separator: ", ")) is \(size.text) \(isAhead ? "ahead" : "behind"), "
+                + "for \(tenths(step.seconds)) s\(restarted.isEmpty ? "" : " after kill -9 and a start")")
+        journal.noteClockError(error)
+        crawl.noteWrongTimes(WrongClocks.readings(from: Date().timeIntervalSince1970, error: error))
+        await undoActions.add("the wrong clocks") { for name in names { try clocks.set(name, ahead: 0) } }
+        for name in restarted { await cluster.kill(name) }
+        for name in names { try clocks.set(name, ahead: error) }
+        for name in restarted { try await cluster.start(name) }
+        // Nothing waits for a restarted node to be ready, because that is only promised once its clock is right.
+        try await Task.sleep(for: .seconds(step.seconds + (restarted.isEmpty ? 0 : Limits.blindStartSeconds)))
+        for name in names { try clocks.set(name, ahead: 0) }
+        return "the clocks are right again"
     }
 
-    private func kill(_ name: String, forgetting clocks: FakeClocks) async {
-        let process = await cluster.nodes[name]?.child?.identifier
-        await cluster.kill(name)
-        if let process { clocks.forget(process) }
+    /// Waits until every shard has granted a lease with the true time. Shards are drawn at random, so one that has not
+    /// is no incident. If it is stuck, the checker finds its wrong times or unfinished tasks.
+    func expectTrueTime(at names: [String]) async -> String {
+        let corrected: Double = Date().timeIntervalSince1970
+        var working: Set<String> = []
+        _ = await poll(within: .seconds(Limits.clockHealingSeconds), every: .milliseconds(200)) {
+            working = WrongClocks.shardsWithTrueTime(in: recorder.all, since: corrected + Limits.clockNewsSeconds)
+            return working.count == cluster.shards
+        }
+        let took: String = tenths(Date().timeIntervalSince1970 - corrected)
+        if working.isEmpty {
+            await cluster.incident("no lease had the true time \(took) s after the clocks were right")
+        }
+        return "\(working.count) of \(cluster.shards) shards granted with the true time within \(took) s; "
+            + (await back(names))
     }
 
     /// A node with a large clock skew must lead nothing, and the skew must be reported.
@@ -69,36 +93,38 @@ extension Injector {
         return "still led"
     }
 
-    /// Sets the node's clock ahead until its certificate is due or expired, and expects a renewal. Then corrects the
-    /// clock. The new certificate is now not yet valid, so the node must renew it again.
+    /// Sets the node's clock ahead until its certificate is due or expired, and then corrects it. The certificate
+    /// must become valid by each clock. A renewed one also spans the lifetime of the old one, so it may fit both.
     func ageCertificate(of name: String, days: Int, _ seconds: Double) async throws -> String {
         guard let clocks = tools.clocks, let node = await cluster.nodes[name] else { return "" }
-        let file = "\(node.folder)/clock"
-        await undoActions.add("the clock of \(name)") { await kill(name, forgetting: clocks) }
-        try clocks.set(file, ahead: 86400 * Double(days))
+        await undoActions.add("the clock of \(name)") {
+            await cluster.kill(name)
+            try clocks.set(name, ahead: 0)
+        }
         _ = await cluster.stop(name)
-        try await cluster.start(name, through: clocks.entry(file))
-        var parts = [await expectRenewal(of: node, by: Double(days))]
+        try clocks.set(name, ahead: 86400 * Double(days))
+        try await cluster.start(name)
+        var parts = [await expectValidCertificate(of: node, by: Double(days))]
         // Let the node run with the new certificate.
         try await Task.sleep(for: .seconds(seconds))
-        // No graceful stop here. If the clock is ahead by more than the machine's uptime, libfaketime computes negative
-        // timer values, which the kernel refuses. A node without timers may never exit.
-        await kill(name, forgetting: clocks)
+        await cluster.kill(name)
+        try clocks.set(name, ahead: 0)
         try await cluster.start(name)
-        parts.append("with the right clock " + (await expectRenewal(of: node, by: 0)))
-        parts.append(try await restart(name))
+        parts.append("with the right clock " + (await expectValidCertificate(of: node, by: 0)))
+        parts.append(await back([name]))
         return parts.joined(separator: "; ")
     }
 
-    /// Waits until the certificate is new according to a clock that is `days` ahead.
-    private func expectRenewal(of node: Node, by days: Double) async -> String {
+    /// Waits until the certificate is valid and not due according to a clock that is `days` ahead.
+    private func expectValidCertificate(of node: Node, by days: Double) async -> String {
         let began = ContinuousClock.now
         while ContinuousClock.now - began < .seconds(Limits.renewalSeconds) {
             // The file is replaced atomically, so it always exists.
             if let certificate = try? NIOSSLCertificate.fromPEMFile("\(node.data)/certs/node.pem").first {
-                let left = (Double(certificate.notValidAfter) - Date().timeIntervalSince1970) / 86400 - days
-                if Limits.renewedDays.contains(left) {
-                    return "renewed after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
+                let now: Double = Date().timeIntervalSince1970 + 86400 * days
+                let daysLeft: Double = (Double(certificate.notValidAfter) - now) / 86400
+                if Double(certificate.notValidBefore) <= now, daysLeft > Limits.dueDays {
+                    return "valid after \(tenths((ContinuousClock.now - began) / .seconds(1))) s"
                 }
             }
             try? await Task.sleep(for: .milliseconds(100))

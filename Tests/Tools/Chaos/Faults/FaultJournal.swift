@@ -3,6 +3,8 @@ import Foundation
 import Synchronization
 
 /// The faults of a run. Each is recorded when it begins, because its injection may fail halfway.
+///
+/// Faults that overlap share one record, which ends when the last of them is healed.
 final class FaultJournal: Sendable {
     private struct State {
         var ended: [FaultRecord] = []
@@ -21,17 +23,25 @@ final class FaultJournal: Sendable {
     }
 
     /// - Returns: the fault's number, starting at 1.
-    func begin(_ kind: FaultKind) -> Int {
-        state.withLock { state in
+    func begin(_ kinds: [FaultKind]) -> Int {
+        let kind: String = kinds.map(\.rawValue).joined(separator: "+")
+        return state.withLock { state in
             let number = state.ended.count + 1
             state.current = FaultRecord(
-                number: number, kind: kind.rawValue, text: "", start: Self.now, end: Self.now, ending: "under way")
+                number: number, kind: kind, text: "", start: Self.now, end: Self.now, ending: "under way")
             return number
         }
     }
 
-    /// Describes the current fault.
-    func tell(_ text: String) { state.withLock { $0.current?.text = text } }
+    /// Adds to the description of the current fault.
+    func tell(_ text: String) {
+        state.withLock { state in
+            let separator: String = state.current?.text.isEmpty == true ? "" : "; meanwhile "
+            state.current?.text += separator + text
+        }
+    }
+
+    func noteClockError(_ seconds: Double) { state.withLock { $0.current?.clockError = seconds } }
 
     func isolated(_ isolation: FaultRecord.Isolation) { state.withLock { $0.current?.isolation = isolation } }
 

@@ -30,11 +30,43 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case stutter
     case clockJump = "clock-jump"
     case clockDrift = "clock-drift"
+    case clocksAhead = "clocks-ahead"
+    case clocksBehind = "clocks-behind"
+    case someClocks = "some-clocks"
+    case clocksAtStart = "clocks-at-start"
     case oldCertificate = "old-certificate"
     case rotateKeys = "rotate-keys"
     case delay
     case loss
     case reorder
+    /// Lets the other chosen kinds happen at the same time.
+    case overlap
+    case recoverShard = "recover-shard"
+    case restore
+
+    /// What a fault acts on. Faults of different layers can overlap, because each ends without help from the other.
+    package enum Layer: CaseIterable, Sendable { case processes, network, clocks, volunteers }
+
+    /// `nil` for a fault that overlaps no other, because what it expects holds only in an otherwise healthy cluster.
+    package var layer: Layer? {
+        switch self {
+        case .kill, .killLeader, .killMinority, .killMajority, .killAll, .pause, .pauseLeader, .stutter, .restart,
+            .rollingRestart, .slowDisk:
+            .processes
+        case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .network
+        case .clocksAhead, .clocksBehind, .someClocks: .clocks
+        case .volunteersDie, .lateSubmits, .strangers, .liars: .volunteers
+        case .addNode, .removeNode, .wipeNode, .wipeAndReturn, .rotateKeys, .flood, .damageLog, .damageShard, .fullDisk,
+            .writeError, .clockJump, .clockDrift, .clocksAtStart, .oldCertificate, .overlap, .recoverShard, .restore:
+            nil
+        }
+    }
+
+    /// Whether it is a step of the schedule. Recoveries lose data, so they come after the run has been checked.
+    package var isScheduled: Bool { ![.overlap, .recoverShard, .restore].contains(self) }
+
+    /// Whether the cluster may take a wrong time for the true one.
+    var misleadsCluster: Bool { layer == .clocks || self == .clocksAtStart }
 
     /// The support that it needs from the machine.
     var need: Requirement? {
@@ -42,7 +74,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .cuts
         case .fullDisk: .mounts
         case .slowDisk: .throttle
-        case .clockJump, .clockDrift, .oldCertificate: .fakeClock
+        case .clockJump, .clockDrift, .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart, .oldCertificate:
+            .fakeClock
         default: nil
         }
     }
@@ -52,7 +85,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
         "cuts": [.cutOneWay, .cutTwoWays, .isolate, .isolateLeader],
         "volunteers": [.volunteersDie, .lateSubmits, .strangers, .liars, .flood],
         "disks": [.damageLog, .damageShard, .fullDisk, .writeError, .slowDisk],
-        "clocks": [.clockJump, .clockDrift, .oldCertificate],
+        "clocks": [.clockJump, .clockDrift, .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart, .oldCertificate],
+        "recoveries": [.recoverShard, .restore],
         "packets": [.delay, .loss, .reorder],
     ]
 

@@ -4,7 +4,7 @@ import LocalCluster
 import NIOHTTP1
 import SeededRandom
 
-/// Injects one scheduled fault into a cluster and undoes it.
+/// Injects one step of the schedule into a cluster and undoes it.
 struct Injector {
     let cluster: ChaosCluster
     let operate: Operator
@@ -16,19 +16,47 @@ struct Injector {
     let recorder: Recorder
     let journal: FaultJournal
     let undoActions: UndoActions
+    let crawl: CrawlLoad
+    let outreach: OutreachLoad
 
     /// - Returns: its record, which is in the journal too.
-    func perform(_ step: Schedule.Step, say: @escaping (String) -> Void) async throws -> FaultRecord? {
+    func perform(_ step: Schedule.Step) async throws -> FaultRecord? {
         try await cluster.followAuthority()
-        var random = SplitMix64(seed: step.draw)
         let running = await cluster.running.map(\.name)
         guard !running.isEmpty else { throw ChaosError.noNodeRuns }
+        let kinds: [FaultKind] = [step.kind] + step.companions.map(\.kind)
+        let misleadsCluster: Bool = kinds.contains(where: \.misleadsCluster)
+        defer { outreach.resume() }
+        if misleadsCluster { try await outreach.restForWrongClocks() }
+        let number = journal.begin(kinds)
+        var endings: [String] = []
+        try await withThrowingTaskGroup(of: String.self) { group in
+            group.addTask { try await inject(step, number: number, among: running) }
+            for companion in step.companions {
+                group.addTask {
+                    try await Task.sleep(for: .seconds(companion.calm))
+                    return try await inject(companion, number: number, among: running)
+                }
+            }
+            for try await ending in group { endings.append(ending) }
+        }
+        if misleadsCluster { endings.append(await expectTrueTime(at: running)) }
+        await undoActions.forget()
+        let ending: String = endings.joined(separator: "; ")
+        cluster.runLog.say("  healed: \(ending)")
+        return journal.end(ending)
+    }
+
+    /// Injects one fault and undoes it. Returns how it ended.
+    ///
+    /// - Parameter running: the nodes that ran before any fault of this step.
+    private func inject(_ step: Schedule.Step, number: Int, among running: [String]) async throws -> String {
+        var random = SplitMix64(seed: step.draw)
         let victim = await victim(of: step.kind, among: running, &random)
         let length = "for \(tenths(step.seconds)) s"
-        let number = journal.begin(step.kind)
         let tell = { (words: String) in
             journal.tell(words)
-            say("fault \(number) \(step.kind.rawValue): \(words)")
+            cluster.runLog.say("fault \(number) \(step.kind.rawValue): \(words)")
         }
         var ending = ""
         switch step.kind {
@@ -99,9 +127,11 @@ struct Injector {
             ending = try await stutter(victim.name, step.seconds, &random)
         case .clockJump, .clockDrift:
             ending = try await moveClock(step, of: victim.name, &random, tell)
+        case .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart:
+            ending = try await moveClocks(step, among: running, &random, tell)
         case .oldCertificate:
             let days = Int.random(in: Limits.certificateDays, using: &random)
-            tell("by the clock of \(victim.text) its certificate is \(days) days old, of 90, \(length)")
+            tell("\(victim.text) starts \(days) days ahead, when a certificate of today is due, \(length)")
             ending = try await ageCertificate(of: victim.name, days: days, step.seconds)
         case .rotateKeys:
             tell("the gossip keys change twice while \(victim.text) is down")
@@ -111,10 +141,9 @@ struct Injector {
         case .flood:
             tell("one client floods a node with \(Limits.floodAtOnce) parallel requests, \(length)")
             ending = await flood(step)
+        case .overlap, .recoverShard, .restore: preconditionFailure("\(step.kind) is never a step of the schedule")
         }
-        await undoActions.forget()
-        say("  healed: \(ending)")
-        return journal.end(ending)
+        return ending
     }
 
     /// Chooses the target: the busiest leader for faults that aim at a leader, otherwise any node.
@@ -139,7 +168,7 @@ struct Injector {
         return await back(names)
     }
 
-    func restart(_ name: String) async throws -> String {
+    private func restart(_ name: String) async throws -> String {
         let took = await cluster.stop(name)
         try await cluster.start(name)
         return "\(name) ended in \(took.map(tenths) ?? "-") s, " + (await back([name]))

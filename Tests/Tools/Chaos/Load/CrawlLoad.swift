@@ -25,6 +25,11 @@ final class CrawlLoad: Sendable {
     func requestRevert() { crawl.withLock { $0.requestRevert() } }
     func end() { crawl.withLock { $0.end() } }
 
+    /// - Parameter seconds: the times that wrong clocks are about to show.
+    func noteWrongTimes(_ seconds: ClosedRange<Double>) {
+        crawl.withLock { $0.noteWrongTimes(Int64(1000 * seconds.lowerBound)...Int64(1000 * seconds.upperBound)) }
+    }
+
     func run(worker: Int, _ board: Board) async {
         var random = SplitMix64(seed: seed &+ UInt64(worker))
         while !board.isOver, !isFinished {

@@ -48,12 +48,13 @@ struct DatasetLoad {
         return ledger
     }
 
-    private static func export(_ name: String) -> String { "/v1/datasets/\(name)/export" }
+    static func export(_ name: String) -> String { "/v1/datasets/\(name)/export" }
+    static func upload(_ name: String) -> String { "/v1/datasets/\(name)?ask=followers&replace=true" }
 
     private mutating func add(_ name: String) async {
         let file = ledger.begin(name, rows: Int.random(in: Limits.datasetRows, using: &random))
         let reply = await operate.send(
-            .PUT, "/v1/datasets/\(name)?ask=followers&replace=true", to: operate.directory.draw(&random),
+            .PUT, Self.upload(name), to: operate.directory.draw(&random),
             body: Body.Table(lines: file.lines))
         if succeeded(reply) { ledger.acknowledge(file) }
     }

@@ -1,6 +1,7 @@
 import ChaosChecker
 import CrawlModel
 import Foundation
+import LocalCluster
 import NIOHTTP1
 import SeededRandom
 import Synchronization
@@ -25,6 +26,16 @@ final class OutreachLoad: Sendable {
     private var now: Duration { .now - began }
 
     func end() { outreach.withLock { $0.end() } }
+
+    /// Returns when every call has a definite answer. No further one is made until ``resume()``.
+    func restForWrongClocks() async throws {
+        outreach.withLock { $0.isResting = true }
+        let isQuiet: Bool = await poll(within: .seconds(Limits.readySeconds)) { outreach.withLock { $0.isQuiet } }
+        guard isQuiet else { throw ChaosError.notSettled("the calls of the outreach were not answered") }
+        outreach.withLock { $0.noteWrongClocks() }
+    }
+
+    func resume() { outreach.withLock { $0.isResting = false } }
 
     func run(worker: Int, _ board: Board) async {
         var random = SplitMix64(seed: ~seed &+ UInt64(worker))

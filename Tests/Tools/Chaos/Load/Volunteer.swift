@@ -251,14 +251,19 @@ extension Volunteer {
         for held in await listLeases() where held.id == grant.id { await whole(held) }
     }
 
+    /// A clock that is ahead names a deadline that the run would never reach.
+    private func deadline(of grant: Call.Grant) -> Double {
+        min(grant.deadline, Date().timeIntervalSince1970 + Double(Limits.leaseSeconds))
+    }
+
     /// Waits until the lease has certainly expired, and reports then.
     private mutating func expire(_ grant: Call.Grant) {
-        late.append((grant.deadline + Double(Limits.graceSeconds) + random.seconds(Limits.lateBy), grant))
+        late.append((deadline(of: grant) + Double(Limits.graceSeconds) + random.seconds(Limits.lateBy), grant))
     }
 
     /// Waits until the lease is over, or nearly, and reports then.
     private mutating func postpone(_ grant: Call.Grant) {
-        late.append((grant.deadline + random.seconds(-0.5...Double(Limits.graceSeconds) + 4), grant))
+        late.append((deadline(of: grant) + random.seconds(-0.5...Double(Limits.graceSeconds) + 4), grant))
     }
 
     /// Renews a few times, perhaps after the deadline, and then abandons the lease without a report.

@@ -1,3 +1,4 @@
+import AsyncHTTPClient
 import ChaosChecker
 import Foundation
 import LocalCluster
@@ -8,6 +9,7 @@ actor ChaosCluster {
     let program: String
     let folder: String
     let network: Network
+    private let clocks: FakeClocks?
     let shards: Int
     let directory = Directory()
     let runLog: RunLog
@@ -18,14 +20,16 @@ actor ChaosCluster {
     /// Whether starting nodes is forbidden, because the run is ending.
     private var isClosed = false
 
-    init(program: String, folder: String, network: Network, shards: Int, runLog: RunLog) {
+    init(program: String, folder: String, network: Network, clocks: FakeClocks?, shards: Int, runLog: RunLog) {
         self.program = program
         self.folder = folder
         self.network = network
+        self.clocks = clocks
         self.runLog = runLog
         self.shards = shards
     }
 
+    private var tokenFile: String { "\(folder)/operator.token" }
     var names: Set<String> { Set(nodes.keys) }
     /// The nodes in order of creation.
     var ordered: [Node] { nodes.values.sorted { $0.number < $1.number } }
@@ -38,27 +42,49 @@ actor ChaosCluster {
     private func place() async throws -> Node {
         lastNumber += 1
         try await network.prepare(lastNumber)
-        return Node(lastNumber, in: folder, network: network)
+        return try Node(lastNumber, in: folder, network: network, clocks: clocks)
     }
 
     /// Starts the first node, which founds the cluster, and waits until it serves.
     func found() async throws -> Operator {
         try await ChildProcess.run([program, "cluster-secret", "create", "--out", Node.secretFile(in: folder)])
-        var node = try await place()
-        try checkOpen()
-        try node.start(program, ["--shards", String(shards), "--expect", "1", "--join", node.peer])
-        nodes[node.name] = node
-        directory.add(node.endpoint)
-        let tokenFile = "\(folder)/operator.token"
+        let node: Node = try await place()
+        try launch(node, ["--shards", String(shards), "--expect", "1", "--join", node.peer])
         let process = node.process
         try await process.waitUntilFounded(within: .seconds(Limits.readySeconds))
-        try FileManager.default.copyItem(atPath: process.authority, toPath: "\(folder)/ca.pem")
         // The run needs its own operator, because the founding one is revoked when the first node is removed.
         try await process.wait(until: "able to create an operator", within: .seconds(Limits.readySeconds)) {
             unlink(tokenFile)
             let command = [program, "operator", "create", "chaos", "--data", process.data]
             return (try? await ChildProcess.run(command, output: .file(tokenFile))) != nil
         }
+        return try await connect(to: node)
+    }
+
+    /// Replaces all nodes by one that is restored from a backup. It is a new cluster, with a new operator.
+    func restore(_ backup: String) async throws -> Operator {
+        for name in names { forget(name) }
+        try await operate.take()?.caller.http.shutdown()
+        for file in [tokenFile, "\(folder)/ca.pem"] { try FileManager.default.removeItem(atPath: file) }
+        let node: Node = try await place()
+        try await succeed(["restore", backup, "--data", node.data])
+        try FileManager.default.copyItem(atPath: "\(node.data)/operator.token", toPath: tokenFile)
+        try launch(node, [])
+        return try await connect(to: node)
+    }
+
+    /// Starts a node for the first time.
+    private func launch(_ new: Node, _ options: [String]) throws {
+        var node: Node = new
+        try checkOpen()
+        try node.start(program, options)
+        nodes[node.name] = node
+    }
+
+    /// Becomes the operator of a cluster's first node, and waits until it serves.
+    private func connect(to node: Node) async throws -> Operator {
+        directory.add(node.endpoint)
+        try FileManager.default.copyItem(atPath: node.process.authority, toPath: "\(folder)/ca.pem")
         let token = Files.lines(tokenFile).joined()
         let made = Operator(caller: try Caller(authority: "\(folder)/ca.pem"), directory: directory, token: token)
         operate = made
@@ -77,25 +103,42 @@ actor ChaosCluster {
         try operate?.caller.trust("\(folder)/ca.pem")
     }
 
+    /// The options with which a command reaches the cluster as its operator.
+    var access: [String] {
+        ["--ca", "\(folder)/ca.pem", "--token-file", tokenFile]
+            + directory.all.flatMap { ["--url", $0.url] }
+    }
+
+    /// Runs a command of the program. Its status is `nil` if it did not end in time.
+    func command(_ words: [String]) async throws -> (status: Int32?, output: String) {
+        let output: String = "\(folder)/command.output"
+        defer { unlink(output) }
+        let child = try ChildProcess([program] + words, output: .file(output))
+        defer { child.kill() }
+        let status: Int32? = await child.ended(within: Limits.settleSeconds)
+        return (status, Files.lines(output).joined(separator: "\n"))
+    }
+
+    /// Runs a command of the program, and throws its output if it fails.
+    func succeed(_ words: [String]) async throws {
+        let (status, output) = try await command(words)
+        guard status == 0 else { throw ChaosError.failed("dmcheck \(words.joined(separator: " "))", output) }
+    }
+
     /// Starts new nodes, and waits until they have joined and are ready.
     @discardableResult
     func join(_ count: Int) async throws -> [String] {
         let token = "\(folder)/join.token"
         try? FileManager.default.removeItem(atPath: token)
-        let urls = directory.all.flatMap { ["--url", $0.url] }
         try await ChildProcess.run(
-            [
-                program, "join-token", "create", "--uses", String(count), "--expires", "1h", "--ca", "\(folder)/ca.pem",
-                "--token-file", "\(folder)/operator.token",
-            ] + urls, output: .file(token))
+            [program, "join-token", "create", "--uses", String(count), "--expires", "1h"] + access, output: .file(token)
+        )
         let options = try NodeProcess.joinOptions(
             peers: ordered.map(\.peer), token: Files.lines(token).joined(), file: token)
         var made: [Node] = []
         for _ in 0..<count {
-            var node = try await place()
-            try checkOpen()
-            try node.start(program, options)
-            nodes[node.name] = node
+            let node: Node = try await place()
+            try launch(node, options)
             made.append(node)
         }
         for node in made {

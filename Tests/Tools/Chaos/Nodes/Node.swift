@@ -15,18 +15,21 @@ struct Node: Sendable {
     let network: Network
     /// The cluster secret's file.
     private let secret: String
+    /// The command prefix that gives it a clock of its own.
+    private let clock: [String]
     private(set) var child: ChildProcess?
     private(set) var state = State.down
     /// Whether its files were ever damaged.
     var wasDamaged = false
 
-    init(_ number: Int, in cluster: String, network: Network) {
+    init(_ number: Int, in cluster: String, network: Network, clocks: FakeClocks?) throws {
         self.number = number
         self.network = network
         secret = Self.secretFile(in: cluster)
         process = NodeProcess(
             name: "n\(number)", folder: "\(cluster)/n\(number)", host: network.host(number),
             port: network.httpPort(number), peer: "\(network.peerHost(number)):\(network.peerPort(number))")
+        clock = try clocks?.add(process.name) ?? []
     }
 
     static func secretFile(in cluster: String) -> String { "\(cluster)/cluster.secret" }
@@ -43,7 +46,7 @@ struct Node: Sendable {
 
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
-        let command = network.entry(number) + through + [program]
+        let command = network.entry(number) + through + clock + [program]
         try process.launch(
             ["--advertise", network.host(number), "--cluster-secret-file", secret] + options, command: command)
         child = process.child

@@ -21,9 +21,9 @@ struct FinalStateReader {
         var statistics: Statistics
     }
 
-    /// - Parameter users: all users that may exist.
-    func read(users: Set<String>, clients: Set<String>) async throws -> FinalState {
-        var final = FinalState()
+    /// The exported users that belong to the recorded calls.
+    func exported() async throws -> Set<String> {
+        var names: Set<String> = []
         guard let export = await operate.ask(.GET, "/v1/export?format=ndjson", patience: 60), export.outcome == .done
         else {
             throw ChaosError.notSettled("the export was not answered")
@@ -32,9 +32,18 @@ struct FinalStateReader {
             let name = try JSONDecoder().decode(Exported.self, from: Data(line)).screenName
             // The crawl, the outreach and the datasets check their own users.
             if !Island.contains(name), !Town.contains(name), !DatasetLedger.File.names(name), !Ballast.contains(name) {
-                final.exported.insert(name)
+                names.insert(name)
             }
         }
+        return names
+    }
+
+    /// Reads the users and clients of these calls, and all other exported users whose names begin with `prefix`.
+    func read(after calls: [Call], prefix: String = "") async throws -> FinalState {
+        let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
+        let clients = Set(calls.compactMap(\.client))
+        var final = FinalState()
+        final.exported = try await exported().filter { $0.hasPrefix(prefix) }
         let names = users.union(final.exported).sorted()
         for start in stride(from: 0, to: names.count, by: Limits.readers) {
             try await withThrowingTaskGroup(of: (String, FinalState.User?).self) { group in

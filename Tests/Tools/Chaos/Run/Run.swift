@@ -32,7 +32,7 @@ struct Run: Sendable {
     /// - Returns: the findings, and the signal that stopped the run, if any.
     func execute(attended: Bool) async throws -> (checked: CheckedHistory, signal: Int32?) {
         let cluster = ChaosCluster(
-            program: program, folder: folder, network: tools.network,
+            program: program, folder: folder, network: tools.network, clocks: tools.clocks,
             shards: shardMegabytes == nil ? Limits.shards : Limits.largeShards, runLog: runLog)
         let runRecord = try RunRecord(folder: folder, runLog: runLog)
         let (board, undoActions) = (Board(), UndoActions())
@@ -96,9 +96,9 @@ extension Run {
         }
         let injector = Injector(
             cluster: cluster, operate: operate, board: board, tools: tools, size: size, recorder: runRecord.recorder,
-            journal: runRecord.faults, undoActions: undoActions)
+            journal: runRecord.faults, undoActions: undoActions, crawl: crawl, outreach: outreach)
         do {
-            try await injectFaults(injector, crawl, outreach)
+            try await injectFaults(injector)
         } catch {
             runLog.incident("the injector stopped: \(error)")
         }
@@ -116,20 +116,33 @@ extension Run {
         for answer in board.wrongAnswers { await cluster.incident(answer) }
         runLog.say("the work is finished; reading the final state")
         await read(operate, runRecord, crawl.record, outreach.record, ledger)
+        await recover(cluster, operate, runRecord)
         watch.cancel()
         await watch.value
-        try await operate.caller.http.shutdown()
+        try await cluster.operate?.caller.http.shutdown()
+    }
+
+    /// Recoveries overwrite the nodes' data. So they are left out after a violation, which that data may explain.
+    private func recover(_ cluster: ChaosCluster, _ operate: Operator, _ runRecord: RunRecord) async {
+        guard kinds.contains(.recoverShard) || kinds.contains(.restore) else { return }
+        let checked: CheckedHistory = runRecord.check(seed: seed, shards: cluster.shards)
+        guard checked.violations.isEmpty else { return runLog.say("no recovery is tried, because of the violations") }
+        var drill = RecoveryDrill(cluster: cluster, operate: operate, after: checked.history)
+        do {
+            try await cluster.followAuthority()
+            if kinds.contains(.recoverShard) { try await drill.recoverShard() }
+            if kinds.contains(.restore), runLog.incidents.isEmpty { try await drill.restore() }
+        } catch {
+            runLog.incident("the recovery stopped: \(error)")
+        }
     }
 
     private func read(
         _ operate: Operator, _ runRecord: RunRecord, _ crawl: CrawlRecord, _ outreach: OutreachRecord,
         _ ledger: DatasetLedger
     ) async {
-        let calls = runRecord.recorder.all
-        let users = Set(calls.filter { $0.kind == .add }.flatMap(\.users))
-        let clients = Set(calls.compactMap(\.client))
         do {
-            var final = try await FinalStateReader(operate: operate).read(users: users, clients: clients)
+            var final = try await FinalStateReader(operate: operate).read(after: runRecord.recorder.all)
             final.crawl = crawl
             final.outreach = outreach
             final.datasets = ledger
@@ -202,7 +215,8 @@ extension Run {
     }
 
     /// Injects faults until the time is up. Prints each fault's effect on the clients.
-    private func injectFaults(_ injector: Injector, _ crawl: CrawlLoad, _ outreach: OutreachLoad) async throws {
+    private func injectFaults(_ injector: Injector) async throws {
+        let (crawl, outreach) = (injector.crawl, injector.outreach)
         let deadline = ContinuousClock.now + .seconds(60 * minutes)
         let crawlEnd = Task {
             try await Task.sleep(for: .seconds(60 * minutes * Limits.crawlShare))
@@ -210,13 +224,14 @@ extension Run {
             outreach.end()
         }
         defer { crawlEnd.cancel() }
+        if !kinds.contains(where: \.isScheduled) { try await Task.sleep(until: deadline) }
         for step in Schedule(seed: seed, kinds: kinds) {
-            try await Task.sleep(for: .seconds(step.calm))
+            try await Task.sleep(until: min(deadline, ContinuousClock.now + .seconds(step.calm)))
             if ContinuousClock.now >= deadline || injector.board.isOver { break }
             // The fault is meant to hit a revert that has just begun.
             crawl.requestRevert()
             try await Task.sleep(for: .milliseconds(step.draw % Limits.revertLeadMilliseconds))
-            guard let fault = try await injector.perform(step, say: { runLog.say($0) }) else { continue }
+            guard let fault = try await injector.perform(step) else { continue }
             // Late answers still count for this fault.
             let seen = Recovery(fault, injector.recorder.all, until: Date().timeIntervalSince1970)
             runLog.say("  clients: \(seen.summary)")

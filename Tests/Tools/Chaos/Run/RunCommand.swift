@@ -65,8 +65,8 @@ struct RunCommand: AsyncParsableCommand {
             basePort: basePort, isolated: isolated, isProxied: proxy, folder: dir)
         let kinds = wanted.filter { tools.permit($0) }
         let skipReasons = tools.skipReasons(of: wanted)
-        guard !kinds.isEmpty else {
-            rmdir(dir)
+        guard kinds.contains(where: { $0 != .overlap }) else {
+            try FileManager.default.removeItem(atPath: dir)
             throw Chaos.refusal(ChaosError.nothingPermitted(skipReasons))
         }
         let runLog = RunLog()
@@ -87,6 +87,7 @@ struct RunCommand: AsyncParsableCommand {
         guard let faults else { return FaultKind.allCases }
         let kinds = try FaultKind.parse(faults)
         guard !kinds.isEmpty else { throw .noFaults(faults) }
+        if kinds.contains(.overlap), Set(kinds.compactMap(\.layer)).count < 2 { throw .nothingToOverlap }
         return kinds
     }
 }

@@ -1,48 +1,48 @@
 import Foundation
+import LocalCluster
 
-/// Wall clocks with an offset from a file (libfaketime). Monotonic clocks are not affected.
+/// Wall clocks that can be moved while their programs run. Monotonic clocks and timers are not affected.
 package struct FakeClocks: Sendable {
-    package let library: String
+    private static let source: String = URL(filePath: #filePath).deletingLastPathComponent()
+        .appending(path: "../../ShiftedClock/shifted-clock.c").standardized.path
 
-    /// - Parameter prefixes: the folders below which libraries are installed.
-    package static func find(below prefixes: [String] = ["/usr", "/usr/local"]) -> FakeClocks? {
-        // Where there is a `lib64`, the libraries in `lib` may be for 32 bits.
-        let files = prefixes.flatMap { prefix in
-            ["lib/x86_64-linux-gnu", "lib/aarch64-linux-gnu", "lib64", "lib"].flatMap { libraries in
-                ["faketime/", "libfaketime/", ""].map { "\(prefix)/\(libraries)/\($0)libfaketimeMT.so.1" }
-            }
-        }
-        return files.first { FileManager.default.fileExists(atPath: $0) }.map(FakeClocks.init)
+    /// Holds the library, and a file with the offset of each clock.
+    private let folder: String
+
+    private var library: String { "\(folder)/clock.so" }
+
+    /// Compiles the library into `folder`. Returns `nil` if that fails, or if it could not be preloaded from there.
+    package static func build(in folder: String) async -> FakeClocks? {
+        // `LD_PRELOAD` is a list with these separators.
+        guard !folder.contains(where: " :".contains) else { return nil }
+        let clocks = FakeClocks(folder: folder)
+        let command: [String] = ["clang", "-shared", "-fPIC", "-O1", "-o", clocks.library, source]
+        return (try? await ChildProcess.run(command)) == nil ? nil : clocks
     }
 
-    /// The command prefix that makes a program use the clock in `file`.
-    func entry(_ file: String) -> [String] {
-        [
-            // The name of this switch depends on the library's version, so set both.
-            "env", "DONT_FAKE_MONOTONIC=1", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_TIMESTAMP_FILE=\(file)",
-            "FAKETIME_CACHE_DURATION=\(Limits.clockFileSeconds)", "LD_PRELOAD=\(library)",
-            // The library adds an environment variable. That moves the environment away from the arguments, and Swift's
-            // runtime then cannot find them. Starting through a shell avoids this, because the variable already exists.
-            "bash", "-c", "exec \"$@\"", "clock",
+    /// Creates a clock that is right. Returns the command prefix that makes a program use it.
+    package func add(_ name: String) throws -> [String] {
+        try Data(count: MemoryLayout<Int64>.size).write(to: URL(filePath: file(name)))
+        // Address Sanitizer otherwise insists on being the first library.
+        let sanitizer: String = ProcessInfo.processInfo.environment["ASAN_OPTIONS"] ?? ""
+        return [
+            "env", "SHIFTED_CLOCK_FILE=\(file(name))", "LD_PRELOAD=\(library)",
+            "ASAN_OPTIONS=\(sanitizer):verify_asan_link_order=0",
         ]
     }
 
-    /// Removes the library's state for an ended process. The library leaks it after a shell's `exec`.
-    func forget(_ process: Int32) {
-        unlink("/dev/shm/sem.faketime_sem_\(process)")
-        unlink("/dev/shm/faketime_shm_\(process)")
+    /// Sets a clock's offset, which is negative if it is behind. It takes effect at once.
+    package func set(_ name: String, ahead seconds: Double) throws {
+        let handle = try FileHandle(forUpdating: URL(filePath: file(name)))
+        defer { try? handle.close() }
+        let size: Int = MemoryLayout<Int64>.size
+        // One store to shared memory, because a reader could see half of a `write`.
+        guard let memory = mmap(nil, size, PROT_READ | PROT_WRITE, MAP_SHARED, handle.fileDescriptor, 0),
+            memory != MAP_FAILED
+        else { throw ChaosError.unreadable(file(name), "it cannot be mapped") }
+        memory.assumingMemoryBound(to: Int64.self).pointee = Int64(seconds * 1000)
+        munmap(memory, size)
     }
 
-    /// Sets the clock's offset. It takes effect within a second.
-    func set(_ file: String, ahead seconds: Double) throws {
-        let text = "\(seconds < 0 ? "-" : "+")\(decimal(abs(seconds)))\n"
-        try text.write(toFile: file, atomically: true, encoding: .utf8)
-    }
-
-    /// Formats a number without an exponent.
-    private func decimal(_ number: Double) -> String {
-        let thousandths = Int((number * 1000).rounded())
-        let fraction = String(thousandths % 1000)
-        return "\(thousandths / 1000).\(String(repeating: "0", count: 3 - fraction.count))\(fraction)"
-    }
+    private func file(_ name: String) -> String { "\(folder)/\(name).clock" }
 }

@@ -13,7 +13,8 @@ struct FaultTools: Sendable {
     static func find(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> FaultTools {
         let (network, fates) = await Network.choose(basePort: basePort, isolated: isolated, isProxied: isProxied)
         return FaultTools(
-            network: network, fates: fates, clocks: FakeClocks.find(), throttle: DiskThrottle.find(for: folder),
+            network: network, fates: fates, clocks: await FakeClocks.build(in: folder),
+            throttle: DiskThrottle.find(for: folder),
             canMount: isolated ? await SmallDisk.isPermitted(in: folder) : false)
     }
 
@@ -41,5 +42,5 @@ enum Requirement: String, Sendable {
     case cuts = "network namespaces, or loopback addresses and /proc for a proxy (Linux)"
     case mounts = "a mount namespace"
     case throttle = "the blkio controller of version 1 control groups, as root"
-    case fakeClock = "libfaketime"
+    case fakeClock = "clang, or a folder without a space or colon in its path"
 }

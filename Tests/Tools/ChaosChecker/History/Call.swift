@@ -1,6 +1,6 @@
 /// One request as its client saw it. A retry is a separate call.
 ///
-/// Times are seconds since 1970 by the clock that driver and nodes share.
+/// Times are seconds since 1970 by the driver's clock. Those in answers are by the nodes' clocks: see ``WrongClocks``.
 package struct Call: Codable, Sendable {
     package enum Kind: String, Codable, Sendable {
         case register, unregister, lease, recollect, report, renew, giveBack

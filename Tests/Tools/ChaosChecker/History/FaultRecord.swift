@@ -25,6 +25,8 @@ package struct FaultRecord: Codable, Sendable {
     /// A description of the recovery.
     package var ending: String
     package var isolation: Isolation?
+    /// By how many seconds the cluster's time may have been ahead, or behind if negative.
+    package var clockError: Double?
 
     package init(number: Int, kind: String, text: String, start: Double, end: Double, ending: String) {
         self.number = number

@@ -19,13 +19,17 @@ struct LeaseBook {
         var mayEnd: [String: Double] = [:]
         /// When it was certainly over: the end of the first acknowledged call that ends the whole lease.
         var over: Double = .infinity
+        /// The start of the last call that only a live lease allows: a renewal, or a report with accepted results.
+        var lastUsed: Double = -.infinity
     }
 
+    let clocks: WrongClocks
     private(set) var leases: [String: Lease] = [:]
     /// The leases indexed by client. A long run has tens of thousands, and clients unregister often.
     private var ofClient: [String: [String]] = [:]
 
     init(_ history: History) {
+        clocks = WrongClocks(history)
         let calls = history.calls
         let horizon = Horizon(history)
         var requests: [RequestKey: Double] = [:]
@@ -42,6 +46,9 @@ struct LeaseBook {
         for call in calls {
             follow(call, horizon)
             guard let id = call.lease, let lease = leases[id], lease.client == call.client else { continue }
+            if call.outcome == .done, call.kind == .renew || call.accepted > 0 {
+                leases[id]?.lastUsed = max(lease.lastUsed, call.start)
+            }
             let rows = call.acknowledgedRows
             guard !rows.isEmpty else { continue }
             reported[id, default: []].formUnion(rows.map(\.user))
@@ -49,6 +56,14 @@ struct LeaseBook {
             if lease.isWhole, reported[id]?.isSuperset(of: lease.users) ?? false { finish(id, at: call.end) }
         }
         endDeleted(calls, horizon)
+    }
+
+    /// Whether the clocks were right when the lease was granted.
+    func hasTrueTime(_ lease: Lease) -> Bool { clocks.wereRight(from: lease.asked, to: lease.answered) }
+
+    /// Whether one lease of a user was certainly granted after another.
+    func isGranted(_ lease: Lease, after other: Lease) -> Bool {
+        hasTrueTime(lease) && hasTrueTime(other) ? lease.grantedAt > other.grantedAt : lease.asked > other.answered
     }
 
     /// Identifies a lease request. Calls with the same key are its attempts.

@@ -6,10 +6,20 @@ enum ClientAccounts {
         var open: [String: Int] = [:]
         let requests = Dictionary(
             grouping: history.calls.filter { $0.kind == .lease }, by: { "\($0.client ?? "")/\($0.key ?? "")" })
+        let horizon = Horizon(history)
         var found: [Violation] = []
         for (request, calls) in requests.sorted(by: { $0.key < $1.key }) {
             let given = Set(calls.flatMap(\.grants).map(\.id)).count
             let asked = calls.map(\.asked).max() ?? 0
+            let attempts: [Call] = calls.filter(\.outcome.mayHaveHappened)
+            let lastEffect: Double = attempts.map(horizon.latestEffect).max() ?? -.infinity
+            // Wrong clocks can end a key early. Each attempt then counts as a request of its own.
+            let mayBeForgotten: Bool =
+                attempts.count > 1 && !book.clocks.wereRight(from: calls[0].start, to: lastEffect)
+            if mayBeForgotten, given <= asked * attempts.count {
+                open[calls[0].client ?? "", default: 0] += asked * attempts.count - given
+                continue
+            }
             if given > asked {
                 found.append(Violation(.i4, "\(request): \(asked) leases were asked for with this key, \(given) given"))
             }

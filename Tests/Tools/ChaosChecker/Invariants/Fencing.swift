@@ -36,7 +36,7 @@ enum Fencing {
             guard call.accepted == call.rows.count - call.rejected.count else { return nil }
             let successor = call.acknowledgedRows.lazy.compactMap { row in
                 later["\(lease.service)/\(row.user)"]?.first {
-                    $0.id != id && $0.grantedAt > lease.grantedAt && $0.answered < call.start
+                    $0.id != id && book.isGranted($0, after: lease) && $0.answered < call.start
                 }
             }.first
             return successor.map {

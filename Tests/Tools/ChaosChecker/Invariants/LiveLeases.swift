@@ -32,11 +32,21 @@ enum LiveLeases {
         return found
     }
 
+    /// Once the clocks are wrong, a deadline promises nothing. Only the use of the lease then shows that it still lived.
+    private static func earliestExpiry(of lease: LeaseBook.Lease, _ clocks: WrongClocks, _ settings: Settings) -> Double
+    {
+        let promised: Double = lease.deadline + settings.graceSeconds - settings.clockSlackSeconds
+        guard let wrong = clocks.periods(from: lease.asked, to: max(promised, lease.answered)).first else {
+            return promised
+        }
+        return max(wrong.lowerBound, lease.lastUsed)
+    }
+
     /// By service and user.
     private static func spans(_ book: LeaseBook, _ settings: Settings) -> [String: [Span]] {
         var spans: [String: [Span]] = [:]
         for lease in book.leases.values {
-            let expiry = lease.deadline + settings.graceSeconds - settings.clockSlackSeconds
+            let expiry = earliestExpiry(of: lease, book.clocks, settings)
             for user in lease.users {
                 let end = min(expiry, lease.mayEnd[user] ?? .infinity)
                 guard lease.answered <= end else { continue }

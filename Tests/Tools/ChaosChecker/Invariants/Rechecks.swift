@@ -3,6 +3,7 @@ enum Rechecks {
     static func check(_ history: History) -> [Violation] {
         let horizon = Horizon(history)
         let deletions = UserDeletions(history)
+        let clocks = WrongClocks(history)
         var rechecks: [String: Call] = [:]
         for call in history.calls where call.kind == .recheck && call.outcome == .done {
             for user in call.users where (rechecks[user]?.start ?? -.infinity) < call.start { rechecks[user] = call }
@@ -20,7 +21,8 @@ enum Rechecks {
                 !deletions.mayHaveTaken(name, since: recheck.start)
             else { return nil }
             let isNewer = user.verdicts.contains { verdict in
-                verdict.validFrom >= recheck.start - history.settings.clockSlackSeconds
+                !clocks.haveShown(verdict.validFrom)
+                    && verdict.validFrom >= recheck.start - history.settings.clockSlackSeconds
                     || verdict.leases.contains { reports["\($0)/\(name)"].map { $0 >= recheck.start } ?? false }
             }
             return isNewer

@@ -4,7 +4,7 @@ enum SilentLeases {
     private static let tolerance = 5.0
 
     static func check(_ history: History, _ book: LeaseBook) -> [Violation] {
-        shown(history) + held(history.final)
+        shown(history, book.clocks) + held(history.final)
     }
 
     /// The leases that were left to expire.
@@ -12,12 +12,13 @@ enum SilentLeases {
 
     /// A client's list shows its live leases. If a fault may have delayed an expiry, the tolerance starts after the
     /// fault.
-    private static func shown(_ history: History) -> [Violation] {
+    private static func shown(_ history: History, _ clocks: WrongClocks) -> [Violation] {
         history.calls.filter { $0.kind == .recollect && $0.outcome == .done }.flatMap { call in
             call.grants.compactMap { grant -> Violation? in
                 let over = grant.deadline + history.settings.graceSeconds
                 let held = history.faults.filter { $0.start <= call.start && $0.end >= over }.map(\.end).max() ?? over
-                guard call.start > max(over, held) + tolerance else { return nil }
+                let corrected: Double = clocks.periods(from: over, to: call.start).last?.upperBound ?? over
+                guard call.start > max(over, held, corrected) + tolerance else { return nil }
                 return Violation(
                     .i10,
                     "\(grant.id) of client \(call.client ?? "nobody") was live at \(stamp(call.start)), and its grace period "

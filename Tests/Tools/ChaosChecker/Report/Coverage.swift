@@ -15,6 +15,7 @@ package struct Coverage: Sendable {
         let done = { (kinds: Set<Call.Kind>) in calls.count { $0.outcome == .done && kinds.contains($0.kind) } }
         let live = LiveLeases.compared(book, settings: history.settings)
         let silent = SilentLeases.compared(book)
+        let timed: Int = TrueTimes.compared(history, book)
         let written = done([.add, .mark, .recheck, .report, .register, .unregister, .recollect])
         let used = done([.report, .renew, .giveBack])
         let judged = final.users.values.count { !$0.verdicts.isEmpty }
@@ -37,6 +38,7 @@ package struct Coverage: Sendable {
                 compared: final.shards.count,
                 text: "\(final.shards.values.reduce(0) { $0 + $1.count }) replicas of \(final.shards.count) shards"),
             .i10: Extent(compared: silent, text: "\(silent) abandoned leases"),
+            .times: Extent(compared: timed, text: "\(timed) leases and verdicts"),
             .relations: Extent(
                 compared: relations, text: "\(relations) relations, \(lists), \(tally.deletions) deletions"),
             .revert: Extent(compared: tally.reverts, text: "\(tally.reverts) reverts, \(tally.undos) undone"),

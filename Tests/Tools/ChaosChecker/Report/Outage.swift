@@ -33,9 +33,12 @@ package struct Outage: Sendable {
 }
 
 extension Call {
-    /// The shard of its lease: the first two of the 18 bytes in the base64 id. Only reports rely on this layout.
-    package var shard: String? {
-        guard let lease, lease.count == 24 else { return nil }
+    /// The shard of its lease.
+    package var shard: String? { lease.flatMap(Self.shard(of:)) }
+
+    /// The first two of the 18 bytes in the base64 id. No invariant relies on this layout.
+    static func shard(of lease: String) -> String? {
+        guard lease.count == 24 else { return nil }
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_")
         var bits = 0
         for character in lease.prefix(3) {

@@ -19,6 +19,10 @@ package struct Outreach: Sendable {
     /// How long after an attempt without an answer a copy of it may arrive.
     private static let horizon: Duration = .seconds(30)
 
+    /// While it rests, it begins no call. It must rest while the cluster's time is wrong, because the model cannot say
+    /// which answers are then fresh, or to which month a change belongs.
+    package var isResting: Bool = false
+
     private var desk = OutreachDesk()
     private var organiser: Organiser
     private var volunteers: [OutreachVolunteer]
@@ -44,10 +48,19 @@ package struct Outreach: Sendable {
     /// Ends the work after this month. The first season still gets one recheck, and its last two stages.
     package mutating func end() { organiser.shouldEnd = true }
 
+    /// Whether every call has a definite answer, or no longer needs one.
+    package var isQuiet: Bool { open.keys.allSatisfy { $0 == 0 && isFinished } }
+
+    /// Notes that the private leases that are held now may end early, and that the cluster's own work may be delayed.
+    package mutating func noteWrongClocks() {
+        for index in desk.held.indices { desk.held[index].mayEndEarly = true }
+        desk.activity += 1
+    }
+
     /// The worker's next call, or `nil` if it has nothing to do now.
     package mutating func next(for worker: Int, at now: Duration) -> OutreachCall? {
         if worker == 0, isFinished { return nil }
-        if open[worker] == nil {
+        if open[worker] == nil, !isResting {
             let isAtWork = volunteers.contains(where: \.isAtWork)
             let call =
                 worker == 0

@@ -7,8 +7,8 @@ struct OutreachDesk {
         /// The season and the position of its dataset.
         let season: Int, dataset: Int
         let askedAt: Duration
-        /// Whether the operator has begun to withdraw the vouching for its holder.
-        var isWithdrawn: Bool = false
+        /// Whether the operator has begun to withdraw the vouching for its holder, or the clocks were wrong.
+        var mayEndEarly: Bool = false
 
         var duty: ExpectedDataset.Duty? {
             switch lease.kind {
@@ -47,7 +47,7 @@ struct OutreachDesk {
             let shared = old.lease.accounts.filter {
                 new.lease.accounts.contains($0) && lookedUpAt[$0] ?? .zero < min(old.askedAt, new.askedAt)
             }
-            if old.isWithdrawn || abs(new.lease.deadline - old.lease.deadline) >= Self.leaseMilliseconds {
+            if old.mayEndEarly || abs(new.lease.deadline - old.lease.deadline) >= Self.leaseMilliseconds {
                 if old.duty != nil { ended.append(old) }
             } else if old.duty != nil || !shared.isEmpty {
                 report(.privateLeases, "\(new.lease) is granted while \(old.lease) lives")
@@ -128,7 +128,7 @@ struct OutreachVolunteer {
         requests += 1
         if blocksWork, emptyAnswers >= Self.idleAnswers, !waitsForDeadlines {
             for index in desk.held.indices where desk.held[index].client == client {
-                desk.held[index].isWithdrawn = true
+                desk.held[index].mayEndEarly = true
             }
             tasks = [.call(.vouch(client: client, false))]
             client += stride
