@@ -111,7 +111,14 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
 
-        func run() async throws { try await cluster.show(.dataset(name), \.text) }
+        func run() async throws {
+            let answer: Verbatim<Dataset> = try await cluster.answer(to: .dataset(name))
+            guard !cluster.json else { return Terminal.output(try answer.json.line) }
+            Terminal.output(answer.value.text)
+            if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).notice() {
+                Terminal.output(notice)
+            }
+        }
     }
 
     struct Export: AsyncParsableCommand {
@@ -143,10 +150,14 @@ struct DatasetCommand: AsyncParsableCommand {
         func validate() throws { _ = try cluster.tableFormat(format, for: output) }
 
         func run() async throws {
+            let chosen: TableFormat = try cluster.tableFormat(format, for: output)
             let call = CheckClient.Call.exportDataset(
-                name, format: try cluster.tableFormat(format, for: output).rawValue, only: verdicts.only,
+                name, format: chosen.rawValue, only: verdicts.only,
                 changedSince: changedSince?.text, notContacted: notContacted)
-            try await cluster.download(call, of: name, to: OutputFile(output))
+            // A workbook is compressed, so it cannot be searched.
+            let search: MadeUpRows.FlagSearch? = chosen == .xlsx ? nil : MadeUpRows.FlagSearch()
+            let dataset: Dataset = try await cluster.download(call, of: name, to: OutputFile(output), search: search)
+            await reportMadeUp(in: dataset, search: search)
             // The table is written, so a failure to count is no error. An older node does not know the flags.
             if verdicts.only != nil || notContacted { await reportContacted() }
             guard let only = verdicts.only else { return }
@@ -156,6 +167,15 @@ struct DatasetCommand: AsyncParsableCommand {
             guard let count, count > 0 else { return }
             Terminal.printError(
                 "--only has left out \(Wording.count(count, "doubtful row")); export without it to see them")
+        }
+
+        private func reportMadeUp(in dataset: Dataset, search: MadeUpRows.FlagSearch?) async {
+            let call: CheckClient.Call<DatasetView> = .madeUpRows(
+                name, only: verdicts.only, changedSince: changedSince?.text, notContacted: notContacted)
+            let madeUp: MadeUpRows = MadeUpRows(cluster: cluster, dataset: dataset)
+            if let notice = await madeUp.notice(aboutExported: call, search: search) {
+                Terminal.printError("dmcheck: \(notice)")
+            }
         }
 
         private func reportContacted() async {
@@ -212,6 +232,9 @@ struct DatasetCommand: AsyncParsableCommand {
                         + "\(name) --ask followings\"")
             }
             if let advice = dataset.skippedListsAdvice { Terminal.printError("dmcheck: \(advice)") }
+            if let notice = await MadeUpRows(cluster: cluster, dataset: dataset).notice() {
+                Terminal.printError("dmcheck: \(notice)")
+            }
         }
     }
 
@@ -324,15 +347,15 @@ extension ClusterOptions {
 
     /// Writes a dataset's table or graph, and says so if answers are missing from it.
     @discardableResult
-    fileprivate func download(_ call: CheckClient.Call<Done>, of name: String, to file: OutputFile) async throws
-        -> Dataset
-    {
+    fileprivate func download(
+        _ call: CheckClient.Call<Done>, of name: String, to file: OutputFile, search: MadeUpRows.FlagSearch? = nil
+    ) async throws -> Dataset {
         let dataset: Dataset = try await StopSignals.cancelling(
             or: CommandFailure("interrupted; the output is incomplete")
         ) {
             try await connected { client in
                 let dataset: Dataset = try await client.send(.dataset(name))
-                try await file.write { try await client.save(call, with: $0) }
+                try await file.write { try await client.save(call, search: search, with: $0) }
                 return dataset
             }
         }
@@ -360,7 +383,9 @@ extension ClusterClient {
     }
 
     /// Passes the body of a streamed answer to `write`.
-    func save(_ call: CheckClient.Call<Done>, with write: ([UInt8]) async throws -> Void) async throws {
+    func save(
+        _ call: CheckClient.Call<Done>, search: MadeUpRows.FlagSearch? = nil, with write: ([UInt8]) async throws -> Void
+    ) async throws {
         var pieces = try await stream(call).makeAsyncIterator()
         while true {
             let piece: [UInt8]?
@@ -371,6 +396,7 @@ extension ClusterClient {
                         + "cannot hold it; see the node's log, and try again")
             }
             guard let piece else { return }
+            search?.read(piece)
             try await write(piece)
         }
     }

@@ -1,0 +1,110 @@
+import CheckClient
+import CommandIO
+import Foundation
+import Synchronization
+import Values
+
+/// Says how many rows of a dataset have answers from the demo checker, and how to take those back.
+struct MadeUpRows {
+    let cluster: ClusterOptions
+    let dataset: Dataset
+
+    /// Counting reads every row, which takes about three seconds for this many.
+    private static let rowsAlwaysCounted: Int = 100_000
+
+    /// The notice about the whole dataset, or `nil` if no row is made up.
+    func notice() async -> String? {
+        guard await isWorthCounting() else { return nil }
+        return await notice(counting: .madeUpRows(dataset.name), isExport: false)
+    }
+
+    /// The notice about the rows of an export.
+    ///
+    /// - Parameter search: has read the export; `nil` if its format cannot be searched.
+    func notice(aboutExported rows: CheckClient.Call<DatasetView>, search: FlagSearch?) async -> String? {
+        let mayHaveAny: Bool = if let search { search.hasFoundWord } else { await isWorthCounting() }
+        guard mayHaveAny else { return nil }
+        return await notice(counting: rows, isExport: true)
+    }
+
+    /// A very large dataset is counted only if one of its first rows is made up.
+    private func isWorthCounting() async -> Bool {
+        guard dataset.rows > Self.rowsAlwaysCounted else { return true }
+        let first: DatasetView? = try? await cluster.answer(to: .madeUpRows(dataset.name, glimpse: true)).value
+        return first?.matching != 0
+    }
+
+    /// The command has done its work by now, so a failure is only mentioned.
+    private func notice(counting call: CheckClient.Call<DatasetView>, isExport: Bool) async -> String? {
+        do {
+            var view: DatasetView = try await cluster.answer(to: call).value
+            if isExport, view.outdatedSince != nil { view.matching = try await countByDownloading(call) }
+            guard view.matching > 0 else { return nil }
+            return await describe(view, as: isExport ? "exported row" : "row")
+        } catch let error as ClientError where error.kind == .notFound {
+            // An older node cannot count them.
+            return nil
+        } catch {
+            return "Made-up rows (flag demo) could not be counted: \(error)".shown()
+        }
+    }
+
+    /// The counts of a large view can lag while it is checked, but its download never does.
+    private func countByDownloading(_ call: CheckClient.Call<DatasetView>) async throws -> Int {
+        try await cluster.connected { connection -> Int in
+            var lines: Int = 0
+            for try await piece in try await connection.stream(call.asking("format", "ndjson").answering(Done.self)) {
+                lines += piece.count(where: { $0 == UInt8(ascii: "\n") })
+            }
+            return lines
+        }
+    }
+
+    private func describe(_ view: DatasetView, as noun: String) async -> String {
+        let clients: [String] = (try? await findClients(thatMadeUp: view.rows.compactMap(\.account))) ?? []
+        // While accounts wait, more answers may have arrived between the command's output and the count.
+        let amount: String = (dataset.waiting > 0 ? "about " : "") + Wording.count(view.matching, noun)
+        var lines: [String] = [
+            "\(amount) \(view.matching == 1 ? "is" : "are") made up (flag demo): "
+                + "a volunteer ran the demo checker, which asks no platform.",
+            "Stop it, and take all its results back. The accounts then wait for a real checker.",
+        ]
+        let commands: [String] =
+            clients.isEmpty ? ["client list", "client revert ID"] : clients.map { "client revert \($0)" }
+        lines += commands.map { "  " + cluster.advice($0).shown() }
+        return lines.joined(separator: "\n")
+    }
+
+    private func findClients(thatMadeUp accounts: [String]) async throws -> [String] {
+        try await cluster.connected { connection -> [String] in
+            var clients: Set<String> = []
+            for account in accounts {
+                var last: String?
+                for try await event in connection.items(of: .userEvents(account)) {
+                    let flags: [String] = event.fields["flags"]?.text.components(separatedBy: " ") ?? []
+                    if flags.contains(AnswerFlag.demo.rawValue) { last = event.fields["client"]?.text }
+                }
+                if let last { clients.insert(last) }
+            }
+            return clients.sorted()
+        }
+    }
+
+    /// Looks for the flag's word in a download. An export that lacks the word needs no count.
+    final class FlagSearch: Sendable {
+        private static let word: Data = Data(AnswerFlag.demo.rawValue.utf8)
+        /// The end of the last piece is kept, because the word may span two pieces.
+        private let state: Mutex<(tail: Data, hasFound: Bool)> = Mutex((tail: Data(), hasFound: false))
+
+        var hasFoundWord: Bool { state.withLock { $0.hasFound } }
+
+        func read(_ piece: [UInt8]) {
+            state.withLock { state in
+                guard !state.hasFound else { return }
+                let text: Data = state.tail + Data(piece)
+                state.hasFound = text.range(of: Self.word) != nil
+                state.tail = Data(text.suffix(Self.word.count))
+            }
+        }
+    }
+}
