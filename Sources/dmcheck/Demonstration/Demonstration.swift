@@ -17,6 +17,7 @@ struct Demonstration {
         @Option var service = ""
         @Option var volunteers = 1
         @Option var speed = "1"
+        @Flag var kill: Bool = false
     }
 
     let cluster: ClusterFolder
@@ -31,7 +32,8 @@ struct Demonstration {
     private static let dataset: String = "run"
     private var answerTable: String { "\(cluster.path)/answers.csv" }
     /// The run fails after this time without progress. A live run may wait for a whole window of Bluesky's rate limit.
-    private var stalledSeconds: Int { isLive ? 330 : 90 }
+    /// After a kill, a lease whose answer was lost may have to expire.
+    private var stalledSeconds: Int { isLive || options.kill ? 330 : 90 }
     /// The stream for progress and paths, which differ between runs. For a graph, standard output gets only the
     /// outcome.
     private var commentary: Int32 { isGraph ? STDERR_FILENO : STDOUT_FILENO }
@@ -53,8 +55,10 @@ struct Demonstration {
 
     private func runUntilStopped() async -> Int32 {
         let work = Task {
+            // The first node is never killed. Asking only that one keeps failed connections out of the measured times.
+            let nodes: [NodeProcess] = options.kill ? [cluster.node(1)] : cluster.members
             let client = try ClusterClient(
-                nodes: NodeAddress.list(cluster.members.map(\.base)),
+                nodes: NodeAddress.list(nodes.map(\.base)),
                 credential: Credential(token: Files.lines(cluster.tokenFile).joined()),
                 trust: .authority(file: cluster.authority))
             try await ClusterClient.with(client, demonstrate)
@@ -89,11 +93,11 @@ struct Demonstration {
         let counts = try await check(client)
 
         if isLive { try await showVerdicts(client) }
-        try showOutcome(imported, counts)
+        if !options.kill { try showOutcome(imported, counts) }
         if isGraph { try await showGraph(client) }
         let table = CheckClient.Call.exportDataset(Self.dataset, format: "csv", only: nil, changedSince: nil)
         try await OutputFile(answerTable).write { try await client.save(table, with: $0) }
-        try showWhereToLook()
+        if options.kill { try await showAudit(counts, client) } else { try showWhereToLook() }
     }
 
     /// A dataset's lists discover nobody. Marking its accounts by name makes them the start of a crawl.
@@ -136,6 +140,7 @@ struct Demonstration {
 
         let began = ContinuousClock.now
         var (moved, nextLine) = ((finished: -1, second: 0), 0)
+        var isKillPending: Bool = options.kill
         while true {
             let counts = try await self.counts(client).sum
             let (finished, second) = (counts.done + counts.failed, Int((.now - began).components.seconds))
@@ -143,11 +148,23 @@ struct Demonstration {
             let total = isGraph ? finished + counts.unfinished : marked
             if finished != moved.finished { moved = (finished, second) }
             let line = Self.progress(counts, of: total, after: second)
+            let isKillDue: Bool = isKillPending && 3 * finished >= total
+            // With a kill, the output must fit a screen however long the job takes.
+            let isLineDue: Bool = options.kill ? isKillDue : second >= nextLine
             if Terminal.canRewriteLines(of: commentary) {
                 Terminal.progress(line, on: commentary)
-            } else if second >= nextLine || finished == total {
+            } else if isLineDue || finished == total {
                 try say(line, to: commentary)
                 nextLine = second + 3
+            }
+            if isKillDue {
+                if Terminal.canRewriteLines(of: commentary) { try say("", to: commentary) }
+                guard finished < total else {
+                    throw LocalFailure(
+                        "the job ended before a node could be killed; give a longer list or a lower --speed")
+                }
+                try await LeaderKill(cluster: cluster, client: client) { try say($0, to: commentary) }.run()
+                isKillPending = false
             }
             if finished >= total, counts.discovery?.underWay ?? 0 == 0 {
                 if Terminal.canRewriteLines(of: commentary) { try say("", to: commentary) }
@@ -198,6 +215,27 @@ struct Demonstration {
         rows.append(("checked", counts.done))
         rows += verdicts.map { ("  \($0)", counts.byVerdict[$0] ?? 0) }
         try show("Outcome", rows + [("failed", counts.failed)])
+    }
+
+    /// Fails unless the job has come through the kill unharmed.
+    private func showAudit(_ counts: Counts, _ client: ClusterClient) async throws {
+        let dataset: Dataset = try await client.send(.dataset(Self.dataset))
+        let audit: LeaseAudit = try await LeaseAudit(askingWith: client)
+        var rows: [(String, String)] = [
+            ("answered", "\(dataset.done) of \(dataset.accounts) accounts"),
+            ("leased twice", "\(audit.leasedTwice.count) of \(audit.users) accounts"),
+        ]
+        if audit.leasedAgain > 0 {
+            rows.append(("handed out again", "\(audit.leasedAgain), after their lease had ended"))
+        }
+        rows += [("made-up verdicts", Wording.tally(counts.byVerdict)), ("the answer table", answerTable)]
+        try show("Outcome", rows, width: 18)
+        guard dataset.done == dataset.accounts, audit.users >= dataset.accounts else {
+            throw LocalFailure("not every account has a stored result; the logs are \(cluster.path)/n*/log")
+        }
+        if let name = audit.leasedTwice.first {
+            throw LocalFailure("\(name) was leased twice; the logs are \(cluster.path)/n*/log")
+        }
     }
 
     /// Shows the verdicts of the first 30 accounts by name.
