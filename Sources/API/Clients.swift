@@ -130,7 +130,8 @@ extension Call {
 /// The body of a registration.
 public struct Registration: Model {
     /// The volunteer's own screen name.
-    @Field(.valid(.plainName)) public var screenName = ""
+    @Field(.valid(.plainName), note: "the volunteer's own name, which is not verified and need not be unique")
+    public var screenName = ""
     /// The secret that the client made: 43-128 characters of base64url. The cluster keeps its SHA-256.
     @Field(.valid(.secret), note: "made by the client: at least 32 random bytes in base64url") public var secret = ""
     /// What the client can do.
@@ -218,7 +219,7 @@ public struct Client: Model {
 
     package static let schemaNote =
         "reason: why it is throttled or quarantined; invite, reliability, vouched: for operators; "
-        + "statistics.agreementRate: for operators only, once sampling or known answers are in use"
+        + "statistics.agreementRate: 1 before any comparison, and hidden from the client once sampling or known answers are in use"
     package init() {}
 }
 

@@ -8,7 +8,7 @@ package struct ShowStats: APIOperation {
 
 package struct ListLimits: APIOperation {
     package static let endpoint = Endpoint<Page<AdvertisedLimit>>(
-        Self(), .GET, "/v1/limits", "Limits and their reasons", access: .operator,
+        Self(), .GET, "/v1/limits", "Limits and their reasons", access: .clientOrOperator,
         answers: .json(200, "A page of limits"))
 }
 
@@ -123,6 +123,7 @@ package struct PublicProgress: Model {
 
     package static let schemaName = "PublicFigures"
     package static let schemaNote =
-        "finished, remaining: tasks of all services; accounts: the distinct accounts of those tasks; volunteers: the first 100"
+        "finished, remaining: tasks of all services; accounts: the distinct accounts of those tasks; "
+        + "volunteers: the first 100, but empty for a client"
     package init() {}
 }

@@ -58,9 +58,12 @@ extension Call {
 /// The body of a lease request.
 public struct LeaseRequest: Model {
     /// The service to work for; left out: `dmcheck`.
-    @Field(.valid(.serviceName), note: "dmcheck if not given") public var service: String? = nil
+    @Field(
+        .valid(.serviceName), note: "dmcheck, the default, has the accounts on X; dmcheck-bluesky has those on Bluesky")
+    public var service: String? = nil
     /// Leases wanted.
-    @Field(.range(1...Int(Int32.max)), note: "1 if not given; limited by the cap") public var count: Int? = nil
+    @Field(.range(1...Int(Int32.max)), note: "the number of leases, 1 if not given; limited by the cap")
+    public var count: Int? = nil
     /// How long the node may wait for work, 0-30.
     @Field(.range(0...CommonLimits.longestWaitSeconds), note: "how long to wait for the first bucket, 0 if not given")
     public var waitSeconds: Int? = nil
@@ -100,9 +103,14 @@ public struct Grant: Model {
     /// Set if nothing was given although users wait, because this client has given them back. It can get the first of them
     /// again at this time, by the node's clock.
     public var coolDownUntil: Date?
+    /// Set if nothing was given, but other services have work. Ask again with one that the client can check.
+    public var servicesWithWork: [String]?
 
     package static let schemaNote =
-        "retryAfterSeconds: when nothing was granted; coolDownUntil: when the client can get the waiting users that it gave back"
+        "cap: the leases of this service that the client may hold; outstanding: those that it held before this request; "
+        + "retryAfterSeconds: when to ask again, if nothing was granted; "
+        + "servicesWithWork: the other services that have work, if nothing was granted and there are any; "
+        + "coolDownUntil: when the client can get the waiting users that it gave back"
     package init() {}
 }
 

@@ -36,7 +36,8 @@ public struct CheckResult: Hashable, Sendable {
     /// The user that was checked.
     @Field(.valid(.screenName)) public var screenName = ""
     /// The account that was found under the name.
-    @Field(.valid(.accountID)) public var accountID: String? = nil
+    @Field(.valid(.accountID), note: "must be of the same platform as screenName")
+    public var accountID: String? = nil
     /// The name that the account has now. Send it only under a lease with ``Lease/takesIDs``.
     @Field(note: "a text that is no valid name is ignored; only under a lease with takesIDs")
     public var currentName: String? = nil
@@ -45,9 +46,10 @@ public struct CheckResult: Hashable, Sendable {
     /// Whether the user follows the checking account. If so, a `dm` verdict may not hold for other senders.
     public var followsChecker: Bool?
     /// When it was looked up.
-    @Field(.length(1...64), note: "RFC 3339") public var checkedAt: Date? = nil
+    @Field(note: "when the account was looked up") public var checkedAt: Date? = nil
     /// A remark.
-    @Field(.length(0...CheckResult.noteBytes)) public var note: String? = nil
+    @Field(.length(0...CheckResult.noteBytes), note: "at most \(CheckResult.noteBytes) bytes in UTF-8")
+    public var note: String? = nil
     /// What else the checker found: `followingOnly`, `demo`, `conditional`, `optedOut` or `listShort`. A node ignores other
     /// words. Send flags only under a lease with ``Lease/takesFlags``, because an older node rejects the row.
     public var flags: [String] = []

@@ -483,6 +483,10 @@ struct LeaseExchange: Operation {
             requested: order.count, cap: reserved?.cap ?? 0, outstanding: reserved?.outstanding ?? 0, leases: [],
             retryAfterSeconds: retry)
         answer.refusingShards = Set(exhaustedShards.map(\.shard)).sorted()
+        let others: [Service] = node.registry.services.filter { $0.name != order.service && $0.state == .active }
+        answer.servicesWithWork = others.map(\.name).filter { service in
+            Lane.allCases.contains { !node.leasing.shardsWithWork(for: service, lane: $0, without: []).isEmpty }
+        }
         return answer
     }
 }

@@ -45,6 +45,8 @@ package struct LeaseAnswer: Hashable, Sendable {
     package var retryAfterSeconds: Int?
     /// If nothing was granted: the shards that had announced work, but had none for this client.
     package var refusingShards: [ShardID] = []
+    /// If nothing was granted: the other active services for which a shard has announced work.
+    package var servicesWithWork: [ServiceName] = []
 
     package init(requested: Int, cap: Int, outstanding: Int, leases: [LeaseRecord], retryAfterSeconds: Int?) {
         self.requested = requested

@@ -30,12 +30,17 @@ package struct JSONStringRule: Sendable {
     package var meaning: String
     /// For the OpenAPI document.
     package var pattern: String?
+    package var lengths: ClosedRange<Int>?
     package var choices: [String] = []
     package var accepts: @Sendable (String) -> Bool
 
-    package init(_ meaning: String, pattern: String? = nil, accepts: @escaping @Sendable (String) -> Bool) {
+    package init(
+        _ meaning: String, pattern: String? = nil, lengths: ClosedRange<Int>? = nil,
+        accepts: @escaping @Sendable (String) -> Bool
+    ) {
         self.meaning = meaning
         self.pattern = pattern
+        self.lengths = lengths
         self.accepts = accepts
     }
 
@@ -47,7 +52,7 @@ package struct JSONStringRule: Sendable {
     }
 
     package static func length(_ range: ClosedRange<Int>) -> JSONStringRule {
-        JSONStringRule("\(range.lowerBound) to \(range.upperBound) characters") {
+        JSONStringRule("\(range.lowerBound) to \(range.upperBound) characters", lengths: range) {
             range.contains($0.unicodeScalars.count)
         }
     }

@@ -22,7 +22,7 @@ extension Endpoints {
             },
             Route(ShowProgress.self, handler: progress),
             Route(ListLimits.self) { _, call in
-                try await call.run(AuthenticationCall(as: .operator))
+                try await call.run(AuthenticationCall(as: .either))
                 return try Page(call.page, of: limits(environment.settings())) { limit in
                     .with {
                         $0.name = limit.name

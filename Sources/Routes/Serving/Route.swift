@@ -25,6 +25,8 @@ package struct Route: Sendable {
     package var access: Audience
     package var query: [QueryParameter] = []
     package var body: Body = .none
+    /// Explains the body in the OpenAPI document.
+    var bodyNote: String = ""
     /// Whether a call may leave its JSON body out.
     var isBodyOptional: Bool = false
     /// Whether a repeat is safe only with the same `Idempotency-Key`.
@@ -87,6 +89,7 @@ extension Route {
         ) { call in
             try await handler(OperationDecoder.decode(call, pathNames: pathNames), call)
         }
+        bodyNote = endpoint.fields.first { $0.role == Roles.Body.self }?.shape.modelNote ?? ""
         if Operation.Answer.self is any Paged.Type { self.query += [.limit, .cursor] }
         if mayReadStale { self.query.append(.consistency) }
     }

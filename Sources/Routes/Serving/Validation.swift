@@ -9,35 +9,50 @@ import Values
 
 extension JSONSchema {
     /// What a request may send for a value of this shape and rule.
-    init(_ shape: Shape, _ rule: Rule? = nil) {
+    ///
+    /// - Parameter otherText: applies to each text without a rule of its own.
+    init(_ shape: Shape, _ rule: Rule? = nil, otherText: JSONStringRule = .length(0...HTTPLimits.textWithoutRule)) {
         switch shape {
-        case .optional(let inner): self.init(inner, rule)
+        case .optional(let inner): self.init(inner, rule, otherText: otherText)
         case .flag: self = .boolean
         case .integer: self = .integer(rule?.range ?? 0...Int(Int32.max))
         case .number:
             let range = rule?.range ?? 0...Int(Int32.max)
             self = .number(Double(range.lowerBound)...Double(range.upperBound))
-        case .text: self = .string(rule?.text ?? .length(0...HTTPLimits.textWithoutRule))
+        case .text: self = .string(rule?.text ?? otherText)
         case .time: self = .string(rule?.text ?? Rule.Term.time.rule)
         case .list(let element):
             if case .each(let rule, let most) = rule {
-                self = .array(of: JSONSchema(element, rule), count: 0...most)
+                self = .array(of: JSONSchema(element, rule, otherText: otherText), count: 0...most)
             } else if case .rows = rule {
-                self = .array(of: .unchecked(JSONSchema(element)), count: 0...Int.max)
+                self = .array(of: .unchecked(JSONSchema(element, otherText: .anyText)), count: 0...Int.max)
             } else {
-                self = .array(of: JSONSchema(element), count: 0...Int.max)
+                self = .array(of: JSONSchema(element, otherText: otherText), count: 0...Int.max)
             }
-        case .object(_, _, let fields): self = .object(fields.expanded.map(JSONProperty.init))
-        case .either(let forms): self = .oneOf(forms.map { JSONSchema($0.shape, $0.rule) })
+        case .object(_, _, let fields): self = .object(fields.expanded.map { JSONProperty($0, otherText: otherText) })
+        case .either(let forms): self = .oneOf(forms.map { JSONSchema($0.shape, $0.rule, otherText: otherText) })
         case .any, .dictionary: preconditionFailure("a request must declare all its fields")
         }
     }
 }
 
 extension JSONProperty {
-    fileprivate init(_ field: FieldDescription) {
+    fileprivate init(_ field: FieldDescription, otherText: JSONStringRule) {
         let isRequired = if case .flag = field.shape { false } else { !field.shape.isOptional }
-        self.init(field.name, JSONSchema(field.shape, field.rule), isRequired: isRequired, note: field.note)
+        let schema: JSONSchema = JSONSchema(field.shape, field.rule, otherText: otherText)
+        let notes: [String] = [field.note, field.shape.modelNote].filter { !$0.isEmpty }
+        self.init(field.name, schema, isRequired: isRequired, note: notes.joined(separator: "; "))
+    }
+}
+
+extension Shape {
+    /// The note of the model, or of the model that a list holds.
+    var modelNote: String {
+        switch self {
+        case .optional(let inner), .list(let inner): inner.modelNote
+        case .object(_, let note, _): note
+        case .text, .integer, .number, .flag, .time, .any, .dictionary, .either: ""
+        }
     }
 }
 
@@ -77,7 +92,7 @@ extension Rule {
 }
 
 extension Rule.Term {
-    fileprivate var rule: JSONStringRule {
+    var rule: JSONStringRule {
         switch self {
         case .screenName: .screenName
         case .plainName: .plainName
@@ -108,11 +123,19 @@ extension Rule.Term {
 }
 
 extension JSONStringRule {
+    static let anyText: JSONStringRule = JSONStringRule("any text") { _ in true }
+    static let idempotencyKey: JSONStringRule = JSONStringRule(
+        "1 to 64 visible ASCII characters", pattern: "^[!-~]{1,64}$"
+    ) { key in (1...64).contains(key.utf8.count) && key.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F } }
+
     private static let nameFormats: [TextFormat] = Platform.allCases.map { $0.definition.nameFormat }
     package static let screenName: JSONStringRule = anyOf(nameFormats + [ScreenName.idFormat]) { ScreenName($0) != nil }
     /// A name, and not `id:ID`.
     static let plainName: JSONStringRule = anyOf(nameFormats) { ScreenName($0)?.isID == false }
-    package static let accountID: JSONStringRule = anyOf(Platform.allCases.map { $0.definition.idFormat }) {
+    package static let accountID: JSONStringRule = anyOf(
+        Platform.allCases.map { $0.definition.idFormat },
+        longest: Platform.allCases.reduce(1) { max($0, $1.definition.longestID) }
+    ) {
         AccountID($0) != nil
     }
     static let namePrefix: JSONStringRule = {
@@ -123,11 +146,12 @@ extension JSONStringRule {
             pattern: "^[A-Za-z0-9\(signs.joined())]{1,\(ScreenName.maximumLength)}$", accepts: ScreenName.isPrefix)
     }()
 
-    private static func anyOf(_ formats: [TextFormat], accepts: @escaping @Sendable (String) -> Bool) -> JSONStringRule
-    {
+    private static func anyOf(
+        _ formats: [TextFormat], longest: Int = ScreenName.maximumLength, accepts: @escaping @Sendable (String) -> Bool
+    ) -> JSONStringRule {
         JSONStringRule(
             formats.map(\.meaning).joined(separator: ", or "),
-            pattern: "^(\(formats.map(\.pattern).joined(separator: "|")))$", accepts: accepts)
+            pattern: "^(\(formats.map(\.pattern).joined(separator: "|")))$", lengths: 1...longest, accepts: accepts)
     }
 
     package static let operatorName = JSONStringRule(

@@ -14,7 +14,8 @@ package enum BlueskyPlatform: PlatformDefinition {
     package static let nameSigns: String = ".-"
     package static let nameFormat: TextFormat = TextFormat(
         meaning: "a Bluesky handle (a domain name of at most \(longestName) characters)",
-        pattern: "[A-Za-z0-9-]{1,\(longestLabel)}([.][A-Za-z0-9-]{1,\(longestLabel)})+")
+        pattern: "([A-Za-z0-9]([A-Za-z0-9-]{0,\(longestLabel - 2)}[A-Za-z0-9])?[.])+"
+            + "[A-Za-z]([A-Za-z0-9-]{0,\(longestLabel - 2)}[A-Za-z0-9])?")
 
     package static func marksName(_ text: ShortText) -> Bool { text.count(from: ".", through: ".") > 0 }
 

@@ -19,7 +19,8 @@ enum OpenAPIDocument {
         for shape in [Shape.problem] + routes.flatMap(\.replies).compactMap(\.shape) { shape.collect(into: &models) }
         let info: Object = [
             "title": "dmcheck", "version": "1",
-            "description": "Leases lists of users to volunteers and collects their results.",
+            "description": "Leases lists of users to volunteers and collects their results. "
+                + "Any node takes any call. To write a client, begin with the calls under the tag Client.",
         ]
         let bearer: Object = [
             "type": "http", "scheme": "bearer",
@@ -28,7 +29,8 @@ enum OpenAPIDocument {
         let components: Object = [
             "securitySchemes": ["bearer": bearer], "schemas": Object(models.keys.sorted()) { ($0, models[$0]) },
         ]
-        return ["openapi": "3.1.0", "info": info, "paths": paths, "components": components]
+        let tags: [Object] = OperationTag.all.map { ["name": $0.name, "description": $0.description] }
+        return ["openapi": "3.1.0", "info": info, "tags": tags, "paths": paths, "components": components]
     }
 }
 
@@ -50,11 +52,49 @@ private struct Object: Encodable, Sendable, ExpressibleByDictionaryLiteral {
     }
 }
 
+/// Writes the members of objects in the order of their names, so that every node serves the same bytes.
+private struct SortedJSON: Encodable, Sendable {
+    let value: JSONValue
+
+    func encode(to encoder: any Encoder) throws {
+        switch value {
+        case .object(let members): try members.mapValues(SortedJSON.init).encodeSorted(to: encoder)
+        case .array(let elements): try elements.map(SortedJSON.init).encode(to: encoder)
+        case .null, .bool, .integer, .number, .string: try value.encode(to: encoder)
+        }
+    }
+}
+
 extension Collection {
     fileprivate var unlessEmpty: Self? { isEmpty ? nil : self }
 }
 
+/// Joins the notes that are not empty.
+private func joined(_ notes: String?...) -> String? {
+    notes.compactMap { $0?.unlessEmpty }.joined(separator: "; ").unlessEmpty
+}
+
+extension Audience {
+    fileprivate var sentence: String {
+        switch self {
+        case .anyone, .registration: "Needs no token."
+        case .client: "Needs a client's token."
+        case .operator: "Needs an operator's token."
+        case .clientOrOperator: "Needs the token of a client or an operator."
+        case .operatorUnlessLoopback: "Needs an operator's token, except on loopback."
+        }
+    }
+}
+
 extension Route {
+    private var examples: [CallExample] { CallExample.byOperation["\(method.rawValue) \(path.text)"] ?? [] }
+
+    /// The requests or the answers of the examples, by their names.
+    private func describeExamples(_ part: (CallExample) -> JSONValue?) -> Object? {
+        guard let present = examples.filter({ part($0) != nil }).unlessEmpty else { return nil }
+        return Object(present) { ($0.name, ["value": part($0).map(SortedJSON.init)] as Object) }
+    }
+
     fileprivate var operation: Object {
         let words = path.text.split(whereSeparator: { "/{}.".contains($0) }).filter { $0 != "v1" }
         let id = words.reduce(method.rawValue.lowercased()) { $0 + $1.prefix(1).uppercased() + $1.dropFirst() }
@@ -62,19 +102,23 @@ extension Route {
         var responses = successes
         responses.members += failures.members
         return [
-            "summary": summary, "operationId": id, "security": security, "parameters": parameters,
+            "tags": [OperationTag.of(self).name], "summary": summary, "description": access.sentence,
+            "operationId": id, "security": security, "parameters": parameters,
             "requestBody": requestBody, "responses": responses,
         ]
     }
 
     private var parameters: [Object] {
-        var all: [Object] = path.parameters.map {
-            ["name": $0, "in": "path", "required": true, "schema": Object.string]
+        var all: [Object] = path.parameters.map { name in
+            let schema: Object =
+                HandlerBounds.rule(for: name, in: path).map { JSONSchema.string($0).described } ?? .string
+            let example: String? = examples.isEmpty ? nil : CallExample.pathValues[name]
+            return ["name": name, "in": "path", "required": true, "schema": schema, "example": example]
         }
         for parameter in query {
             let schema =
                 switch parameter.form {
-                case .text(let rule): JSONSchema.string(rule).described
+                case .text(let rule): JSONSchema.string(HandlerBounds.queryRules[parameter.name] ?? rule).described
                 case .integer(let range): JSONSchema.integer(range).described
                 case .flag: JSONSchema.boolean.described
                 case .time: Object.time
@@ -83,7 +127,12 @@ extension Route {
                 "name": parameter.name, "in": "query", "description": parameter.note.unlessEmpty, "schema": schema,
             ])
         }
-        if takesIdempotencyKey { all.append(["name": "Idempotency-Key", "in": "header", "schema": Object.string]) }
+        if takesIdempotencyKey {
+            all.append([
+                "name": "Idempotency-Key", "in": "header", "schema": JSONSchema.string(.idempotencyKey).described,
+                "description": "a new random text for each request, and the same one when you repeat it",
+            ])
+        }
         return all
     }
 
@@ -94,10 +143,11 @@ extension Route {
             let content = Object(body.mediaTypes) { ($0, ["schema": Object.string]) }
             return ["required": true, "content": content]
         case .json(let schema, _, _), .jsonOrRows(let schema, _):
-            let content = Object(body.mediaTypes) {
-                ($0, ["schema": $0 == "application/json" ? schema.described : .string])
-            }
-            return ["required": !isBodyOptional, "content": content]
+            let json: Object = ["schema": schema.described, "examples": describeExamples(\.request)]
+            let file: Object = ["schema": Object.string]
+            let content = Object(body.mediaTypes) { ($0, $0 == "application/json" ? json : file) }
+            let description: String? = joined(bodyNote, "at most \(body.limit) bytes of JSON")
+            return ["description": description, "required": !isBodyOptional, "content": content]
         }
     }
 
@@ -113,7 +163,8 @@ extension Route {
             var content: Object = [:]
             for reply in replies {
                 guard let type = reply.contentType else { continue }
-                content.members.append((type, ["schema": reply.shape?.described() ?? .string]))
+                let schema: Object = reply.shape?.described() ?? .string
+                content.members.append((type, ["schema": schema, "examples": describeExamples(\.answer)] as Object))
             }
             let meaning = replies.map(\.meaning).joined(separator: "; ")
             return (String(status), ["description": meaning, "headers": headers, "content": content] as Object)
@@ -184,7 +235,17 @@ extension Shape {
 
 extension JSONSchema {
     /// The schema as JSON Schema 2020-12, which OpenAPI 3.1 uses.
-    fileprivate var described: Object {
+    fileprivate var described: Object { described(note: nil, mostItems: nil) }
+
+    /// - Parameter mostItems: the limit of a list that has none in this schema.
+    private func described(note: String?, mostItems: Int?) -> Object {
+        let meaning: String? = if case .string(let rule) = self { rule.meaning } else { nil }
+        var schema: Object = constraints(mostItems: mostItems)
+        schema.members.append(("description", joined(meaning, note)))
+        return schema
+    }
+
+    private func constraints(mostItems: Int?) -> Object {
         switch self {
         case .unchecked(let schema): return schema.described
         case .boolean: return ["type": "boolean"]
@@ -192,21 +253,23 @@ extension JSONSchema {
         case .number(let range): return ["type": "number", "minimum": range.lowerBound, "maximum": range.upperBound]
         case .string(let rule):
             return [
-                "type": "string", "description": rule.meaning, "pattern": rule.pattern,
-                "enum": rule.choices.unlessEmpty,
+                "type": "string", "pattern": rule.pattern, "enum": rule.choices.unlessEmpty,
+                "minLength": rule.lengths?.lowerBound, "maxLength": rule.lengths?.upperBound,
             ]
         case .array(let element, let count):
             let least = count.lowerBound > 0 ? count.lowerBound : nil
-            let most = count.upperBound < .max ? count.upperBound : nil
+            let most = count.upperBound < .max ? count.upperBound : mostItems
             return ["type": "array", "items": element.described, "minItems": least, "maxItems": most]
         case .object(let properties):
-            let notes = properties.filter { !$0.note.isEmpty }.map { "\($0.name): \($0.note)" }.joined(separator: "; ")
+            let members: Object = Object(properties) {
+                ($0.name, $0.schema.described(note: $0.note, mostItems: HandlerBounds.mostItems[$0.name]))
+            }
             return [
-                "type": "object", "properties": Object(properties) { ($0.name, $0.schema.described) },
+                "type": "object", "properties": members,
                 "required": properties.filter(\.isRequired).map(\.name), "additionalProperties": false,
-                "description": notes.unlessEmpty,
             ]
-        case .oneOf(let alternatives): return ["oneOf": alternatives.map(\.described)]
+        case .oneOf(let alternatives):
+            return ["oneOf": alternatives.map { $0.described(note: nil, mostItems: mostItems) }]
         }
     }
 }
