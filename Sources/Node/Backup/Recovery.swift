@@ -63,8 +63,13 @@ package enum Recovery {
             ? replicas.filter { !$0.isEmpty }
             : choose(replicas.filter { wanted.isEmpty || wanted.contains($0.key) }, registry, lost)
         try refuse(healthy: healthy.intersection(chosen.compactMap { $0.shard?.description }))
-        guard shards.isEmpty || registry.stateVersion >= StateVersion.recoveryEvents else {
-            throw RecoveryError.unfinishedUpgrade
+        if registry.stateVersion < StateVersion.recoveryEvents {
+            guard shards.isEmpty else { throw RecoveryError.unfinishedUpgrade }
+            // An older program could not read the events that a recovered shard sends.
+            let others = registry.members.filter { $0.node != node && !lost.contains($0.node) }
+            if let old = others.first(where: { $0.stateVersion < StateVersion.recoveryEvents }) {
+                throw RecoveryError.olderSurvivor(name: old.name)
+            }
         }
         if shards.isEmpty { try refuseIfNothingIsLeft(replicas, registry, lost) }
 
@@ -375,6 +380,7 @@ package enum RecoveryError: Error, Hashable, Sendable {
     case healthyMajority(shards: [Int])
     /// The other members may not understand what a recovered shard tells them.
     case unfinishedUpgrade
+    case olderSurvivor(name: String)
     /// The log cannot be decoded.
     case damaged(file: String)
 }
@@ -400,7 +406,9 @@ extension RecoveryError: CustomStringConvertible {
                 + "start this node, and see what dmcheck node list advises"
         case .unfinishedUpgrade:
             "--shard needs this release on every node, so nothing was changed: start all nodes with it, wait a minute, "
-                + "then stop this node and try again"
+                + "then stop this node and try again. If a member cannot return, see \"A majority is lost\" in Runbooks.md"
+        case .olderSurvivor(let name):
+            "\(name) has last run an older release, so nothing was changed: recover with that release, and upgrade afterwards"
         case .damaged(let file): "\(file) contains unreadable data: use the version that wrote it, or restore a backup"
         }
     }

@@ -13,11 +13,12 @@ struct ShardRecoverCommand: AsyncParsableCommand {
             Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
             a shard are damaged, give --shard: they then stay members. Their replicas of that shard are \
             overwritten with this node's, even if they are newer. The command first asks the other nodes, and \
-            refuses if a majority has good copies. It cannot see the copies of nodes that are stopped.
+            refuses if a majority has good copies. It cannot see the copies of nodes that are stopped, \
+            unreachable or of an older release.
             """)
 
     private static let lostDatasets: String =
-        "a dataset that has lost rows is removed, and must be added again: see \"After a recovery\" in Runbooks.md"
+        "if a dataset has lost rows, it is removed and must be added again: see \"After a recovery\" in Runbooks.md"
 
     @Flag(help: "Confirm that writes missing on this node are lost.")
     var acceptDataLoss = false
@@ -73,7 +74,8 @@ struct ShardRecoverCommand: AsyncParsableCommand {
 
     private func nextSteps(after report: RecoveryReport) -> String {
         guard shard.isEmpty else {
-            return "start this node. Its copy then OVERWRITES the other nodes' replicas, even newer ones"
+            return "start this node. Its copy then OVERWRITES the other nodes' replicas, even newer ones. If dmcheck "
+                + "node list shows no damage there, do not start it: treat it as a lost node"
         }
         guard !report.gone.isEmpty else { return "start this node" }
         // Advise no removal by name here: soon after the start, the name belongs to the healthy replacement.

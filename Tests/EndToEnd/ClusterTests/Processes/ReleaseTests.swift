@@ -252,6 +252,15 @@ extension RealNodes {
             try await node.wait(until: "serving", within: .seconds(30)) { node.logTail.contains("serving") }
         }
 
+        @Test("one shard is not recovered while another member may run the release")
+        func recoveryBeforeUpgrade() async throws {
+            try await unpack("member.tar.gz", of: "3a332fa")
+            let run = try await shell(
+                "\(NodeProcess.program) shard recover --accept-data-loss --data n1/data --shard 1")
+            #expect(run.status == 1)
+            #expect(run.errorOutput.contains("needs this release on every node"), "\(run.errorOutput)")
+        }
+
         @Test(
             "a folder of b5d8cf4 that cannot be converted says what to do, and stays untouched",
             arguments: [("member.tar.gz", "through a backup"), ("killed.tar.gz", "not stopped cleanly")])
