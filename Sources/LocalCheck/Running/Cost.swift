@@ -30,7 +30,8 @@ struct Cost {
     func confirm(canAsk: Bool) throws {
         guard canAsk, isatty(STDIN_FILENO) == 1, Terminal.isWatched else {
             throw WrongUsage(
-                "\(text); to agree, give --limit N, the most accounts to read, also in lists: --limit \(max(1, reads))")
+                "\(text); to agree, give --limit N, the number of accounts to pay for, including those in lists: --limit \(max(1, reads))"
+            )
         }
         guard Terminal.agrees(to: "\(text). Go on?") else {
             throw CommandFailure(

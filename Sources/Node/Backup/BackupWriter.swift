@@ -153,7 +153,7 @@ extension BackupError: CustomStringConvertible {
         case .occupied(let folder): "\(folder) is not empty: restore into an empty folder, or one that does not exist"
         case .cutShort(let shard): "shard \(shard) arrived incomplete: try again"
         case .interrupted(let shard):
-            "shard \(shard) did not arrive whole, so what was written is no backup: discard it, and try again"
+            "shard \(shard) arrived incomplete, so the output is not a usable backup: discard it, and try again"
         }
     }
 }

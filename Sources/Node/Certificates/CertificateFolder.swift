@@ -159,7 +159,7 @@ package struct CertificateFolder: Sendable {
 
     /// ``CertificateRepair`` handles these errors.
     private func damage(_ problem: String) -> StartError {
-        StartError(problem, remedy: "start the node again, which makes its certificates again")
+        StartError(problem, remedy: "start the node again, which recreates its certificates")
     }
 
     /// Not synced: a file that a power loss brings back is removed again by the same call after the restart.

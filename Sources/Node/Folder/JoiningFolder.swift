@@ -118,7 +118,7 @@ package enum JoiningFolder {
         } catch let error as JoinError {
             throw StartError(
                 "cannot join through \(configuration.join.map(\.description).joined(separator: ", ")): \(error)",
-                remedy: "give --join the peer address (--peer) of a member that runs, and a token of that cluster")
+                remedy: "give --join the peer address (--peer) of a running member, and a token of that cluster")
         }
     }
 

@@ -128,7 +128,7 @@ extension ClusterSecret {
                 reasons.append(error.reason(at: address))
             }
         }
-        throw StartError(reasons.joined(separator: "; "), remedy: "give --join the peer address of a member that runs")
+        throw StartError(reasons.joined(separator: "; "), remedy: "give --join the peer address of a running member")
     }
 }
 

@@ -19,7 +19,9 @@ extension Endpoints {
         ]
         if let name = parameters.first(where: { $0.1 != nil })?.0 {
             throw MalformedCall(
-                .invalidRequest("The parameter \(name) is for streams. To mark a JSON body, use mark.", field: name))
+                .invalidRequest(
+                    "The parameter \(name) is only for uploaded files. In a JSON body, use the field mark.", field: name
+                ))
         }
         guard let users = call.json?["users"], users.count <= CommonLimits.usersPerRequest else {
             throw MalformedCall(

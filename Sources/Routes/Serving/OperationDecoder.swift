@@ -90,7 +90,9 @@ struct OperationDecoder: Decoder, SingleValueDecodingContainer {
     func container<Key>(keyedBy _: Key.Type) -> KeyedDecodingContainer<Key> { .init(Members(object: self)) }
 
     func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-        guard (json?.kind ?? .array) == .array else { throw JSONFieldError(.wrongType, "has a field that is no array") }
+        guard (json?.kind ?? .array) == .array else {
+            throw JSONFieldError(.wrongType, "has a field that is not an array")
+        }
         return Elements(rest: json?.elements, count: json?.count ?? 0)
     }
 

@@ -50,7 +50,7 @@ extension HTTPProblem {
             case .unavailable(let outcome, let seconds):
                 .unavailable(
                     "The shard has no leader at the moment, or its leader is overloaded. If that lasts, an operator "
-                        + "finds the cause with dmcheck node list.", retryAfterSeconds: seconds,
+                        + "can find the cause with dmcheck node list.", retryAfterSeconds: seconds,
                     outcome: outcome)
             case .timeout(let outcome):
                 HTTPProblem(

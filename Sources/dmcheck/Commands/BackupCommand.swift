@@ -8,9 +8,9 @@ struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back up a running cluster into one file.",
         discussion: """
-            Each shard is copied at one point in time, with every write acknowledged before. The address of one node \
-            is enough. The file is verified before it gets its final name. In a pipe, check the exit status: after a \
-            failure, what was written is no backup.
+            Each shard is copied at one point in time, with every write that was acknowledged by then. The address of \
+            one node is enough. The file is verified before it gets its final name. In a pipe, check the exit status: \
+            after a failure, the output is not a usable backup.
 
             In a folder, the file is named after the cluster and the time. With --keep, older files of that cluster \
             are deleted once the new one is verified.

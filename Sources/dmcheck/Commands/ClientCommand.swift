@@ -5,7 +5,7 @@ import Foundation
 
 struct ClientCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "client", abstract: "Manage the volunteers.",
+        commandName: "client", abstract: "Manage the clients that volunteers run.",
         subcommands: [
             ClientRegisterCommand.self, ClientUnregisterCommand.self, List.self, Show.self, Activity.self,
             ObservationsCommand.self, Groups.self, Vouch.self, Unvouch.self, Quarantine.self, Reinstate.self,

@@ -51,7 +51,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
 
     struct Authority: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Get the cluster's ca.pem from a node that proves that it knows the secret.",
+            abstract: "Get the cluster's ca.pem from a node, which must prove that it knows the secret.",
             discussion: "The options may come from DMCHECK_JOIN and DMCHECK_CLUSTER_SECRET_FILE, as for dmcheck start.")
 
         @Option(help: ArgumentHelp("Peer addresses of members, with commas.", valueName: "host:port"))

@@ -14,7 +14,7 @@ import struct Values.DatasetName
 extension DatasetCommand {
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Add a file, groups or some names, and mark the accounts that have no fresh answer.",
+            abstract: "Add a file, groups or names as a dataset. Accounts without a recent answer are queued.",
             discussion: "This command reads groups itself. --checker-token-file and --limit are for a group on X.")
 
         /// A node takes a request line of 8 KiB, and so do most proxies.
@@ -22,7 +22,7 @@ extension DatasetCommand {
 
         @OptionGroup var source: DatasetSource
 
-        @Option(help: "1 to 32 of a-z 0-9 -, a letter first (made from the file's name).")
+        @Option(help: "Up to 32 characters of a-z 0-9 -, starting with a letter (default: from the file's name).")
         var name: String?
 
         @Option(help: "The title that is shown to people (default: the dataset's name).")
@@ -42,7 +42,7 @@ extension DatasetCommand {
 
         @Option(
             help: ArgumentHelp(
-                "A column that says who was contacted: a date, or anything but empty, no, false, 0 and -.",
+                "The column that says who was contacted, or when. An empty cell, no, false, 0 or - means not contacted.",
                 valueName: "heading"))
         var contactedColumn: String?
 

@@ -15,7 +15,7 @@ struct DatasetCommand: AsyncParsableCommand {
         commandName: "dataset", abstract: "Have volunteers check a spreadsheet, and get it back with the answers.",
         discussion: """
             A dataset is a named table with its own columns and questions. Only operators see its columns. An account \
-            may stand in many rows and datasets, and is looked up once.
+            is looked up once, even if it appears in many rows and datasets.
             """,
         subcommands: [
             Add.self, Change.self, List.self, Show.self, Export.self, Graph.self, Changes.self, Recheck.self, Note.self,
@@ -130,7 +130,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
+            help: ArgumentHelp(
+                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -142,7 +143,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: PointInTime.help("Keep only the rows whose verdict has changed since"))
         var changedSince: PointInTime?
 
-        @Flag(help: "Leave out those who are ticked as contacted in any dataset, or marked \"do not contact\".")
+        @Flag(help: "Leave out accounts that were contacted in any dataset, or are set to \"do not contact\".")
         var notContacted: Bool = false
 
         @OptionGroup var cluster: ClusterOptions
@@ -193,7 +194,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Graph: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Write who follows whom, by the lists of the dataset's accounts.",
+            abstract: "Write who follows whom, using the follow lists of the dataset's accounts.",
             discussion: "An edge goes from the follower to the followed. GraphML opens in Gephi, igraph and networkx.")
 
         @Argument(help: "The dataset.")
@@ -201,7 +202,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
+            help: ArgumentHelp(
+                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -250,7 +252,8 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             name: .shortAndLong,
-            help: ArgumentHelp("The output file; its extension sets the format (standard output).", valueName: "file"),
+            help: ArgumentHelp(
+                "The output file; its extension sets the format (default: standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 
@@ -294,7 +297,8 @@ struct DatasetCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract:
-                "Erase a dataset's rows, ticks and notes, and withdraw its waiting tasks. Accounts and results stay.")
+                "Erase a dataset's rows, contact dates and notes, and cancel its waiting tasks. Accounts and results stay."
+        )
 
         @Argument(help: "The dataset.")
         var name: String
@@ -319,13 +323,17 @@ struct DatasetCommand: AsyncParsableCommand {
 struct TermOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Skip longer lists and flag them listSkipped (Bluesky: 50000; X: the service's limit).", valueName: "n"))
+            "Skip lists longer than this, and flag them listSkipped (default: 50000; on X, the service's limit).",
+            valueName: "n"))
     var maxConnections: Int?
 
-    @Option(help: ArgumentHelp("Check older answers again: 0s, 12h, 30d (Bluesky: 7d; X: never).", valueName: "age"))
+    @Option(
+        help: ArgumentHelp(
+            "Recheck answers older than this: 0s, 12h, 30d (default: 7d; on X, never).", valueName: "age"))
     var maxAge: LengthOfTime?
 
-    @Option(help: ArgumentHelp("Recheck the dataset at this interval; 0 means never (0).", valueName: "duration"))
+    @Option(
+        help: ArgumentHelp("Recheck the dataset at this interval; the default, 0, means never.", valueName: "duration"))
     var every: LengthOfTime?
 
     func validate() throws {

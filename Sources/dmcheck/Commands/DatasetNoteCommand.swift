@@ -8,10 +8,10 @@ import Values
 extension DatasetCommand {
     struct Note: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Mark an account as contacted or as not to be contacted, or write a note about it.",
+            abstract: "Record that an account was contacted or must not be contacted, or write a note about it.",
             discussion: """
-                The dataset's table then ends with the columns contactedAt and note. Without an option, the note is shown, \
-                with the ticks and notes of other datasets.
+                The dataset's table then ends with the columns contactedAt and note. Without an option, the note is \
+                shown, with the account's contact dates and notes from other datasets.
                 """)
 
         @Argument(help: "The dataset.")
@@ -48,7 +48,7 @@ extension DatasetCommand {
 extension UsersCommand {
     struct MayContact: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Remove the mark \"do not contact\" from an account, which need not be in a dataset.")
+            abstract: "Remove \"do not contact\" from an account, even if it is in no dataset.")
 
         @Argument(help: TypedAccount.help)
         var account: String
@@ -83,7 +83,7 @@ private struct TypedAccount {
         let name: String = label.folded
         guard let id = try await cluster.connected({ try await $0.send(.owner(of: name)).accountID }) else {
             throw CommandFailure(
-                "the cluster knows no id for \(name), and notes and marks belong to an id; check the name, or wait until "
+                "the cluster knows no id for \(name), and notes and contacts are stored by id; check the name, or wait until "
                     + "the account is checked")
         }
         return id

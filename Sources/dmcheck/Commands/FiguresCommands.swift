@@ -91,8 +91,8 @@ struct ExportCommand: AsyncParsableCommand {
         discussion: """
             For Gephi, igraph or networkx: dmcheck export --format graphml > follows.graphml
 
-            In follows, an edge goes from the follower to the followed. Relations are the history of each list, from \
-            its owner to the names in it.
+            In follows, an edge goes from the follower to the followed. Relations are the history of each follow list: \
+            there, an edge goes from the list's owner to each account in it.
             """)
 
     @Option(help: "The service (default: for users, those that answer dm; otherwise all).")

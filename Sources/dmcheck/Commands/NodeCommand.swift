@@ -12,9 +12,9 @@ struct NodeCommand: AsyncParsableCommand {
             abstract: "List the nodes with their state and health.",
             discussion: """
                 STATE is the membership state: joining, active, draining or lost. HEALTH comes from the failure \
-                detector: alive, suspect or dead; a node whose disk hangs is suspect. A node in a minority calls the \
-                others unreachable. ARRIVING and LEAVING count the \
-                shards that are moving to and from the node.
+                detector: alive, suspect or dead; a node whose disk hangs is suspect. A node that is cut off from the \
+                majority shows the others as unreachable. ARRIVING and LEAVING count the shards that are moving to and \
+                from the node.
 
                 The last line begins with the status: healthy, degraded (a node or a replica is missing, but every \
                 shard is served) or unavailable. It is "healthy, balanced" when all is well and no shard moves.
@@ -61,8 +61,8 @@ struct NodeCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Move all replicas away from a node. It stays a member.",
             discussion: """
-                For example before its machine is replaced. Refused when data would be lost. It warns if the cluster \
-                will survive fewer failures. dmcheck node undrain takes it back.
+                Use it before you replace a machine, for example. The command is refused if data would be lost. It \
+                warns if the cluster will survive fewer failures. dmcheck node undrain reverses it.
                 """)
 
         @Argument(help: "The node's name.")
@@ -106,15 +106,15 @@ struct NodeCommand: AsyncParsableCommand {
                 also revokes the operator whose token is in its folder. The command is refused if data would be lost \
                 or no operator would be left.
 
-                The cluster gets a new authority. The old certs/ca.pem works for one more day, so hand out the new \
-                one. With --compromised it stops working at once, because the removed disk could be used to \
+                The cluster gets a new certificate authority. The old certs/ca.pem works for one more day, so hand out \
+                the new one. With --compromised it stops working at once, because the removed disk could be used to \
                 impersonate a node. The invites and the cluster secret then stop working too.
                 """)
 
         @Argument(help: "The node's name.")
         var name: String
 
-        @Flag(help: "Others may have its disk: replace the authority without a grace period.")
+        @Flag(help: "Stop trusting the old certificate authority at once. Use it if others may have the disk.")
         var compromised = false
 
         @OptionGroup var waiting: WaitOptions

@@ -8,7 +8,7 @@ struct OpenCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "open", abstract: "Open the console in a browser, signed in.",
         discussion: """
-            It prints a link that works once, within ten minutes. On a terminal of a desktop it opens the link too.
+            It prints a link that works once, within ten minutes. In a desktop terminal, it also opens the link.
             """)
 
     @OptionGroup var cluster: ClusterOptions

@@ -26,7 +26,7 @@ struct OperatorCommand: AsyncParsableCommand {
                 token.
                 """)
 
-        @Argument(help: "Its name: 1 to 32 of a-z 0-9 -.")
+        @Argument(help: "The operator's name: 1 to 32 characters of a-z 0-9 -.")
         var name: String
 
         @OptionGroup var secret: SecretOutput

@@ -16,7 +16,7 @@ struct ReadyCommand: AsyncParsableCommand {
             urls: node.url, authority: node.ca, tokenFile: nil, environment: environment, folder: local.folder,
             read: { FileManager.default.contents(atPath: $0) })
         guard !location.urls.isEmpty else {
-            throw CommandFailure("there is no node's data in \(local.folder); give its folder with --data, or --url")
+            throw CommandFailure("there is no node data in \(local.folder); give its folder with --data, or --url")
         }
         let client: ClusterClient = try ClusterClient(
             nodes: NodeAddress.given(location.urls), trust: location.authority.map { .authority(file: $0) } ?? .system,

@@ -6,9 +6,10 @@ struct RevertCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "revert", abstract: "Take back what a client reported.",
         discussion: """
-            Its observations in the period (by default all) no longer count. Earlier verdicts and relations come back, \
-            and the users are checked again. The client can still take leases: quarantine it first. The cluster \
-            finishes the job even if you interrupt this command. "dmcheck client unrevert ID" undoes it.
+            The client's results no longer count: all of them, or those of the period that you give. Earlier verdicts \
+            and relations come back, and the users are checked again. The client can still take leases: quarantine it \
+            first. The cluster finishes the job even if you interrupt this command. "dmcheck client unrevert ID" \
+            undoes it.
             """.withUnbrokenCommands)
 
     @Argument(help: "The client's id.")
@@ -39,7 +40,7 @@ struct UnrevertCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "unrevert", abstract: "Undo a revert, so that the client's observations count again.")
 
-    @Argument(help: "A revert's id; or a client's id, for its latest revert that is not undone.")
+    @Argument(help: "A revert's id. A client's id selects that client's latest revert that is still in effect.")
     var id: String
 
     @OptionGroup var progress: RevertProgress

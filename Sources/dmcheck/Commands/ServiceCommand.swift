@@ -42,8 +42,8 @@ struct ServiceCommand: AsyncParsableCommand {
                 dmcheck service set followings maxDepth=3 discoverFor=followings,dmcheck
                 dmcheck service set fans --schema users --platform bluesky direction=followers
 
-                "discoverFor=" adds found users without marking them; maxDepth=0 adds none. \
-                "dmcheck service show NAME" lists all settings.
+                With an empty "discoverFor=", users found in lists are stored but not checked. With maxDepth=0, they \
+                are not added. "dmcheck service show NAME" lists all settings.
                 """.withUnbrokenCommands)
 
         @Argument(help: "The service's name.")

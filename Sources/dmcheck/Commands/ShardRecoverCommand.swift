@@ -8,7 +8,7 @@ struct ShardRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Recover from this node's replicas after the permanent loss of a majority.",
         discussion: """
-            Stop the node first. Its replicas become the only voters of each group that has lost its majority. \
+            Stop the node first. Its replicas become the only voters of each Raft group that has lost its majority. \
             Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
             Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
             a shard are damaged, give --shard: they then stay members. Their replicas of that shard are \
@@ -28,7 +28,7 @@ struct ShardRecoverCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A permanently lost member; may be repeated (all other members).", valueName: "name"))
+            "A permanently lost member; may be repeated (default: all others).", valueName: "name"))
     var gone: [String] = []
 
     @Option(help: ArgumentHelp("Overwrite this shard on all other nodes; may be repeated.", valueName: "id"))

@@ -11,11 +11,12 @@ struct UsersAddCommand: AsyncParsableCommand {
         discussion: """
             FILE is a table (CSV, TSV or .xlsx), JSON, a plain list of names, or the output of "dmcheck export", also \
             gzipped. The column of accounts is found by its heading and its cells; if it is unclear, nothing is added \
-            until you give --column. Other columns are ignored, except one with account ids. Users are marked only with \
-            --mark, --ask, --service or --priority.
+            until you give --column. Other columns are ignored, except one with account ids. Users are marked for a \
+            check only if you give --mark, --ask, --service or --priority.
 
-            Known users are mixed into buckets to measure the clients. "--known dm" gives all users of the list that \
-            verdict. "--known verdict" reads each user's verdict from the column or field named verdict.
+            Users whose answer you already know are mixed into buckets, to measure how reliable the clients are. \
+            "--known dm" gives all users of the list that verdict. "--known verdict" reads each user's verdict from \
+            the column or field named verdict.
             """.withUnbrokenCommands)
 
     @Argument(help: "A file of accounts; - for standard input.", completion: .file())
@@ -33,10 +34,10 @@ struct UsersAddCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The column of the accounts' ids.", valueName: "heading|number|none"))
     var idColumn: String?
 
-    @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
+    @Option(help: ArgumentHelp("The sheet of a workbook (default: the first).", valueName: "name"))
     var sheet: String?
 
-    @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
+    @Option(help: ArgumentHelp("The row that has the headings (default: detected).", valueName: "number|none"))
     var headerRow: String?
 
     @Flag(help: "Mark the users for a check: whether they accept direct messages.")

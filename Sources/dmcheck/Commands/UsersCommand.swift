@@ -79,7 +79,7 @@ struct UsersCommand: AsyncParsableCommand {
         @Argument(help: "Screen names, handles or addresses of profiles.", transform: TypedName.plain)
         var names: [String] = []
 
-        @Option(help: ArgumentHelp("Every user whose verdict is older, as in 30d or 12h.", valueName: "age"))
+        @Option(help: ArgumentHelp("Every user whose verdict is older than this: 12h, 30d.", valueName: "age"))
         var olderThan: LengthOfTime?
 
         @OptionGroup var questions: Questions
@@ -140,7 +140,7 @@ struct UsersCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete a user with its results, relations, ticks, notes and its mark \"do not contact\".")
+            abstract: "Delete a user with its results, relations, contact dates, notes and \"do not contact\".")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String
@@ -346,7 +346,7 @@ struct RelationsCommand: AsyncParsableCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "relations", abstract: "List a user's relations.",
-        discussion: "Closed relations are included. For the current ones only, give --as-of now.")
+        discussion: "Relations that have ended are included. For the current ones only, give --as-of now.")
 
     @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
     var name: String

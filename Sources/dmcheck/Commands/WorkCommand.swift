@@ -27,17 +27,17 @@ struct WorkCommand: AsyncParsableCommand {
               x             asks X with your token ("dmcheck login x"). X charges
                             you 0.01 USD a user: see --limit, --limit-per-day.
               builtin:demo  makes its verdicts up, to try things out.
-              exec:COMMAND  one run of COMMAND (by /bin/sh) checks users of one
-                            lease, few of them until it has proved to work. They
+              exec:COMMAND  runs COMMAND with /bin/sh for the users of a lease.
+                            It gets only a few until it has succeeded. The users
                             are on its standard input, one JSON object
                             a line: {"screenName": "...", "accountID": "..."},
                             and then the input ends. Results go to its standard
                             output: {"screenName": "...", "verdict": "dm"}, one a
                             line, in any order, at once or at the end. Users that
-                            it leaves out are given back. Another exit status than
+                            it leaves out are given back. Any exit status except
                             0 is a failure: what was not answered is tried again.
                             A command that hangs is ended.
-              http:URL      one POST of one user as JSON to URL, answered 200 with
+              http:URL      posts each user as JSON to URL, and expects 200 with
                             one result as JSON; one request at a time for each of
                             --processes.
 
@@ -47,8 +47,9 @@ struct WorkCommand: AsyncParsableCommand {
 
             Lists: for a service such as followers or followings, a result is {"screenName": "...", "related": \
             [{"screenName": "..."}, ...]}, or has an "outcome": skipped, protected, suspended, nonexistent or unknown. \
-            A command finds followings or followers in DMCHECK_DIRECTION, a URL in the header X-Dmcheck-Direction. \
-            Long lists are split for you. X charges for every user in a list, so there they count toward the limits.
+            Your checker is told which list to read, followings or followers: exec gets the variable \
+            DMCHECK_DIRECTION, and http the header X-Dmcheck-Direction. Long lists are split for you. X charges for \
+            every user in a list, so on X each of them counts toward the limits.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -56,7 +57,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The checker: x, bluesky, exec:COMMAND, http:URL or builtin:demo (bluesky; builtin:demo with a --url on loopback).",
+            "x, bluesky, exec:COMMAND, http:URL or builtin:demo (default: bluesky, but builtin:demo if --url is on loopback).",
             valueName: "checker"),
         completion: .list(Platform.allCases.map(\.rawValue) + ["builtin:demo", "exec:", "http:"]))
     var checker: CheckerChoice?
@@ -81,7 +82,9 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(help: "A multiplier for the limit of 180 users in 15 minutes; no effect on x and bluesky.")
     var speed = 1.0
 
-    @Option(help: "The service to work for (default: all of the platform with --checker x or bluesky, else dmcheck).")
+    @Option(
+        help:
+            "The service to work for (default: dmcheck; with the checker x or bluesky, all services of that platform).")
     var service: String?
 
     @Option(help: "The list that --service asks for, if neither its settings nor its name say so.")

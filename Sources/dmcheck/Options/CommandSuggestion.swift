@@ -27,7 +27,7 @@ enum CommandSuggestion {
                 return
             }
             throw ValidationError(
-                "'\(word)' is no command. Did you mean: dmcheck \(meant.map(\.shellWord).joined(separator: " "))")
+                "'\(word)' is not a command. Did you mean: dmcheck \(meant.map(\.shellWord).joined(separator: " "))")
         }
     }
 

@@ -31,7 +31,9 @@ struct DatasetSource: ParsableArguments {
                     + "youFollow.", valueName: "accounts"))
         var from: String?
 
-        @Option(help: ArgumentHelp("Some of dm, followings and followers, with commas.", valueName: "questions"))
+        @Option(
+            help: ArgumentHelp(
+                "What to find out: dm, followings, followers; separated by commas.", valueName: "questions"))
         var ask: String = Question.dm.rawValue
 
         @Flag(help: "Add displayName, bio, followersCount, followingsCount, postsCount and createdAt.")
@@ -42,7 +44,7 @@ struct DatasetSource: ParsableArguments {
         @Option(
             name: .customLong("column"),
             help: ArgumentHelp(
-                "The column of accounts; check takes one for each platform. user.handle reaches into JSON.",
+                "The column of accounts; check takes one per platform. For nested JSON, give a path: user.handle.",
                 valueName: "heading|number"))
         var columns: [String] = []
 
@@ -51,13 +53,13 @@ struct DatasetSource: ParsableArguments {
                 "The column of the accounts' ids. An id takes priority over a name.", valueName: "heading|number|none"))
         var idColumn: String?
 
-        @Option(help: ArgumentHelp("The code page of a text, such as Windows-1251 (detected).", valueName: "name"))
+        @Option(help: ArgumentHelp("The file's encoding, such as Windows-1251 (default: detected).", valueName: "name"))
         var encoding: String?
 
-        @Option(help: ArgumentHelp("The sheet of a workbook (the first).", valueName: "name"))
+        @Option(help: ArgumentHelp("The sheet of a workbook (default: the first).", valueName: "name"))
         var sheet: String?
 
-        @Option(help: ArgumentHelp("The row that has the headings (detected).", valueName: "number|none"))
+        @Option(help: ArgumentHelp("The row that has the headings (default: detected).", valueName: "number|none"))
         var headerRow: String?
     }
 
@@ -151,7 +153,7 @@ extension ReadingChoices {
 struct VerdictChoice: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown. new and left narrow them. "
+            "Keep only the rows with these answers: canWrite, or verdicts such as dm,unknown. Add new or left to keep only the accounts that joined or left. "
                 + "Rows that are flagged doNotContact are left out.", valueName: "answers"))
     var only: String?
 

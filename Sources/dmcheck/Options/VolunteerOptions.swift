@@ -99,7 +99,7 @@ struct VolunteerOptions: ParsableArguments {
 
     private var noNode: ValidationError {
         ValidationError(
-            "There is no node's data in \(local.folder). Give an invite link or --url, or the folder of a node on this "
+            "There is no node data in \(local.folder). Give an invite link or --url, or the folder of a node on this "
                 + "machine with --data.")
     }
 

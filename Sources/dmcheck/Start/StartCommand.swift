@@ -13,28 +13,30 @@ struct StartCommand: AsyncParsableCommand {
         commandName: "start", abstract: "Run a node. With --open, work in your browser.",
         discussion: """
             On your own, give --open: the node then checks Bluesky accounts itself, and opens its console in your \
-            browser. Your lists, ticks and notes stay in ./dmcheck-data, so start it in the same folder next time.
+            browser. Your lists, contact dates and notes stay in ./dmcheck-data, so start it in the same folder next \
+            time.
 
-            With an empty data folder the node founds a new cluster: it creates the authority, its certificate, the \
-            keys and an operator token. With --join and a join token it joins an existing cluster instead. After a \
-            restart it continues from its folder. It then needs --join only if all other members have new addresses, \
-            and a token only if all were replaced.
+            With an empty data folder the node founds a new cluster: it creates the certificate authority, its own \
+            certificate, the keys and an operator token. With --join and a join token it joins an existing cluster \
+            instead. After a restart it continues from its folder. It then needs --join only if all other members have \
+            new addresses, and a token only if all were replaced.
 
-            Nodes can also start together, all with the same --expect 3 --join A,B,C --cluster-secret-file FILE, in any \
-            order. They found one cluster when all are there and empty. Later a node with an empty folder joins it, \
-            and replaces a dead member of its name.
+            Nodes can also start together, all with the same --expect 3 --join A,B,C --cluster-secret-file FILE, in \
+            any order. Once all are running with empty folders, they form one cluster. A node that starts later with \
+            an empty folder joins that cluster. If a dead member has the same name, the node replaces it.
 
             Every option can also be given in the environment (DMCHECK_HTTP for --http, and so on) or in the JSON file \
-            of --config ({"http": "...", "insecureHTTP": true}); the command line comes first, then the environment.
+            of --config ({"http": "...", "insecureHTTP": true}). The command line overrides the environment, which \
+            overrides the file.
             """)
 
-    @Option(help: ArgumentHelp("The data folder (./dmcheck-data).", valueName: "dir"), completion: .directory)
+    @Option(help: ArgumentHelp("The data folder (default: ./dmcheck-data).", valueName: "dir"), completion: .directory)
     var data: String?
 
-    @Option(help: "The node's name: letters, digits and . - _ (the host's name).")
+    @Option(help: "The node's name: letters, digits and . - _ (default: the host's name).")
     var name: String?
 
-    @Option(help: ArgumentHelp("Where clients reach it (127.0.0.1:7480).", valueName: "host:port"))
+    @Option(help: ArgumentHelp("Where clients reach it (default: 127.0.0.1:7480).", valueName: "host:port"))
     var http: String?
 
     @Option(
@@ -46,10 +48,11 @@ struct StartCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The key of --http-certificate (PEM).", valueName: "file"), completion: .file())
     var httpKey: String?
 
-    @Option(help: ArgumentHelp("Where other nodes reach it (127.0.0.1:7481).", valueName: "host:port"))
+    @Option(help: ArgumentHelp("Where other nodes reach it (default: 127.0.0.1:7481).", valueName: "host:port"))
     var peer: String?
 
-    @Option(help: ArgumentHelp("The host name that other nodes and clients use (127.0.0.1).", valueName: "host"))
+    @Option(
+        help: ArgumentHelp("The host name that other nodes and clients use (default: 127.0.0.1).", valueName: "host"))
     var advertise: String?
 
     @Option(
@@ -59,18 +62,18 @@ struct StartCommand: AsyncParsableCommand {
             valueName: "url"))
     var publicURL: String?
 
-    @Option(help: "Replicas of a shard go to different zones.")
+    @Option(help: "The node's zone, such as its rack. Replicas of a shard go to different zones.")
     var zone: String?
 
-    @Option(help: "Its share of the shards, relative to other nodes' (1).")
+    @Option(help: "Its share of the shards, relative to other nodes (default: 1).")
     var weight: Int?
 
-    @Option(help: ArgumentHelp("The memory budget; more makes large shards faster (184).", valueName: "MiB"))
+    @Option(help: ArgumentHelp("The memory budget; more makes large shards faster (default: 184).", valueName: "MiB"))
     var memory: Int?
 
     @Option(
         help: ArgumentHelp(
-            "A member's peer address, for a node that is new or finds no other member; several with commas.",
+            "Peer addresses of members, with commas. Needed if the node is new or finds no other member.",
             valueName: "host:port"))
     var join: [String] = []
 
@@ -79,7 +82,7 @@ struct StartCommand: AsyncParsableCommand {
         completion: .file())
     var joinTokenFile: String?
 
-    @Option(help: ArgumentHelp("The number of nodes in --join, which found a cluster together.", valueName: "n"))
+    @Option(help: ArgumentHelp("How many nodes form the new cluster; list them all in --join.", valueName: "n"))
     var expect: Int?
 
     @Option(
@@ -99,19 +102,19 @@ struct StartCommand: AsyncParsableCommand {
             valueName: "cidr"))
     var trustedProxies: [String] = []
 
-    @Flag(help: "The console and metrics need an operator's token from this machine as well.")
+    @Flag(help: "Require an operator's token for the console and metrics, even on this machine.")
     var protectPages = false
 
-    @Option(help: "Shards of a new cluster, 1 to 1024 (16).")
+    @Option(help: "Shards of a new cluster, 1 to 1024 (default: 16).")
     var shards: Int?
 
-    @Option(help: "Replicas of a shard in a new cluster, 1 to 7 (3).")
+    @Option(help: "Replicas of a shard in a new cluster, 1 to 7 (default: 3).")
     var replicas: Int?
 
     @Option(
         name: .customLong("bluesky-url"),
         help: ArgumentHelp(
-            "Where the page for volunteers looks accounts up (\(WebAddress.bluesky.base)).", valueName: "url"))
+            "Where the page for volunteers looks accounts up (default: \(WebAddress.bluesky.base)).", valueName: "url"))
     var blueskyURL: String?
 
     @Option(help: ArgumentHelp("A JSON file with these settings.", valueName: "file"), completion: .file())
@@ -124,7 +127,9 @@ struct StartCommand: AsyncParsableCommand {
     var work: Bool = false
 
     @Flag(
-        help: "For one person: implies --insecure-http and --work, and opens the console. A new cluster needs invites.")
+        help:
+            "For one person: implies --insecure-http and --work, and opens the console. In a new cluster, other volunteers need an invite."
+    )
     var open: Bool = false
 
     private var flags: [String: StartFlag] {
