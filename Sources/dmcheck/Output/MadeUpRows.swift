@@ -22,8 +22,7 @@ struct MadeUpRows {
     ///
     /// - Parameter search: has read the export; `nil` if its format cannot be searched.
     func notice(aboutExported rows: CheckClient.Call<DatasetView>, search: FlagSearch?) async -> String? {
-        let mayHaveAny: Bool = if let search { search.hasFoundWord } else { await isWorthCounting() }
-        guard mayHaveAny else { return nil }
+        guard search?.hasFoundWord ?? true else { return nil }
         return await notice(counting: rows, isExport: true)
     }
 
@@ -72,6 +71,10 @@ struct MadeUpRows {
         let commands: [String] =
             clients.isEmpty ? ["client list", "client revert ID"] : clients.map { "client revert \($0)" }
         lines += commands.map { "  " + cluster.advice($0).shown() }
+        if !clients.isEmpty, view.matching > view.rows.count {
+            lines.append(
+                "Only the volunteers of the first \(view.rows.count) such rows are named, so look again afterwards.")
+        }
         return lines.joined(separator: "\n")
     }
 
