@@ -7,6 +7,8 @@ import Foundation
 /// It is named after the file's contents and the questions. One process at a time holds it.
 final class KeptWork: Sendable {
     private static let lifetime: TimeInterval = 7 * 86_400
+    /// How far a file's time may be ahead: clocks are adjusted, and a file server has its own.
+    private static let clockTolerance: TimeInterval = 300
     private static let prefix: String = "check-"
     /// A file in the folder. Its time says when the work began, and a running check holds its lock.
     private static let marker: String = "begun"
@@ -69,7 +71,8 @@ final class KeptWork: Sendable {
         let times: [Date] = ["\(folder)/\(marker)", folder].compactMap {
             try? FileManager.default.attributesOfItem(atPath: $0)[.modificationDate] as? Date
         }
-        return times.contains { Date().timeIntervalSince($0) > lifetime }
+        // A time in the future is from a clock that was ahead, so that work may have any age.
+        return times.map { Date().timeIntervalSince($0) }.contains { $0 > lifetime || $0 < -clockTolerance }
     }
 
     private static func removeUnlessHeld(_ folder: String) {
