@@ -44,6 +44,8 @@ package struct ReadingChoices: Sendable {
     package var areAnswersOwn: Bool = false
     /// Whether an answer table's column `groups` is renewed. Otherwise it is kept like the owner's columns.
     package var renewsGroups: Bool = false
+    /// Whether the columns of earlier answers are recognised. Otherwise they are read like the owner's.
+    var findsAnswers: Bool = true
 
     package init(
         column: String? = nil, idColumn: String? = nil, sheet: String? = nil, encoding: String? = nil,
@@ -78,11 +80,21 @@ package struct ReadingOptions: Sendable {
     package var isNDJSON: Bool = false
     /// Whether a row that has lost its id goes by its `currentName`. The caller must then flag it `renamed` itself.
     package var followsRenames: Bool = false
+    private(set) var chosen: SharedPlan?
 
     package init(purpose: Purpose, choices: ReadingChoices = ReadingChoices(), scratchFolder: String) {
         self.purpose = purpose
         self.choices = choices
         self.scratchFolder = scratchFolder
+    }
+
+    /// The options for reading the same bytes again. They skip the choice of columns, which is slow.
+    ///
+    /// - Parameter layout: what the first reading with these options has returned.
+    package func repeating(_ layout: TableLayout) -> ReadingOptions {
+        var options: ReadingOptions = self
+        options.chosen = layout.chosen
+        return options
     }
 }
 

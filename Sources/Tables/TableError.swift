@@ -26,6 +26,8 @@ package struct TableError: Error, Hashable, Sendable, CustomStringConvertible {
 
     static let empty: TableError = TableError("it is empty; give a file with one account in each row")
 
+    package var isAboutEmptyTable: Bool { cause.hasPrefix(Self.empty.cause) }
+
     /// A dataset needs at least one account.
     package static func noAccount(in layout: TableLayout) -> TableError {
         let column: String = quoted(layout.headings.dropFirst(layout.accountColumn).first ?? "")

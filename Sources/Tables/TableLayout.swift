@@ -12,6 +12,7 @@ package struct TableLayout: Sendable {
     package var idNotations: [Int: String] = [:]
     package var notes = ReadingNotes()
     package var shape = FileShape()
+    var chosen: SharedPlan?
 
     package init(headings: [String], accountColumn: Int) {
         self.headings = headings
@@ -40,8 +41,8 @@ package struct ReadingNotes: Sendable {
     package private(set) var firstDoubtful: [(line: Int, value: String)] = []
     /// Other messages for the user about how the file was read.
     package var hints: [String] = []
-    /// Whether a formula has no saved value, so that its cell has its text.
-    package internal(set) var hasUncomputedFormulas: Bool = false
+    /// The warning about formulas without a saved value. It is also among the ``hints``.
+    package internal(set) var formulaWarning: String?
     /// What to tell the user if no row has an account.
     var remedy: Remedy?
 

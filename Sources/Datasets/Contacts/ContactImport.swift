@@ -92,7 +92,7 @@ final class ContactImport {
 
     private func contact(in row: TableRow) -> FiledContact {
         let pair: (time: Int, note: Int?)? = takesPair ? columns.pair : nil
-        let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time))
+        let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time).answerText)
         if tick == .unclear { unclearTime = unclearTime ?? row.line }
         let own = ContactColumns.Tick(ContactColumns.text(of: row, in: columns.ticks))
         var note = RowNote(contactedAt: tick.time(now: now) ?? own.time(now: now))

@@ -18,8 +18,9 @@ struct AnswerCells {
     let cells: [Cell?]
     /// The choice if the account were not marked.
     var choice: Choice
-    /// Whether `--only` must leave the row out, whatever its answers are.
+    /// Whether `--only` or `--not-contacted` must leave the row out, whatever its answers are.
     let isMarked: Bool
+    var isContacted: Bool = false
     /// Whether a look-up has found the account gone or opted out.
     var hidesProfile: Bool = false
 }
@@ -59,7 +60,7 @@ extension AnswerCells {
         let isWanted: Bool = filter.keeps(answered) || filter.dropsAsMarked(answered)
         self.init(
             cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
-            isMarked: filter.only != nil && answered.flags.contains(.doNotContact),
+            isMarked: filter.leavesRowsOut && answered.flags.contains(.doNotContact),
             hidesProfile: answered.answer.map { $0.checkedAt != nil && !$0.showsProfile } ?? false)
     }
 
@@ -83,6 +84,7 @@ final class AnswerQueue {
         let numberColumns: [Int]
         let choice: AnswerCells.Choice
         let isMarked: Bool
+        let isContacted: Bool
     }
 
     private let file: ScratchFile
@@ -96,7 +98,7 @@ final class AnswerQueue {
             Stored(
                 texts: row.cells.map { $0?.text },
                 numberColumns: row.cells.indices.filter { row.cells[$0]?.kind == .number }, choice: row.choice,
-                isMarked: row.isMarked)
+                isMarked: row.isMarked, isContacted: row.isContacted)
         }
         let start: Int = file.size
         try file.write(Array(JSONEncoder().encode(stored)))
@@ -111,6 +113,6 @@ final class AnswerQueue {
         guard let row = loaded.popFirst() else { preconditionFailure("all columns of accounts have the same rows") }
         var cells: [Cell?] = row.texts.map { $0.map { Cell($0) } }
         for column in row.numberColumns { cells[column]?.kind = .number }
-        return AnswerCells(cells: cells, choice: row.choice, isMarked: row.isMarked)
+        return AnswerCells(cells: cells, choice: row.choice, isMarked: row.isMarked, isContacted: row.isContacted)
     }
 }

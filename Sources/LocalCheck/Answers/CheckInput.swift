@@ -21,8 +21,8 @@ struct CheckInput: Sendable {
     private(set) var rows: Int = 0
     /// Whether a row has an earlier answer from a platform that charges.
     private(set) var hasPaidAnswers: Bool = false
-    /// Whether a row is marked `doNotContact`.
-    private(set) var hasMarks: Bool = false
+    /// The lines that have the flag `doNotContact`, and those that have `contactedElsewhere`.
+    private(set) var markedLines: [Int] = [], linesContactedElsewhere: [Int] = []
     /// The number of rows that an update adds.
     private(set) var newRows: Int = 0
     /// Identifies the download of an update, and the rows that are left out, so that work for other rows is not resumed.
@@ -32,8 +32,11 @@ struct CheckInput: Sendable {
     private(set) var titles: GroupTitles?
     /// The rows that `--except` leaves out before any look-up.
     private(set) var excepted: Int = 0
+    private(set) var exceptedAccounts: AccountSet = AccountSet()
     private var exceptedLines: Set<Int> = []
     private var roster: GroupRoster?
+    /// The file's rows, if they are kept in memory.
+    private var heldRows: [[InputRow]]?
     /// The number of the file's rows with an account on each platform.
     private var byPlatform: [Platform: Int] = [:]
     /// The first paid answer whose date cannot be read.
@@ -54,8 +57,9 @@ struct CheckInput: Sendable {
     /// - Parameters:
     ///   - first: the same file, read for another column. Standard input can be read only once.
     ///   - scratchFolder: where the copy is kept, in a file without a name.
+    ///   - holdsRows: keeps the rows of a small table in memory, for an update.
     init(
-        _ source: SourceOptions, sharing first: CheckInput? = nil, scratchFolder: String,
+        _ source: SourceOptions, sharing first: CheckInput? = nil, scratchFolder: String, holdsRows: Bool = false,
         each: ([TableRow]) -> Void = { _ in }
     ) async throws {
         var options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: scratchFolder)
@@ -63,8 +67,9 @@ struct CheckInput: Sendable {
         self.options = options
         var hash = SHA256()
         var byPlatform: [Platform: Int] = [:]
-        var found: (rows: Int, hasPaid: Bool, hasMarks: Bool) = (0, false, false)
+        var found: (rows: Int, hasPaid: Bool, marked: [Int], elsewhere: [Int]) = (0, false, [], [])
         var undated: TableRow?
+        var held: HeldRows? = holdsRows ? HeldRows(ofFile: source.file) : nil
         do {
             let copy: ScratchFile = try first?.file ?? .nameless(in: scratchFolder)
             let lists: ScratchFile? =
@@ -78,12 +83,15 @@ struct CheckInput: Sendable {
                     try copy.write(chunk)
                 }
             }
-            layout = try await TableReader.read(chunks, options) { _, rows in
+            layout = try await TableReader.read(chunks, options) { soFar, rows in
+                let flagColumns: [Int] = soFar.columnsWithMarks
                 found.rows += rows.count { !$0.isBesideList }
-                found.hasMarks = found.hasMarks || rows.contains { $0.lasting.marks.contains(.doNotContact) }
+                found.marked += rows.filter { $0.lasting.marks.contains(.doNotContact) }.map(\.line)
+                found.elsewhere += rows.filter { $0.isContactedElsewhere(alsoBy: flagColumns) }.map(\.line)
                 undated = undated ?? rows.first(where: Self.hasUndatedPaidAnswer)
                 found.hasPaid = found.hasPaid || rows.contains(where: Self.hasPaidAnswer)
                 for user in rows.compactMap(\.user) { byPlatform[user.screenName.platform, default: 0] += 1 }
+                held?.append(rows)
                 each(rows)
             }
             guard !byPlatform.isEmpty else { throw TableError.noAccount(in: layout) }
@@ -93,8 +101,9 @@ struct CheckInput: Sendable {
         }
         digest = first?.digest ?? hash.finalize()
         self.byPlatform = byPlatform
+        heldRows = held?.batches
         self.undated = undated.map { ($0.line, $0.earlier?.checkedAt ?? "") }
-        (rows, hasPaidAnswers, hasMarks) = found
+        (rows, hasPaidAnswers, markedLines, linesContactedElsewhere) = found
     }
 
     /// Reads a file for each of its columns of accounts, which count from 0.
@@ -128,6 +137,7 @@ struct CheckInput: Sendable {
         titles = group.source.origin.groups?.areSeveral == true ? group.group?.titles : nil
         let left: Set<UInt64> = await roster.excepted
         excepted = left.count
+        exceptedAccounts = await roster.exceptedAccounts
         reading = left.isEmpty ? nil : "except \(left.reduce(0, ^))"
     }
 
@@ -136,13 +146,21 @@ struct CheckInput: Sendable {
     /// - Parameter inputs: the same file, read for each column of accounts.
     static func leaveOut(_ exclusions: Exclusions, of inputs: inout [CheckInput]) async throws {
         var lines: Set<Int> = []
+        var accounts = AccountSet()
         for input in inputs {
-            try await input.forEachBatch { lines.formUnion($0.map(\.table).filter(exclusions.cover).map(\.line)) }
+            try await input.forEachBatch { rows in
+                for row in rows {
+                    guard let account = KnownAccount(row.table), exclusions.cover(account) else { continue }
+                    lines.insert(row.table.line)
+                    accounts.insert(account)
+                }
+            }
         }
         guard !lines.isEmpty else { return }
         let hash: UInt64 = lines.reduce(0) { $0 ^ GroupReading.hash(ofID: String($1)) }
         for column in inputs.indices {
             inputs[column].exceptedLines = lines
+            inputs[column].exceptedAccounts = accounts
             inputs[column].excepted = lines.count
             inputs[column].rows -= lines.count
             inputs[column].reading = "except \(hash)"
@@ -152,13 +170,17 @@ struct CheckInput: Sendable {
     /// The file's rows with a new reading of their group.
     func joined(
         with roster: GroupRoster, newcomers: Int, reading: [UInt8], departures: Departures?, titles: GroupTitles?
-    ) -> CheckInput {
+    ) async throws -> CheckInput {
         var input: CheckInput = self
         input.roster = roster
         input.newRows = newcomers
         input.reading = reading.map(String.init).joined(separator: " ")
         input.departures = departures
         input.titles = titles
+        for (number, batch) in (heldRows ?? []).enumerated() {
+            let rows: [InputRow] = try await input.withMembers(batch.map(\.table))
+            input.heldRows?[number] = rows
+        }
         return input
     }
 
@@ -178,9 +200,9 @@ struct CheckInput: Sendable {
         let isLimited: Bool = plan.source.limitForRows.map { $0 < paid || plan.source.questions != [.dm] } ?? false
         guard plan.maxAgeSeconds != nil || isLimited else { return }
         throw CommandFailure(
-            "nothing was checked, because \(plan.maxAgeSeconds == nil ? "--limit" : "--max-age") pays by the age of "
+            "nothing was checked, because \(plan.maxAgeSeconds == nil ? "--limit" : "--max-age") needs the age of "
                 + "each answer, and \(TableError.quoted(cell)) in \(layout.place(of: .checkedAt, line: line)) of "
-                + "\(plan.source.name) \(CellDate(cell) == .ambiguous ? "could be two days" : "is no date that dmcheck can read"); "
+                + "\(plan.source.name) \(CellDate(cell) == .ambiguous ? "could be two days" : "is not a date that dmcheck can read"); "
                 + "write that column's dates with the year first, as YYYY-MM-DD, or empty those that you do not know")
     }
 
@@ -211,19 +233,16 @@ struct CheckInput: Sendable {
     ///
     /// - Parameter withExcepted: also gives the file's rows that `--except` leaves out.
     func forEachBatch(withExcepted: Bool = false, _ body: ([InputRow]) async throws -> Void) async throws {
-        if let file {
-            _ = try await TableReader.read(FileChunks(rewinding: file.number), options) { _, all in
+        if let heldRows, excepted == 0 {
+            for batch in heldRows {
+                try Task.checkCancellation()
+                try await body(batch)
+            }
+        } else if let file {
+            _ = try await TableReader.read(FileChunks(rewinding: file.number), options.repeating(layout)) { _, all in
                 let rows: [TableRow] =
                     withExcepted || excepted == 0 ? all : all.filter { !exceptedLines.contains($0.line) }
-                let members: [Member?] = try await roster?.members(of: rows) ?? rows.map { _ in nil }
-                try await body(
-                    zip(rows, members).map { row, member in
-                        var row: TableRow = row
-                        if row.earlier?.roundedID != nil, let member {
-                            row.user?.accountID = member.answer.user.accountID
-                        }
-                        return InputRow(table: row, member: member)
-                    })
+                try await body(withMembers(rows))
             }
         }
         var place: Int = 0
@@ -235,6 +254,15 @@ struct CheckInput: Sendable {
                     let row = TableRow(line: 0, cells: cells, user: member.answer.user)
                     return InputRow(table: row, member: member, isNewcomer: !isOfPages)
                 })
+        }
+    }
+
+    private func withMembers(_ rows: [TableRow]) async throws -> [InputRow] {
+        let members: [Member?] = try await roster?.members(of: rows) ?? rows.map { _ in nil }
+        return zip(rows, members).map { row, member in
+            var row: TableRow = row
+            if row.earlier?.roundedID != nil, let member { row.user?.accountID = member.answer.user.accountID }
+            return InputRow(table: row, member: member)
         }
     }
 

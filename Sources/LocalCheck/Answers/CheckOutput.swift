@@ -15,6 +15,8 @@ struct CheckOutput: Sendable {
     struct Omissions {
         /// Rows with a wanted answer that `--only` has dropped.
         var doubtful: Int = 0, marked: Int = 0
+        /// Rows with a wanted answer that were contacted. Only `--not-contacted` drops them.
+        var contacted: Int = 0
         /// Rows that only their look-up has shown to be excluded.
         var excepted: Int = 0
         /// Newcomers whose name or bio the file's code page cannot represent.
@@ -28,6 +30,7 @@ struct CheckOutput: Sendable {
     /// The file, as it was read for each column of accounts.
     private let inputs: [CheckInput]
     private let exclusions: Exclusions
+    private let contacted: ContactMarks
     private let sets: [AnswerHeadings]
     /// The columns of the first input that a new table keeps: all but the earlier answers of the other inputs.
     private let keptColumns: [Int]
@@ -51,6 +54,7 @@ struct CheckOutput: Sendable {
         self.plan = plan
         self.inputs = inputs
         self.exclusions = exclusions
+        contacted = plan.filter.leavesRowsOut ? try await ContactMarks(contactedIn: inputs, for: plan) : ContactMarks()
         self.keptColumns = keptColumns
         sets = Self.answerHeadings(for: inputs.map(\.layout), beside: keptColumns.map { layout.headings[$0] }, plan)
         format = plan.isLikeInput ? nil : plan.tableFormat
@@ -63,6 +67,10 @@ struct CheckOutput: Sendable {
         if plan.isLikeInput {
             advice = try await validatedCopy().note
             if input.newRows > 0 { try await requireRoomForNewcomers() }
+            // An Excel table that cannot grow downwards is refused before its group is read.
+            if plan.update != nil, input.reading == nil, layout.shape.hasExcelTable {
+                _ = try await makeCopy(newRows: 1)
+            }
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
             let kept: String =
                 layout.shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
@@ -155,13 +163,13 @@ struct CheckOutput: Sendable {
         return copy
     }
 
-    private func makeCopy() async throws -> AnsweredCopy {
+    private func makeCopy(newRows: Int? = nil) async throws -> AnsweredCopy {
         guard let file = input.file else { preconditionFailure("only a file is copied") }
         do {
             return try await AnsweredCopy(
                 of: file, layout: input.layout, input.options, adding: sets,
                 otherColumns: inputs.dropFirst().map(\.layout),
-                prefersTabs: plan.output.flatMap(TableFormat.init(path:)) == .tsv, newRows: input.newRows)
+                prefersTabs: plan.output.flatMap(TableFormat.init(path:)) == .tsv, newRows: newRows ?? input.newRows)
         } catch let error as TableError where !error.isLocal {
             let usual: String = plan.writesOverInput ? "give -o another file" : "leave --like-input out"
             let remedy: String = plan.update == nil ? usual : "check it with -o and a new file, and update that"
@@ -171,6 +179,13 @@ struct CheckOutput: Sendable {
     }
 
     // MARK: Writing
+
+    /// Whether the options keep a row with this answer.
+    func keeps(_ row: InputRow, with answered: AnswerRow) -> Bool {
+        guard plan.filter.keeps(answered), !exclusions.cover(answered.answer) else { return false }
+        guard plan.filter.notContacted else { return true }
+        return !answered.flags.contains(.doNotContact) && !contacted.cover(row, as: answered.answer)
+    }
 
     func write(answer: Answer, to write: ([UInt8]) async throws -> Void) async throws -> Omissions {
         if isForReading {
@@ -236,7 +251,7 @@ struct CheckOutput: Sendable {
             var looks: [RowLook?] = []
             for (given, answers) in rows {
                 var row: TableRow = given.table
-                if plan.filter.only != nil || !exclusions.isEmpty { row.mergedValues.fill(&row.cells, &row.look) }
+                if plan.filter.leavesRowsOut || !exclusions.isEmpty { row.mergedValues.fill(&row.cells, &row.look) }
                 let choice: AnswerCells.Choice? = answers.map(\.choice).max()
                 if choice == .doubtful { omissions.doubtful += 1 }
                 if choice == .excepted { omissions.excepted += 1 }
@@ -244,6 +259,10 @@ struct CheckOutput: Sendable {
                 guard !answers.contains(where: \.isMarked) else {
                     omissions.marked += 1
                     continue
+                }
+                if answers.contains(where: \.isContacted) {
+                    omissions.contacted += 1
+                    if plan.filter.notContacted { continue }
                 }
                 // The name and the bio are those of the page, which was read before the look-up.
                 if input.isOfPages, answers[0].hidesProfile { row.cells = Array(row.cells.prefix(1)) }
@@ -281,6 +300,7 @@ struct CheckOutput: Sendable {
             var cells = AnswerCells(
                 answered, to: row, in: columns[column], keepsPlaces: keepsPlaces[column], filter: plan.filter)
             if exclusions.cover(answered.answer) { cells.choice = .excepted }
+            cells.isContacted = contacted.cover(row, as: answered.answer)
             return cells
         }
         var queues: [AnswerQueue] = []

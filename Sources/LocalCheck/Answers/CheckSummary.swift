@@ -64,6 +64,13 @@ struct CheckSummary: Encodable, Sendable {
     var doubtfulLeftOut: Int = 0
     /// The same for rows that are marked `doNotContact`.
     var doNotContactLeftOut: Int = 0
+    /// The rows that `--not-contacted` has left out as contacted, or else the contacted rows that `--only` has kept.
+    var contactedLeftOut: Int?, contacted: Int?
+    /// The copy of the table that `-o` has replaced, if that had cells which would be lost.
+    var oldTable: String?
+    /// What the user must not overlook, and therefore stands last.
+    var closingWarnings: [String]
+    private let hasExceptions: Bool
     /// The rows that `--except` has left out; `nil` without that option. The other counts do not include them.
     var exceptLeftOut: Int?
     /// The rows that keep a rounded id, and how many of them have a name that is now another account's.
@@ -79,15 +86,21 @@ struct CheckSummary: Encodable, Sendable {
         case column, reading, accounts, byQuestion, coverage, rows, invalid, notChecked, uncheckedWithID, failed
         case listSkipped, byVerdict, byFlag, kept, follows, unreadLists, output, graph, remarks, advice, warning
         case group, withoutDetails, byCanWrite, byWhy, doubtfulLeftOut, otherColumns
-        case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes
+        case doNotContactLeftOut, exceptLeftOut, roundedIDs, notes, contactedLeftOut, contacted, oldTable,
+            closingWarnings
     }
 
     init(_ plan: CheckPlan, of file: SourceFile, layout: TableLayout, dataset: Dataset?) {
         group = file.group
+        closingWarnings = plan.warnings
+        hasExceptions = !plan.source.exceptions.isEmpty
         isOfFile = file.source.origin.isFile || plan.update != nil
         withoutDetails = plan.source.details ? 0 : nil
         column = layout.headings[layout.accountColumn]
-        reading = FileReading(layout.notes)
+        var read: ReadingNotes = layout.notes
+        // A copy of the file keeps the formulas themselves.
+        if plan.isLikeInput { read.hints.removeAll { $0 == layout.notes.formulaWarning } }
+        reading = FileReading(read)
         updated = plan.update
         columnNumber = layout.accountColumn + 1
         questions = plan.source.questions
@@ -209,14 +222,19 @@ extension CheckSummary {
     private typealias Fact = (name: String, value: String)
 
     private var text: String {
-        guard otherColumns != nil else { return section(with: fileFacts) }
+        let closing: [Fact] = closingWarnings.map { ("warning", $0) }
+        guard otherColumns != nil else { return section(with: fileFacts, closing: closing) }
         let sections: [String] = allColumns.map { "\(TableError.quoted($0.column).shown()): \($0.section(with: []))" }
-        return (sections + [TextTable.facts(fileFacts)]).filter { !$0.isEmpty }.joined(separator: "\n\n")
+        return (sections + [TextTable.facts(fileFacts + closing)]).filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
-    private func section(with files: [Fact]) -> String {
-        let facts: [Fact] = countFacts + sourceFacts + files + warningFacts
-        return [questions.map(answer(to:)).joined(separator: "; "), adviceOnSenders, TextTable.facts(facts)]
+    private func section(with files: [Fact], closing: [Fact] = []) -> String {
+        let facts: [Fact] = countFacts + sourceFacts + files + warningFacts + closing
+        let headline: String =
+            hasExceptions && exceptLeftOut != 0 && rows == invalid
+            ? "Nobody remains, because --except leaves out every account"
+            : questions.map(answer(to:)).joined(separator: "; ")
+        return [headline, adviceOnSenders, TextTable.facts(facts)]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
 
@@ -286,12 +304,19 @@ extension CheckSummary {
         let edges: String? = graph.flatMap { graph in follows.map { "\(graph), with \(Wording.count($0, "follow"))" } }
         let leftOut: [String] = [
             exceptLeftOut.map { "\(Wording.count($0, "row")) by --except" },
+            contactedLeftOut.map { "\(Wording.count($0, "row")) already contacted" },
             doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) marked doNotContact" : nil,
             doubtfulLeftOut > 0
                 ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,
         ].compactMap(\.self)
         return Self.line(of: [("answers", output ?? ""), ("graph", edges ?? ""), ("note", advice ?? "")])
-            + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + notes.map { ("note", $0) }
+            + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + contactFacts + notes.map { ("note", $0) }
+    }
+
+    private var contactFacts: [Fact] {
+        guard let contacted, contacted > 0 else { return [] }
+        let rows: String = "\(Wording.count(contacted, "row")) of the table \(contacted == 1 ? "was" : "were")"
+        return [("note", "\(rows) already contacted; --not-contacted leaves such rows out")]
     }
 
     private var warningFacts: [Fact] {

@@ -1,9 +1,11 @@
+import CommandIO
+import Datasets
 import ShardMessages
 import Tables
 import Values
 
-/// The accounts that a file marks `doNotContact`. A mark holds for every row of its account, and for every account in
-/// its row.
+/// The accounts that a file marks `doNotContact`, or those that it records as contacted. Either holds for every row of
+/// its account, and for every account in its row.
 struct ContactMarks: Sendable {
     private var lines: Set<Int> = []
     private var ids: Set<AccountID> = []
@@ -11,9 +13,39 @@ struct ContactMarks: Sendable {
     private var names: Set<ScreenName> = [], namesWithoutID: Set<ScreenName> = []
     private var roundedIDs: [ScreenName: RoundedID] = [:]
 
+    init() {}
+
+    /// Those who must never be written to.
+    ///
     /// - Parameter inputs: the same file, read for each column of accounts.
     init(in inputs: [CheckInput]) async throws {
-        guard inputs.contains(where: \.hasMarks) else { return }
+        lines = Set(inputs.flatMap(\.markedLines))
+        try await spread(in: inputs)
+    }
+
+    /// Those who have a `contactedAt`, or the flag `contactedElsewhere`.
+    init(contactedIn inputs: [CheckInput], for plan: CheckPlan) async throws {
+        for input in inputs where !input.isOfPages {
+            lines.formUnion(input.linesContactedElsewhere)
+            let columns: [Int] = input.layout.contactedColumns
+            guard !columns.isEmpty else { continue }
+            let cells = ContactedCells(in: columns, headings: input.layout.headings)
+            do {
+                try await input.forEachBatch(withExcepted: true) { batch in
+                    let rows: [TableRow] = batch.map(\.table)
+                    if plan.filter.notContacted { try cells.requireValues(in: rows) }
+                    lines.formUnion(rows.filter { !$0.isBesideList && cells.showContact(in: $0) }.map(\.line))
+                }
+            } catch let error as TableError {
+                throw CommandFailure("\(plan.source.name): \(error)")
+            }
+        }
+        try await spread(in: inputs)
+    }
+
+    /// Finds the accounts of the lines that are known so far.
+    private mutating func spread(in inputs: [CheckInput]) async throws {
+        guard !lines.isEmpty else { return }
         var before: Int
         // With two columns, a mark can pass from an account to another row, and there to the other column's account.
         repeat {
@@ -42,7 +74,7 @@ struct ContactMarks: Sendable {
 
     /// - Parameter answer: what this check has found, if it has come that far.
     func cover(_ row: InputRow, as answer: AccountAnswer?) -> Bool {
-        if row.table.lasting.marks.contains(.doNotContact) || lines.contains(row.table.line) { return true }
+        if lines.contains(row.table.line) { return true }
         guard !names.isEmpty, let user = answer?.user ?? row.table.user else { return false }
         let name: ScreenName = (answer ?? row.table.earlierAnswer)?.currentName ?? user.screenName
         guard let id = user.accountID else { return names.contains(name) }

@@ -16,6 +16,8 @@ struct RowAnswers {
     private let exclusions: Exclusions
     private var stored: CheckDatasets.Rows
     private var number: Int = 0
+    /// The accounts that only their look-up has shown to be excluded.
+    private(set) var exceptedAccounts: AccountSet = AccountSet()
 
     init(
         _ plan: CheckPlan, for input: CheckInput, from datasets: CheckDatasets, keeping answers: KeptAnswers,
@@ -68,7 +70,11 @@ struct RowAnswers {
         }
         answered.answer = answered.answer.map { withFlags(of: row, $0) }
         answered.groups = input.groups(of: row, ties: ties, showsProfile: answered.answer?.showsProfile == true) ?? ""
-        guard !row.table.isBesideList, !exclusions.cover(answered.answer) else { return answered }
+        if let answer = answered.answer, exclusions.cover(answer) {
+            exceptedAccounts.insert(KnownAccount(answer))
+            return answered
+        }
+        guard !row.table.isBesideList else { return answered }
         if row.roundedID != nil, answered.answer?.user.accountID == nil {
             summary.countRoundedID(isNameTaken: isNameTaken)
         }

@@ -45,7 +45,7 @@ struct TableUpdate {
         var seen: Set<String> = []
         var titles: Set<String> = []
         var members: (all: Int, withTitle: Int) = (0, 0)
-        input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent()) { rows in
+        input = try await CheckInput(plan.source, scratchFolder: KeptWork.parent(), holdsRows: true) { rows in
             for row in rows where row.user != nil && titles.count < Self.mostTitles {
                 titles.formUnion(GroupTitles.titles(in: row.lasting.groups))
             }
@@ -92,6 +92,8 @@ struct TableUpdate {
 
     /// The sheet of a workbook that has the answers; `nil` if that is the usual one, or if there is none.
     private static func sheetWithAnswers(_ source: SourceOptions) async throws -> String? {
+        let isArchive: Bool = try FileChunks(at: source.file).next()?.starts(with: "PK".utf8) == true
+        guard isArchive else { return nil }
         /// Ends the reading after its first rows.
         struct Beginning: Error { let layout: TableLayout }
         var options = ReadingOptions(purpose: .dataset, choices: source.choices, scratchFolder: try KeptWork.parent())
@@ -121,7 +123,7 @@ struct TableUpdate {
     private func rehearse() async throws {
         let roster = try GroupRoster(in: input.options.scratchFolder)
         try await roster.add(Member.example(on: groups.platform).map { [$0] } ?? [], of: 0)
-        let joined: CheckInput = await input.joined(
+        let joined: CheckInput = try await input.joined(
             with: roster, newcomers: roster.withoutRow, reading: [], departures: nil, titles: nil)
         _ = try await CheckOutput(plan, [joined], of: .file(plan.source.file)).write { _, row in
             var answered = AnswerRow(
@@ -165,8 +167,8 @@ struct TableUpdate {
         throw CommandFailure(
             "\(plan.source.name) is unchanged, because its column groups names groups that were not given: "
                 + "\(others.prefix(GroupList.mostGroups).map(TableError.quoted).joined(separator: ", ")). Give their "
-                + "addresses too. If they were renamed or are no longer wanted, --force updates it, and those who are "
-                + "in none of the given groups have left. If the column is your own, give it another heading")
+                + "addresses too. If they were renamed or are no longer wanted, --force updates it, and accounts that are "
+                + "in none of the given groups are flagged left. If the column is your own, give it another heading")
     }
 
     /// The table's rows with their members, followed by the members that have no row.
@@ -196,7 +198,7 @@ struct TableUpdate {
         }
         members += try await roster.findRenamedMembers()
         let newcomers: Int = await roster.withoutRow
-        guard plan.force || members * Self.accountsPerMember >= input.accounts && newcomers <= input.rows else {
+        guard plan.force || members * Self.accountsPerMember >= input.accounts else {
             throw otherTable(
                 "\(members) of its \(input.accounts) accounts are in this one, and \(newcomers) would be added",
                 isPaid: groups.platform.definition.terms.centsPerUser > 0)
@@ -207,7 +209,7 @@ struct TableUpdate {
             readAt: Timestamp(Date()), missing: missing, senders: senders,
             asking: CheckSenders(of: plan.source, isQuiet: plan.json))
         let reading: [UInt8] = report.members == 0 ? [] : try await CheckInput.digest(ofFiles: file.pages)
-        return input.joined(
+        return try await input.joined(
             with: roster, newcomers: newcomers, reading: reading, departures: departures,
             titles: renewsGroups || groups.areSeveral ? report.titles : nil)
     }

@@ -77,20 +77,27 @@ struct Departures: Sendable {
         -> GroupMembership.Evidence
     {
         let isOnPlatform: Bool = row.table.user?.screenName.platform == platform
+        // The row's earlier tie is overwritten now, so no later reading could tell that it has ended. On X, ties cost
+        // money, and are not read only for this.
+        let tiesDecide: Bool = groups.allSatisfy { $0.sender != nil } && (platform == .bluesky || ties != nil)
         return GroupMembership.Evidence(
-            in: standings(of: row, ties: ties), presence: presence,
+            in: standings(of: row, ties: ties, tiesDecide: tiesDecide), presence: presence,
             isTypedIn: row.table.isTypedIn || !row.table.wasFound || !isOnPlatform)
     }
 
-    private func standings(of row: InputRow, ties: Ties?, countsTies: Bool = true) -> [GroupMembership.Standing] {
+    /// - Parameter tiesDecide: whether a row with an earlier tie counts as missing even from a reading that was cut short.
+    private func standings(of row: InputRow, ties: Ties?, countsTies: Bool = true, tiesDecide: Bool = false)
+        -> [GroupMembership.Standing]
+    {
         let countsTies: Bool = countsTies && row.table.user?.screenName.platform == platform
         return groups.enumerated().map { position, group in
             let ownerTies: GroupMembership.OwnerTies? =
                 group.sender.map { GroupMembership.OwnerTies(ties, of: group.kind, ownerAt: $0) }
                 ?? row.table.user?.accountID.flatMap { group.unconfirmed[$0] }
             let tie: AnswerColumn = if case .followers = group.kind { .followsYou } else { .youFollow }
+            let isMissing: Bool = group.isWhole || tiesDecide && row.table.earlierCell(tie)?.isEmpty == false
             return GroupMembership.Standing(
-                listing: row.member?.isListed(in: position) == true ? .listed : group.isWhole ? .missing : .notReached,
+                listing: row.member?.isListed(in: position) == true ? .listed : isMissing ? .missing : .notReached,
                 ownerTies: countsTies ? ownerTies ?? .unavailable : .unavailable,
                 wasStranger: group.sender != nil
                     && row.table.earlierCell(tie).map { $0 == Reach.word(for: false) } ?? !isGroupTable)

@@ -82,9 +82,16 @@ package struct GroupReport: Encodable, Sendable {
         let gone: Int = (expected ?? 0) - members - hidden
         let notes: [String?] = [
             hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
-            gone > 0 && fault == nil ? "\(gone) more are counted but not listed, probably gone or blocked" : nil,
+            gone > 0 && fault == nil ? "\(gone) more are counted but not listed, probably \(reasonsForGap)" : nil,
         ]
         return notes.compactMap(\.self)
+    }
+
+    private var reasonsForGap: String {
+        switch kind {
+        case .pack, .shortLink: "gone or blocked, or they have opted out of this pack"
+        case .followers, .followings, .list, .likes, .reposts: "gone or blocked"
+        }
     }
 
     /// Why the table lacks members, and what to do; `nil` if every group is complete.
@@ -115,7 +122,7 @@ package struct GroupReport: Encodable, Sendable {
             return nil
         }
         return "the platform gave only \(listed) of about \(expected) members; try again in a minute, or if the "
-            + "others are gone, check the group into a file and give --except that"
+            + "others are gone, save the group with check -o FILE, and give --except FILE"
     }
 
     /// Why complete groups give no rows.

@@ -118,6 +118,7 @@ actor GroupRoster {
     private var exclusions = Exclusions()
     /// The hashes of the members that `--except` has left out.
     private(set) var excepted: Set<UInt64> = []
+    private(set) var exceptedAccounts: AccountSet = AccountSet()
     private var knownTies: KnownTies?
     /// The rows whose rounded id is nearly exact, and whose name is no fitting member's.
     private var unmatched: [(line: Int, name: ScreenName, id: RoundedID)] = []
@@ -145,7 +146,8 @@ actor GroupRoster {
         try members.filter { member in
             let name: ScreenName = member.answer.user.screenName
             let key: String = member.answer.user.accountID?.text ?? name.folded
-            guard !exclusions.cover(member.answer.user) else {
+            guard !exclusions.cover(member.answer) else {
+                exceptedAccounts.insert(KnownAccount(member.answer))
                 excepted.insert(GroupReading.hash(ofID: key))
                 return false
             }

@@ -62,6 +62,8 @@ package struct CheckPlan: Sendable {
     package var maxConnections: Int = CommonLimits.datasetMaxConnections
     package var fresh: Bool = false
     package var json: Bool = false
+    /// Doubts about the command line, with which the summary ends.
+    package var warnings: [String] = []
 
     package init(_ source: SourceOptions) { self.source = source }
 

@@ -5,18 +5,19 @@ import Tables
 import Values
 
 import struct CheckClient.GroupReading
+import enum CheckClient.Wording
 
-/// The accounts that `--except` leaves out. They match by id where both sides have an exact one, and else by name.
+/// The accounts that `--except` leaves out.
 struct Exclusions: Sendable {
-    private var ids: Set<AccountID> = []
-    /// The names of all accounts, and of those that have no id.
-    private var names: Set<ScreenName> = [], namesWithoutID: Set<ScreenName> = []
+    private var accounts: AccountSet = AccountSet()
+    /// The accounts of each file and each typed name, to tell which of them have matched nobody.
+    private var given: [(source: String, accounts: [KnownAccount])] = []
     /// Hashed ids from excluded groups. A member that has opted out is saved only as this hash, so it is matched by it.
     private var hashes: Set<UInt64> = []
     /// What the files and groups have that excludes nobody.
-    private(set) var notes: [String] = []
+    private var notes: [String] = []
 
-    var isEmpty: Bool { ids.isEmpty && names.isEmpty && hashes.isEmpty }
+    var isEmpty: Bool { accounts.isEmpty && hashes.isEmpty }
 
     init() {}
 
@@ -31,7 +32,8 @@ struct Exclusions: Sendable {
                 do { try await add(file: path, on: platforms) } catch let error as TableError {
                     let advice: String =
                         error.withoutOptions == error.description
-                        ? "" : "; give --except a file with one column of accounts"
+                        ? ""
+                        : "; copy rows together with their row of headings, or head the column of accounts \"handle\""
                     throw CommandFailure("--except \(path): \(error.withoutOptions)\(advice)")
                 }
             case .names(let typed):
@@ -39,7 +41,8 @@ struct Exclusions: Sendable {
                     guard let name = AccountCell.account(in: text) else {
                         throw CommandFailure("--except \(text) is not an account; write \(ScreenName.writtenFormat)")
                     }
-                    add(NamedAccount(screenName: name, accountID: name.id))
+                    accounts.insert(KnownAccount(name))
+                    given.append((text, [KnownAccount(name)]))
                 }
             case .groups: break
             }
@@ -52,17 +55,31 @@ struct Exclusions: Sendable {
         let lists: ScratchFile? = try await XArchive.lists(at: path, scratchFolder: options.scratchFolder)
         let copy: ScratchFile = try lists ?? .nameless(in: options.scratchFolder)
         if lists == nil { for try await chunk in try FileChunks(at: path) { try copy.write(chunk) } }
+        var listed: [KnownAccount] = []
         let search = try await AccountSearch(in: copy, options) { row in
-            if let user = row.user { add(user, alsoNamed: row.otherNames) }
+            guard let account = KnownAccount(row) else { return }
+            accounts.insert(account)
+            if row.line != AccountSearch.lineOfGuesses { listed.append(account) }
         }
+        given.append((path, listed))
         // If the columns that were read are of no use here, the wrong ones may have been chosen.
         let isOfNoUse: Bool = !search.platforms.isEmpty && search.platforms.isDisjoint(with: platforms)
         for stray in search.strays where platforms.contains(stray.name.platform) && (stray.isLikely || isOfNoUse) {
-            guard !cover(NamedAccount(screenName: stray.name, accountID: stray.name.id)) else { continue }
+            guard !accounts.contains(KnownAccount(stray.name)) else { continue }
             throw TableError(
                 "\(stray.place) has \(TableError.quoted(stray.name.folded)) outside the column of accounts; move it "
                     + "into the one column headed \(stray.name.platform.definition.title), or head its column "
                     + "\"note\" if it is not to be left out")
+        }
+        let mentioned: [AccountSearch.Stray] = search.mentions.filter {
+            platforms.contains($0.name.platform) && !accounts.contains(KnownAccount($0.name))
+        }
+        for mention in mentioned { accounts.insert(KnownAccount(mention.name)) }
+        if let first = mentioned.first {
+            note(
+                "--except \(path) has rows that name an account only outside the column of accounts, and these are "
+                    + "left out too; the first is \(TableError.quoted(first.name.id?.text ?? first.name.folded)) in \(first.place)"
+            )
         }
         if isOfNoUse { note("--except \(path) has accounts only on another platform") }
         for cell in search.skipped { note("--except \(path) has no account in some cells; the first is in \(cell)") }
@@ -72,30 +89,32 @@ struct Exclusions: Sendable {
 
     mutating func add(hashesOfIDs: [UInt64]) { hashes.formUnion(hashesOfIDs) }
 
-    mutating func add(_ account: NamedAccount, alsoNamed others: [ScreenName?] = []) {
-        let own: [ScreenName] = Self.names(of: account, others)
-        names.formUnion(own)
-        if let id = account.accountID { ids.insert(id) } else { namesWithoutID.formUnion(own) }
-    }
+    mutating func add(_ account: NamedAccount) { accounts.insert(KnownAccount(account)) }
 
-    func cover(_ account: NamedAccount?, alsoNamed others: [ScreenName?] = []) -> Bool {
-        guard !isEmpty, let account else { return false }
-        let own: [ScreenName] = Self.names(of: account, others)
-        guard let id = account.accountID else { return own.contains(where: names.contains) }
-        return ids.contains(id) || own.contains(where: namesWithoutID.contains)
-            || !hashes.isEmpty && hashes.contains(GroupReading.hash(ofID: id.text))
+    func cover(_ account: KnownAccount) -> Bool {
+        if accounts.contains(account) { return true }
+        guard !hashes.isEmpty, let id = account.id else { return false }
+        return hashes.contains(GroupReading.hash(ofID: id.text))
     }
 
     /// A look-up may find the id or the name that a row has lacked.
-    func cover(_ answer: AccountAnswer?) -> Bool { cover(answer?.user, alsoNamed: [answer?.currentName]) }
+    func cover(_ answer: AccountAnswer?) -> Bool { !isEmpty && answer.map { cover(KnownAccount($0)) } == true }
 
-    func cover(_ row: TableRow) -> Bool { cover(row.user, alsoNamed: row.otherNames) }
-
-    private static func names(of account: NamedAccount, _ others: [ScreenName?]) -> [ScreenName] {
-        ([account.screenName] + others).compactMap { $0?.withoutVariant }
+    /// What the summary says about the exclusions. An account that has matched nobody may be misspelt or renamed.
+    func notes(afterLeavingOut leftOut: [AccountSet]) -> [String] {
+        notes
+            + given.compactMap { source, listed in
+                var seen = AccountSet()
+                var count: Int = 0
+                var unmatched: [KnownAccount] = []
+                for account in listed where !seen.contains(account) {
+                    seen.insert(account)
+                    count += 1
+                    if !leftOut.contains(where: { $0.contains(account) }) { unmatched.append(account) }
+                }
+                guard let first = unmatched.first?.names.first else { return nil }
+                return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody; "
+                    + "the first is \(TableError.quoted(first.id?.text ?? first.folded))"
+            }
     }
-}
-
-extension TableRow {
-    fileprivate var otherNames: [ScreenName?] { [formerName, earlierAnswer?.currentName] }
 }

@@ -239,12 +239,14 @@ struct CheckRun: Sendable {
             && isatty(STDOUT_FILENO) == 1
         let place: OutputFile = isShortened ? try temporaryPlace(for: input) : try await self.place(for: input)
         var shown: [AnswerRow] = []
+        var replaced: ReplacedTable? = try await ReplacedTable(by: plan)
+        defer { replaced?.removeCopyUnlessNeeded() }
         let omissions: CheckOutput.Omissions = try await place.write { write in
             try await output.write(
                 answer: { column, row in
                     let answered: AnswerRow = try await answers[column].answer(to: row, counting: &summaries[column])
-                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first, plan.filter.keeps(answered),
-                        !file.exclusions.cover(answered.answer)
+                    if isShortened, column == 0, shown.count < Self.rowsOnTerminal.first,
+                        output.keeps(row, with: answered)
                     {
                         shown.append(answered)
                     }
@@ -255,8 +257,23 @@ struct CheckRun: Sendable {
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
         summary.doubtfulLeftOut = omissions.doubtful
         summary.doNotContactLeftOut = omissions.marked
+        if plan.filter.notContacted {
+            summary.contactedLeftOut = omissions.contacted
+        } else if plan.filter.only != nil {
+            summary.contacted = omissions.contacted
+        }
+        if plan.filter.notContacted, input.layout.contactedColumns.isEmpty {
+            summary.closingWarnings.append(
+                "--not-contacted found no column contactedAt; check the table in which you record your contacts under "
+                    + "that heading")
+        }
+        if let warning = await replaced?.compareWithNewTable(madeFrom: input.file) {
+            summary.oldTable = replaced?.copy
+            summary.closingWarnings.append(warning)
+        }
+        let leftOut: [AccountSet] = columns.map(\.input.exceptedAccounts) + answers.map(\.exceptedAccounts)
         summary.exceptLeftOut = source.exceptions.isEmpty ? nil : input.excepted + omissions.excepted
-        summary.notes = output.repairs + file.exclusions.notes + notes(on: place, omissions)
+        summary.notes = output.repairs + file.exclusions.notes(afterLeavingOut: leftOut) + notes(on: place, omissions)
         summary.isBrief = output.isForReading && source.exceptions.isEmpty
         summary.remarks = ending.remarks
         summary.unreadLists += ending.unreadLists
@@ -280,10 +297,6 @@ struct CheckRun: Sendable {
                     + "\(Wording.count(omissions.texts, "new row")), so those cells are empty; save it as UTF-8 or .xlsx"
             )
         }
-        if !plan.isLikeInput, columns[0].input.layout.notes.hasUncomputedFormulas {
-            notes.append(
-                "some formulas have no saved value, so the table has their text; open and save the workbook first")
-        }
         if let lock = place.spreadsheetLock, let path = place.path {
             notes.append(
                 "the lock file \(lock) shows that a spreadsheet program has \(path) open; close it there without "
@@ -303,15 +316,7 @@ struct CheckRun: Sendable {
     private func place(for input: CheckInput) async throws -> OutputFile {
         guard plan.writesOverInput, let now = try? await CheckInput.digest(ofFiles: [source.file]), now != input.digest
         else { return table }
-        let url = URL(filePath: source.file)
-        let stem: String = "\(url.deletingPathExtension().relativePath)-answers"
-        var path: String = "\(stem).\(url.pathExtension)"
-        var number: Int = 1
-        while FileManager.default.fileExists(atPath: path) {
-            number += 1
-            path = "\(stem)-\(number).\(url.pathExtension)"
-        }
-        return try OutputFile(path, isPrivate: true)
+        return try OutputFile(OutputFile.freePath(beside: source.file, adding: "answers"), isPrivate: true)
     }
 }
 

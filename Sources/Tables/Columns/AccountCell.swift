@@ -106,6 +106,8 @@ package enum AccountCell {
 
     /// The id in a text that can only be an id: a non-numeric id such as a DID, or a profile URL that contains an id.
     static func certainID(in text: String) -> AccountID? {
+        // Most ids need no cleaning.
+        if let id = AccountID(text), !id.platform.definition.idsAreNumbers { return id }
         guard
             text.utf8.contains(where: { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "%") }
             ), let plain = WrittenName.trimmed(text)?.trimmingPrefix("@")

@@ -16,6 +16,7 @@ struct AddedColumns {
 
     /// `nil` if the header is not that of an answer table.
     init?(_ header: [String], rows: ArraySlice<Record>, idColumn: String?, options: ReadingOptions) {
+        guard options.choices.findsAnswers else { return nil }
         let search = AnswerSearch(header, rows: rows, withGroups: options.choices.renewsGroups)
         // Programs send lists of users with such headings, and rely on the strict reading of their ids.
         guard options.purpose == .dataset || search.isComplete, let positions = search.positions() else { return nil }

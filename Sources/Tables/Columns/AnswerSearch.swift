@@ -178,9 +178,12 @@ extension String {
     }
 
     /// The text of a cell among the answers; empty for what R and pandas write in place of an empty cell.
-    var answerText: String {
-        let plain: Substring = withoutBlanks
-        return plain.utf8.count <= 4 && ["NA", "NaN", "NaT", "<NA>", "#N/A", "NULL"].contains(plain)
-            ? "" : String(plain)
+    package var answerText: String {
+        guard let first = unicodeScalars.first, let last = unicodeScalars.last else { return "" }
+        // This runs for every cell, and substrings are slow to make and to compare.
+        let plain: String = first.isBlank || last.isBlank ? String(withoutBlanks) : self
+        return plain.utf8.count <= 4 && Self.missingValues.contains(plain) ? "" : plain
     }
+
+    private static let missingValues: Set<String> = ["NA", "NaN", "NaT", "<NA>", "#N/A", "NULL"]
 }

@@ -139,3 +139,10 @@ struct ColumnPlan {
         if hasOnlyIDs { idNotations = choice.idNotations(beside: names) }
     }
 }
+
+/// A plan that later readings of the same file can use. It is a class, because layouts and options are copied often.
+final class SharedPlan: Sendable {
+    let plan: ColumnPlan
+
+    init(_ plan: ColumnPlan) { self.plan = plan }
+}

@@ -12,6 +12,11 @@ struct FlagCell {
     init(_ text: String) {
         // A formula without a saved value is read as its text.
         guard !text.isEmpty, !text.hasPrefix("=") else { return }
+        // Most cells have a single flag.
+        if let flag = AnswerFlag(rawValue: text) {
+            known = [flag]
+            return
+        }
         var spelt: [String] = []
         for word in text.split(whereSeparator: { $0.isWhitespace || $0 == "," || $0 == ";" }).map(String.init) {
             if let flag = AnswerFlag(rawValue: word) {
@@ -45,6 +50,12 @@ extension EarlierAnswer {
 }
 
 extension TableRow {
+    /// Whether its answer has the flag `contactedElsewhere`, or one of the ``TableLayout/columnsWithMarks`` has.
+    package func isContactedElsewhere(alsoBy columns: [Int]) -> Bool {
+        lasting.marks.contains(.contactedElsewhere)
+            || columns.contains { $0 < cells.count && FlagCell(cells[$0].text).known.contains(.contactedElsewhere) }
+    }
+
     /// The row without anything that tells of its marks, for a file that people pass on.
     ///
     /// - Parameter columns: see ``TableLayout/columnsWithMarks``.
@@ -62,6 +73,13 @@ extension TableRow {
 }
 
 extension TableLayout {
+    /// Those of ``headings`` that have this name, also with dmcheck's prefix, and letter case and spaces aside.
+    package func columns(headed name: String) -> [Int] {
+        headings.indices.filter {
+            headings[$0].foldedHeading.replacing(AnswerColumn.prefix, with: "") == name.lowercased()
+        }
+    }
+
     /// Those of ``headings`` that may tell of a mark, such as the answers for another column of accounts.
     package var columnsWithMarks: [Int] {
         headings.indices.filter { column in [AnswerColumn.flags, .why].contains { $0.isNamed(by: headings[column]) } }

@@ -26,6 +26,7 @@ struct RowJudge {
         form = plan.form
         flagColumns = plan.added?.positions[.flags].map { [$0] } ?? []
         layout = TableLayout(headings: [], accountColumn: plan.names - (plan.added?.all.count { $0 < plan.names } ?? 0))
+        layout.chosen = SharedPlan(plan)
         let words = plan.origin == .objects ? [] : Self.usualHeadings + [plan.header?[plan.names] ?? ""]
         headingNames = Set(words.compactMap(ScreenName.init(typed:)))
         for column in 0..<plan.count where plan.added?.all.contains(column) != true {
@@ -135,7 +136,7 @@ struct RowJudge {
     /// Marks a row as doubtful or invalid if its name does not match the column's form. A row with an id from an
     /// earlier answer is accepted, unless that answer was flagged as doubtful.
     private mutating func applyForm(to row: inout TableRow, of record: Record) {
-        let wasDoubtful: Bool = row.earlier?.flags.contains(AnswerFlag.doubtful.rawValue) == true
+        let wasDoubtful: Bool = row.earlier?.knownFlags.contains(.doubtful) == true
         guard let user = row.user, user.accountID == nil && row.earlier?.roundedID == nil || wasDoubtful else { return }
         let fit: ColumnForm.Fit = form.fit(of: user.screenName, in: record, wasDoubtful: wasDoubtful)
         if fit == .doubtful { row.isDoubtful = true } else if fit != .fits { row.invalidate(record[plan.names]) }

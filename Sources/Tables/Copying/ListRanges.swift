@@ -9,6 +9,7 @@ struct ListRanges {
     /// column.
     private var heading: (line: Int, column: Int)
     private let tables: [ExcelTable]
+    let pivotTables: [CellRange]
     /// The last column of the answers, and the last appended row.
     var end: (column: Int, line: Int) = (0, 0)
     /// The line of the last row of totals above the appended rows.
@@ -23,6 +24,14 @@ struct ListRanges {
             try await archive.parse(path, with: table)
             tables.append(table)
         }
+        var pivotTables: [CellRange] = []
+        for path in outline.pivotTablePaths.sorted() where archive.contains(path) {
+            try await archive.tags(in: path) { tag throws(TableError) in
+                guard tag.isCalled("location"), let range = tag.kept.range else { return }
+                if pivotTables.count < SheetOutline.mostRanges { pivotTables.append(range) }
+            }
+        }
+        self.pivotTables = pivotTables
         self.outline = outline
         self.heading = heading
         self.tables = tables
@@ -102,6 +111,8 @@ struct ListRanges {
         try refuse(otherTables, "table", near: range)
         try refuse(outline.filters.compactMap(\.range), "filter", near: range)
         try refuse(outline.merges, "merged cells", near: range)
+        try refuse(outline.spills, "results of the formula", near: range)
+        try refuse(pivotTables, "pivot table", near: range)
         guard end.column <= range.columns.upperBound || table.acceptsColumns else {
             throw TableError(
                 "the answers cannot be added to its Excel table, which is filled from another source; convert the "

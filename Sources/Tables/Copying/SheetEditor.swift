@@ -52,6 +52,8 @@ struct SheetEditor: RowEditor {
         }
         let tableColumns: ClosedRange<Int>? = ranges.tableColumns
         var free: Int = max(outline.width, (tableColumns?.upperBound ?? 0) + 1)
+        // These cells are taken even if the file has no values for them.
+        for range in outline.spills + ranges.pivotTables { free = max(free, range.columns.upperBound + 1) }
         // Place the answers after hidden columns, so that those stay hidden. The exception is a hidden range that
         // extends to the end of the sheet: the owner has simply hidden all unused columns.
         for hidden in outline.hidden.sorted(by: { $0.lowerBound < $1.lowerBound })
@@ -84,18 +86,24 @@ struct SheetEditor: RowEditor {
         if let note = shape.end.note(for: newLines, tableTotals: ranges.tableTotals) { notes.append(note) }
         guard let last = ranges.lastSortedColumn, last + 1 < placement.end else { return }
         if tableColumns != nil { try nameTableColumns(last + 1..<placement.end, header: shape.keys) }
-        if let first = placement.columns.map(\.index).min(), last + 1 < first {
-            // Several headings after an empty column are a separate table, which a sort must not shuffle.
-            let apart: ArraySlice<String> = shape.keys.prefix(first).dropFirst(last + 1).drop(while: { !$0.isEmpty })
-            guard apart.count(where: { !$0.isEmpty }) < 2 else {
-                throw TableError(
-                    "sorting the list would leave its answers behind, because it cannot grow over the table after column "
-                        + "\(apart.startIndex.columnLetters); move that table to another sheet")
-            }
-            notes.append(
-                "to reach the answers, the list's filter now also covers the range \((last + 1).columnLetters):"
-                    + "\((first - 1).columnLetters); move away any cells there that must not be sorted with the list")
+        try guardOwnCells(in: (last + 1..<placement.end).filter { !answerColumns.contains($0) }, header: shape.keys)
+    }
+
+    /// Refuses or reports the owner's columns that the list's filter must grow over to reach the answers.
+    private mutating func guardOwnCells(in columns: [Int], header: [String]) throws(TableError) {
+        guard let first = columns.first, let last = columns.last else { return }
+        func hasHeading(_ column: Int) -> Bool { header.dropFirst(column).first?.isEmpty == false }
+        // Several headings after an empty column are a separate table, which a sort must not shuffle.
+        let apart: ArraySlice<Int> = columns.drop(while: hasHeading)
+        if let gap = apart.first, apart.count(where: hasHeading) > 1 {
+            throw TableError(
+                "sorting the list would leave its answers behind, because it cannot grow over the table after column "
+                    + "\(gap.columnLetters); move the cells in \((gap + 1).columnLetters):\(last.columnLetters) to another sheet"
+            )
         }
+        notes.append(
+            "to reach the answers, the list's filter now also covers the range \(first.columnLetters):"
+                + "\(last.columnLetters); move away any cells there that must not be sorted with the list")
     }
 
     /// Excel requires that each column of a table has a heading, and that no two headings are the same.

@@ -18,6 +18,8 @@ package struct AccountSearch {
         var platforms: Set<Platform> = []
         /// The lines whose cell has an account, or says that there is none.
         var filled: Set<Int> = []
+        /// The lines that have given an account beyond doubt, each with whether it has an id.
+        var hasID: [Int: Bool] = [:]
         /// Whether an account is more than a capitalised word, such as the title of some notes.
         var hasClearAccount: Bool = false
         /// For each platform, the first cell that seems to name an account there, but gives none.
@@ -31,9 +33,14 @@ package struct AccountSearch {
     /// When a cell outside the column of accounts is likely to be an account of the list.
     private enum Weight { case always, inEmptyRow, never }
 
+    /// The line of the rows that stand for a word which only may be an account.
+    package static let lineOfGuesses: Int = 0
+
     /// The platforms of the accounts, and those that the headings of their columns name.
     package private(set) var platforms: Set<Platform> = []
     package private(set) var strays: [Stray] = []
+    /// The DIDs and handles in the rows that have given no account.
+    package private(set) var mentions: [Stray] = []
     /// The first cell of each column that has a harmless text instead of an account.
     package private(set) var skipped: [String] = []
     private var hasAccounts: Bool = false
@@ -48,13 +55,14 @@ package struct AccountSearch {
         let sheets: [String] = (try? await Workbook(Archive(file)).visibleSheets()) ?? []
         var failure: TableError?
         for sheet in sheets.isEmpty ? [nil] : sheets.map(Optional.some) {
+            let place: String = sheets.count > 1 ? " of the sheet \(TableError.quoted(sheet ?? ""))" : ""
+            if try await readAnswersWithoutHeadings(in: sheet, place: place, take) { continue }
             var columns: [Column] = []
             do { columns = try await readColumns(of: sheet, take) } catch let error as TableError
                 where sheets.count > 1 && error.rivalColumns.isEmpty && !error.isTooLarge && !error.isLocal
             {
                 failure = failure ?? error
             }
-            let place: String = sheets.count > 1 ? " of the sheet \(TableError.quoted(sheet ?? ""))" : ""
             let isList: Bool = columns.contains {
                 sheets.count < 2 || $0.layout.hasHeader && $0.heading.meaning >= .phrase || $0.hasClearAccount
             }
@@ -62,6 +70,7 @@ package struct AccountSearch {
                 try await searchNotes(in: sheet, place: place)
                 continue
             }
+            try await searchOtherRows(in: sheet, beside: columns, place: place, take)
             for column in columns {
                 try add(column, beside: columns, place: place)
                 let notes: ReadingNotes = column.layout.notes
@@ -93,7 +102,9 @@ package struct AccountSearch {
     private func readColumn(_ choices: ReadingChoices, _ take: (TableRow) -> Void) async throws -> Column {
         var column = Column()
         var headings: [Heading] = []
-        func takeWord(_ name: ScreenName) { take(TableRow(line: 0, cells: [], user: NamedAccount(screenName: name))) }
+        func takeWord(_ name: ScreenName) {
+            take(TableRow(line: Self.lineOfGuesses, cells: [], user: NamedAccount(screenName: name)))
+        }
         let whole: TableLayout = try await read(choices) { layout, rows in
             headings += layout.headings.dropFirst(headings.count).map(Heading.init)
             guard choices.column == nil || !headings[layout.accountColumn].isRemark else { return }
@@ -102,6 +113,7 @@ package struct AccountSearch {
                 if row.user != nil || !own.withoutBlanks.isEmpty { column.filled.insert(row.line) }
                 if let user = row.user {
                     take(row)
+                    if !row.isDoubtful { column.hasID[row.line] = user.accountID != nil }
                     column.hasClearAccount = column.hasClearAccount || CellShape(own) != .word
                     column.platforms.insert(user.screenName.platform)
                 } else if let invalid = row.invalid, !row.isTotals {
@@ -132,7 +144,9 @@ package struct AccountSearch {
         return column
     }
 
-    private func read(_ choices: ReadingChoices, each: (TableLayout, [TableRow]) -> Void) async throws -> TableLayout {
+    private func read(_ choices: ReadingChoices, each: (TableLayout, [TableRow]) throws -> Void) async throws
+        -> TableLayout
+    {
         var options: ReadingOptions = options
         options.choices = choices
         return try await TableReader.read(Pieces(file: file), options, each: each)
@@ -143,7 +157,7 @@ package struct AccountSearch {
         if let row = column.unreadable ?? foreign {
             throw TableError(
                 "row \(row.line)\(place) may name an account, but cannot be read: \(TableError.quoted(row.value)); "
-                    + "correct it")
+                    + "correct it, or if it is from another table, give it in a file with that table's headings")
         }
         hasAccounts = hasAccounts || !column.platforms.isEmpty
         platforms.formUnion(column.platforms.union(column.heading.platform.map { [$0] } ?? []))
@@ -157,20 +171,85 @@ package struct AccountSearch {
         }
     }
 
+    /// Reads rows that were copied from an answer table. Returns `false` if the sheet does not begin with such a row.
+    private mutating func readAnswersWithoutHeadings(in sheet: String?, place: String, _ take: (TableRow) -> Void)
+        async throws -> Bool
+    {
+        var found: [TableRow] = []
+        do {
+            _ = try await read(.allCells(of: sheet)) { _, rows in
+                for row in rows {
+                    let accounts: [NamedAccount] = LooseRow(cells: row.cells).answeredAccounts
+                    guard !accounts.isEmpty else {
+                        throw TableError(
+                            "it has rows of an answer table without their headings, so row \(row.line)\(place) cannot be "
+                                + "read; copy that table's row of headings above them")
+                    }
+                    found += accounts.map { TableRow(line: row.line, cells: [], user: $0) }
+                }
+            }
+        } catch is TableError where found.isEmpty {
+            return false
+        }
+        add(answered: found, take)
+        return !found.isEmpty
+    }
+
+    /// Searches all cells of the rows that have given no account or no id, and those of the titles.
+    private mutating func searchOtherRows(
+        in sheet: String?, beside columns: [Column], place: String, _ take: (TableRow) -> Void
+    ) async throws {
+        guard let layout = columns.first?.layout else { return }
+        var choices: ReadingChoices = .allCells(of: sheet)
+        if !layout.shape.isText, !layout.shape.isWorkbook {
+            // JSON has no titles, and its keys keep each cell under its heading.
+            guard layout.notes.emptyCells + layout.notes.invalidCells > 0 else { return }
+            choices.headerRow = nil
+        }
+        let headings: [Heading] = layout.shape.keys.map(Heading.init)
+        var answered: [TableRow] = []
+        var found: [Stray] = []
+        _ = try await read(choices) { _, rows in
+            for row in rows where row.line != layout.shape.header?.line {
+                let hasIDs: [Bool] = columns.compactMap { $0.hasID[row.line] }
+                guard !hasIDs.contains(true) else { continue }
+                let loose = LooseRow(cells: row.cells)
+                let accounts: [NamedAccount] = loose.answeredAccounts
+                answered += accounts.map { TableRow(line: row.line, cells: [], user: $0) }
+                guard hasIDs.isEmpty, accounts.isEmpty else { continue }
+                found += loose.mentions(under: headings).map {
+                    Stray(name: $0, place: "row \(row.line)\(place)", isLikely: true)
+                }
+            }
+        }
+        add(answered: answered, take)
+        mentions += found
+    }
+
+    private mutating func add(answered rows: [TableRow], _ take: (TableRow) -> Void) {
+        for row in rows { take(row) }
+        platforms.formUnion(rows.compactMap(\.user?.screenName.platform))
+        hasAccounts = hasAccounts || !rows.isEmpty
+    }
+
     /// Searches a sheet that has no column of accounts.
     private mutating func searchNotes(in sheet: String?, place: String) async throws {
         var found: [Stray] = []
+        var mentioned: [Stray] = []
         do {
-            _ = try await read(ReadingChoices(column: "1", sheet: sheet, headerRow: ReadingChoices.noColumn)) {
-                _, rows in
+            _ = try await read(.allCells(of: sheet)) { _, rows in
                 for row in rows {
+                    mentioned += LooseRow(cells: row.cells).mentions(under: []).map {
+                        Stray(name: $0, place: "row \(row.line)\(place)", isLikely: true)
+                    }
                     for case let (name, weight)? in row.cells.map({ Self.weigh($0.text, under: Heading("")) }) {
                         found.append(Stray(name: name, place: "row \(row.line)\(place)", isLikely: weight != .never))
                     }
                 }
             }
-        } catch let error as TableError where error.cause.hasPrefix(TableError.empty.cause) {}
+        } catch let error as TableError where error.isAboutEmptyTable {}
         strays += found
+        mentions += mentioned
     }
 
     // MARK: Cells
@@ -198,10 +277,19 @@ package struct AccountSearch {
         let beginning: String = String(cell.replacing(" - ", with: ",").prefix { !"(,;/?*&".contains($0) })
         let words: [String] = cell.split { $0.isWhitespace || "\",;()".contains($0) }.map(String.init)
         return [.malformedRow, .unclosedQuote, .lineTooLong, .roundedAccountID].contains(row.reason)
-            || name(in: beginning) != nil
+            || cell.hasPrefix("=") || name(in: beginning) != nil
             || words.contains { word in
                 WrittenName.isOnPlatform(word) || word.contains(where: "@.:_".contains) && name(in: word) != nil
             }
+    }
+}
+
+extension ReadingChoices {
+    /// Gives every row with all its cells, whatever they mean.
+    fileprivate static func allCells(of sheet: String?) -> ReadingChoices {
+        var choices = ReadingChoices(column: "1", idColumn: noColumn, sheet: sheet, headerRow: noColumn)
+        choices.findsAnswers = false
+        return choices
     }
 }
 

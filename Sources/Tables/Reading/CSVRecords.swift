@@ -55,7 +55,10 @@ struct CSVRecords {
 
     private mutating func begin() throws(TableError) {
         let separator = if let declared { declared } else { try detectSeparator() }
-        let plan = try ColumnPlan(rows: try sample(opening[...], separator), origin: .text, collector.options)
+        let plan: ColumnPlan =
+            if let chosen = collector.options.chosen { chosen.plan } else {
+                try ColumnPlan(rows: try sample(opening[...], separator), origin: .text, collector.options)
+            }
         try collector.begin(plan)
         collector.shape.kind = .text(separator: separator)
         if separator == .space, declared == nil {

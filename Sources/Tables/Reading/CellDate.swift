@@ -16,11 +16,15 @@ package enum CellDate: Hashable, Sendable {
     private static let serialDayOf1970: Double = 25_569
 
     package init(_ cell: String) {
+        guard !cell.isEmpty else {
+            self = .unreadable
+            return
+        }
         // The forms of pandas and of workbooks need no regular expression, which is slow.
         let usual: Timestamp? = Timestamp(cell) ?? Timestamp(cell + "Z") ?? Timestamp(cell + "T00:00:00Z")
         self =
             usual.map(Self.time)
-            ?? (cell.isEmpty || cell.utf8.count > Self.longest ? .unreadable : Self.read(cell.lowercased()))
+            ?? (cell.utf8.count > Self.longest ? .unreadable : Self.read(cell.lowercased()))
     }
 
     package var time: Timestamp? { if case .time(let time) = self { time } else { nil } }

@@ -114,7 +114,10 @@ final class RowCollector {
 
     private func decide() throws(TableError) {
         guard !sample.isEmpty else { throw .empty }
-        let plan = origin == .objects ? try planOfObjects() : try ColumnPlan(rows: sample, origin: origin, options)
+        let plan: ColumnPlan =
+            if let chosen = options.chosen { chosen.plan } else if origin == .objects { try planOfObjects() } else {
+                try ColumnPlan(rows: sample, origin: origin, options)
+            }
         try begin(plan)
         let waiting = sample
         sample = []

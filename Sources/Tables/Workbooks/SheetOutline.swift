@@ -14,6 +14,9 @@ struct SheetOutline: Sendable {
     let listing: (path: String, index: Int)
     /// The paths of the sheet's Excel tables.
     let tablePaths: [String]
+    let pivotTablePaths: [String]
+    /// The ranges that one formula fills with its results.
+    private(set) var spills: [CellRange] = []
     /// The formulas that several cells share, by their number (the attribute `si`).
     private(set) var sharedFormulas: [String: PlacedFormula] = [:]
     private var sharedBytes: Int = 0
@@ -37,13 +40,14 @@ struct SheetOutline: Sendable {
 
     init(
         path: String, allSheets: Int, sheets: [(name: String, path: String)], listing: (path: String, index: Int),
-        tablePaths: [String]
+        tablePaths: [String], pivotTablePaths: [String]
     ) {
         self.path = path
         self.allSheets = allSheets
         self.sheets = sheets
         self.listing = listing
         self.tablePaths = tablePaths
+        self.pivotTablePaths = pivotTablePaths
     }
 
     /// The range of columns that a `col` tag applies to, counted from 0.
@@ -56,6 +60,11 @@ struct SheetOutline: Sendable {
     mutating func share(_ formula: PlacedFormula, as number: String, size: Int) {
         sharedBytes += size + number.utf8.count + MemoryLayout<PlacedFormula>.stride
         if sharedBytes <= TableLimits.batchBytes { sharedFormulas[number] = formula }
+    }
+
+    mutating func noteSpill(of formula: XMLTag) {
+        guard formula["t"] == "array" || formula["t"] == "dataTable", let range = formula.kept.range else { return }
+        if range.rows.count * range.columns.count > 1, spills.count < TableLimits.sheetRows { spills.append(range) }
     }
 
     /// - Parameter headerLine: merged cells above it are titles.

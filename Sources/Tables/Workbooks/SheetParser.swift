@@ -52,7 +52,8 @@ final class SheetParser: XMLHandler {
     private(set) var outline: SheetOutline
     /// Whether a formula has no value, or the 0 that programs write when they do not compute it.
     private(set) var lacksFormulaValues: Bool = false
-    private(set) var hasUncomputedFormulas: Bool = false
+    /// The first cell that is read as the text of its formula, because it has no saved value.
+    private(set) var firstUncomputed: String?
     /// Whether each column is hidden, up to the widest row read so far.
     private var hidden: [Bool] = []
     /// The shared formulas that are hyperlinks, by their shared index (the attribute `si`).
@@ -120,7 +121,10 @@ final class SheetParser: XMLHandler {
             (column, rowBytes, rowLinks) = (-1, 0, [])
         } else if isInCell {
             isInFormula = tag.isCalled("f")
-            if isInFormula { sharedNumber = tag["si"] }
+            if isInFormula {
+                sharedNumber = tag["si"]
+                outline.noteSpill(of: tag)
+            }
             if tag.isCalled("is") { isInline = true }
             if isInline { inline.pass(tag, isStart: true) } else { run.pass(tag, isStart: true) }
         } else {
@@ -204,10 +208,12 @@ final class SheetParser: XMLHandler {
             let isZero: Bool = type != "str" && run.bytes == [UInt8(ascii: "0")]
             if let link, rowLinks.count < TableLimits.columns { rowLinks.append((column, link, hasValue && !isZero)) }
             if !hasValue || isZero { lacksFormulaValues = true }
-            if !hasValue, !text.isEmpty {
-                if link == nil { hasUncomputedFormulas = true }
-                return Cell("=" + text)
+            if !hasValue, link == nil {
+                firstUncomputed = firstUncomputed ?? "\(column.columnLetters)\(record.line)"
+                let shared: PlacedFormula? = text.isEmpty ? sharedNumber.flatMap { outline.sharedFormulas[$0] } : nil
+                return Cell("=" + (shared?.text(inLine: record.line, column: column) ?? text))
             }
+            if !hasValue, !text.isEmpty { return Cell("=" + text) }
         }
         guard !run.bytes.isEmpty else { return Cell("") }
         let text = SheetText.unescaped(run.bytes)

@@ -93,17 +93,18 @@ struct Workbook {
         where await hasValues(Self.path(relations[other.relation]?.target ?? "", from: main)) {
             collector.notes.otherSheets.append(other.name)
         }
+        let attached: [Relation] = try await self.relations(of: path).values.filter { $0.kind != "hyperlink" }
+        func paths(of kind: String) -> [String] {
+            attached.filter { $0.kind == kind }.map { Self.path($0.target, from: path) }
+        }
         let outline = SheetOutline(
             path: path, allSheets: all.count,
             sheets: sheets.map { ($0.name, Self.path(relations[$0.relation]?.target ?? "", from: main)) },
             listing: (main, all.firstIndex { $0.relation == sheet.relation } ?? 0),
-            tablePaths: try await self.relations(of: path).values.filter { $0.kind == "table" }.map {
-                Self.path($0.target, from: path)
-            })
+            tablePaths: paths(of: "table"), pivotTablePaths: paths(of: "pivotTable"))
         let parser = SheetParser(
             collector, strings: strings.strings, styles: try await styles(in: part("styles")),
             countsFrom1904: countsFrom1904, links: try await links(in: path), outline: outline)
-        collector.notes.hasUncomputedFormulas = parser.hasUncomputedFormulas
         collector.shape.kind = .workbook(parser.outline)
         var hasRows = false
         func handOut() async throws {
@@ -124,6 +125,13 @@ struct Workbook {
             throw error
         }
         if parser.lacksFormulaValues { collector.notes.remedy = Self.computing }
+        if let cell = parser.firstUncomputed, options.purpose == .dataset {
+            let warning: String =
+                "some formulas have no saved value, so the table has their text instead; the first is in \(cell). "
+                + "Open the workbook in a spreadsheet, save it, and give it again"
+            collector.notes.formulaWarning = warning
+            collector.notes.hints.append(warning)
+        }
         collector.shape.kind = .workbook(parser.outline)
         if archive.contains("_xmlsignatures/origin.sigs") {
             collector.shape.obstacle = "it is signed, and adding answers would invalidate the signature"
@@ -159,7 +167,7 @@ struct Workbook {
         ]
         throw TableError(
             kinds.first { archive.contains($0.part) }?.advice
-                ?? "it is a ZIP archive, but no spreadsheet; unpack it, and give the CSV or .xlsx file in it")
+                ?? "it is a ZIP archive, not a spreadsheet; unpack it, and give the CSV or .xlsx file in it")
     }
 
     private func sheets(in path: String) async throws -> (sheets: [Sheet], countsFrom1904: Bool) {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CheckClient
 import CommandIO
 import Datasets
 import LocalCheck
@@ -22,9 +23,11 @@ struct CheckCommand: AsyncParsableCommand {
             dmcheck check @eff.org @nature.com --details
 
             The verdict is the answer for a stranger: dm if anybody can write to the account, and non_dm if not. With \
-            --from, canWrite is the answer for you. Many accounts accept messages from those that they follow, so a row \
-            can have non_dm beside canWrite yes. If somebody refuses, type doNotContact into their cell of flags: \
-            that table then never offers them again. Other lists do, unless --except names them.
+            --from, canWrite is the answer for you. Many accounts accept messages only from people they follow, so \
+            canWrite can be yes although the verdict is non_dm. If somebody asks you to stop, type doNotContact into \
+            the flags column of their row. That table then never offers them again. To leave them out of another list, \
+            name them with --except. Type the day on which you wrote into a column contactedAt, and --not-contacted \
+            leaves those people out too.
 
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
             x"), and X charges 0.01 USD for each account that is read, also in a list. The app owner's own followers \
@@ -33,8 +36,8 @@ struct CheckCommand: AsyncParsableCommand {
             After an interruption, the same command goes on where it stopped. Its work is kept for 7 days in \
             $XDG_STATE_HOME/dmcheck (~/.local/state/dmcheck), and removed when all is answered.
 
-            Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, a group is not whole, or \
-            nothing was written; 2 wrong usage.
+            Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, a group was read only in \
+            part, or nothing was written; 2 wrong usage.
             """.withUnbrokenCommands)
 
     @OptionGroup var source: DatasetSource
@@ -57,6 +60,9 @@ struct CheckCommand: AsyncParsableCommand {
             completion: .file())
         var except: [String] = []
 
+        @Flag(help: "Leave out the accounts that have a contactedAt, or the flag contactedElsewhere or doNotContact.")
+        var notContacted: Bool = false
+
         @Flag(help: "Write a copy of the input file with the answers added. Implied if -o names the input.")
         var likeInput: Bool = false
 
@@ -67,7 +73,7 @@ struct CheckCommand: AsyncParsableCommand {
     struct Repeating: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "Read the groups again into their earlier answer table, and flag who is new and who has left.",
+                "Update this answer table: read its groups again, and flag who is new and who has left.",
                 valueName: "file"), completion: .file())
         var update: String?
 
@@ -97,7 +103,7 @@ struct CheckCommand: AsyncParsableCommand {
                 "For the graph, also read the lists of the accounts found, up to n steps away.", valueName: "n"))
         var depth: Int = 0
 
-        @Option(help: ArgumentHelp("Longer lists are not read, and flagged listSkipped.", valueName: "n"))
+        @Option(help: ArgumentHelp("Skip lists longer than this, and flag them listSkipped.", valueName: "n"))
         var maxConnections: Int = CommonLimits.datasetMaxConnections
     }
 
@@ -116,6 +122,7 @@ struct CheckCommand: AsyncParsableCommand {
         plan.force = again.force
         plan.maxAgeSeconds = again.maxAge?.seconds
         plan.filter = verdicts.filter
+        plan.filter.notContacted = writing.notContacted
         plan.graph = follows.graph
         plan.within = follows.within
         plan.depth = follows.depth
@@ -137,12 +144,14 @@ struct CheckCommand: AsyncParsableCommand {
         let rows: RowSource = try source.rows
         let isUpdate: Bool = again.update != nil
         let asksForLists: Bool = source.questions.contains { $0 != .dm }
+        let filters: Bool = plan.filter.leavesRowsOut
+        let filter: String = verdicts.only == nil ? "--not-contacted" : "--only"
         let faults: [(applies: Bool, message: String)] = [
             (
                 isUpdate && (rows.isFile || rows.isNames),
                 "--update needs the address of a group, or --from and no file."
             ),
-            (isUpdate && verdicts.only != nil, "--only would lose rows of the table; filter it after --update."),
+            (isUpdate && filters, "\(filter) would lose rows of the table; filter it after --update."),
             (
                 isUpdate && writing.output != nil || again.update == "-",
                 "--update writes into the file that it names, and takes no -o."
@@ -189,10 +198,10 @@ struct CheckCommand: AsyncParsableCommand {
                 "--only filters by verdict, so it needs dm in --ask."
             ),
             (verdicts.filter.only?.canWrite == true && !source.hasSenders, "--only canWrite needs --from."),
-            (verdicts.only != nil && writesOverInput, "--only would lose rows of the input; give -o another file."),
+            (filters && writesOverInput, "\(filter) would lose rows of the input; give -o another file."),
             (
-                verdicts.only != nil && writing.likeInput,
-                "--only leaves rows out, and --like-input keeps them all; give one."
+                filters && writing.likeInput,
+                "\(filter) leaves rows out, and --like-input keeps them all; give one."
             ),
             (again.maxAge != nil && follows.graph != nil, "--graph must read every list again; leave --max-age out."),
             (again.maxAge?.seconds ?? 0 > Int32.max, "--max-age is at most \(Int32.max / 86_400)d."),
@@ -207,5 +216,24 @@ struct CheckCommand: AsyncParsableCommand {
         if let fault = faults.first(where: \.applies) { throw ValidationError(fault.message) }
     }
 
-    func run() async throws { try await plan().run() }
+    /// `--from ME --except a.csv b.csv` checks `b.csv`, which its author may have meant to leave out as well.
+    private func warningsAboutExcept(in arguments: [String]) -> [String] {
+        guard source.senders?.all.count == 1 else { return [] }
+        let inputs: [String] = [source.file] + source.others
+        return writing.except.filter { value in
+            arguments.contains(["--except", value, source.file])
+                || arguments.contains(["--except=\(value)", source.file])
+        }.map { value in
+            let options: String = ([value] + inputs).map { "--except \($0.shellWord)" }.joined(separator: " ")
+            return
+                "the accounts of \(inputs.joined(separator: " ")) were checked, not left out, because --except takes "
+                + "one value; to check your followers without them, write \(options)"
+        }
+    }
+
+    func run() async throws {
+        var plan: CheckPlan = try plan()
+        plan.warnings = warningsAboutExcept(in: CommandLine.arguments)
+        try await plan.run()
+    }
 }

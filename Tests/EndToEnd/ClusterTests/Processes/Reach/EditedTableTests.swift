@@ -256,6 +256,7 @@ extension RealNodes {
                 #expect(try await !world.requests().joined().contains("/followers"))
 
                 table[0, "via"] = "former_name"
+                for row in table.rows.indices { table[row, "accountID"] = "\(777_001 + row)" }
                 try table.save(to: world.path("mine.csv"))
                 #expect(try await world.run(line, status: 1).said.contains("another group"))
                 #expect(try await world.requests().joined().contains("/followers"))

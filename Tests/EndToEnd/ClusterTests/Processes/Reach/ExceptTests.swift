@@ -33,6 +33,43 @@ extension RealNodes {
             }
         }
 
+        @Test("rows without headings, rows of another table and accounts in remarks are left out")
+        func looseRows() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                let headings =
+                    "account,displayName,bio,accountID,currentName,verdict,via,checkedAt,flags / "
+                    + "bo.example,Bo,,did:plc:bo,bo.example,dm,friend.example,2026-01-01T00:00:00.000Z, / "
+                let answers = "did:plc:me,old.example,dm,friend.example,2026-01-01T00:00:00.000Z,"
+                for text in [
+                    "old.example,Me,,\(answers)", headings + "My Name,Post,old.example,\(answers)",
+                    headings + "post.example,old.example,\(answers)",
+                    "Bluesky,Webinar / bo.example, / none yet,asked as me.example.",
+                ] {
+                    try Self.write(text, in: world)
+                    let rows = try await world.run("check @me.example @friend.example --except ~/asked.csv --json").rows
+                    #expect(rows.map { $0["account"] } == ["friend.example"], "\(text)")
+                }
+                try Self.write("old.example,Me,,\(answers) / ann", in: world)
+                let said = try await world.run("check @me.example --except ~/asked.csv", status: 1).said
+                #expect(said.contains("row of headings"))
+            }
+        }
+
+        @Test("the summary tells of names that match nobody, of an empty result, and of a second file")
+        func summary() async throws {
+            try await RandomWorld.with(seed: 1, accounts: 0) { world in
+                try Self.write("Bluesky / friend.example / typo.example / typo.example", in: world)
+                try Self.write("Bluesky / friend.example", to: "b.csv", in: world)
+                let said = try await world.run("check --from me.example --except ~/asked.csv").said
+                #expect(said.contains(#"1 of 2 accounts matched nobody; the first is "typo.example""#))
+                #expect(said.contains("Nobody remains"))
+                let both = "--except \(world.path("asked.csv")) --except \(world.path("b.csv"))"
+                #expect(try await world.run("check --from me.example --except ~/asked.csv ~/b.csv").said.contains(both))
+                #expect(
+                    try await !world.run("check ~/b.csv --from me.example --except ~/asked.csv").said.contains(both))
+            }
+        }
+
         @Test("titles, totals, notes and web sites are harmless")
         func harmless() async throws {
             try await RandomWorld.with(seed: 1, accounts: 0) { world in

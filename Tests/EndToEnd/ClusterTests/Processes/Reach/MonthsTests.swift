@@ -153,12 +153,17 @@ extension RealNodes {
                     // A dataset's row shows no departure while its account is gone, but the dataset remembers it.
                     let wereGone = before.dataset.filter { ["gone", "optedOut"].contains($0["why"]) }
                     let forgotten = Set(ending == .cutShort ? wereGone.map { $0["accountID"] } : [])
-                    // These unfollowed in a month that was cut short. A table cannot tell them from strangers.
+                    // A table cannot tell these from strangers.
                     let unfollowed = before.table.filter { $0["followsYou"] == "no" && !Self.hasLeft($0) }
                     let strangers = Set(group == .ownFollowers ? unfollowed.map { $0["accountID"] } : [])
+                    // A table flags these at once, and a dataset at its next whole reading.
+                    let followed = before.table.filter { $0["followsYou"] == "yes" }.map { $0["accountID"] }
+                    let ended = Set(group == .ownFollowers && ending == .cutShort ? followed : []).subtracting(
+                        month.members)
                     let confirms = group.isOfSender || group == .othersFollowers && ending != .cutShort
                     let wrongInTable = Self.faults(
-                        in: table, after: before.table, month, readsOwnerTies: confirms, strangers: strangers)
+                        in: table, after: before.table, month, readsOwnerTies: confirms, excusing: ended,
+                        strangers: strangers)
                     let wrongInDataset = Self.faults(
                         in: dataset, after: before.dataset, month, readsOwnerTies: group.isOfSender,
                         excusing: forgotten)
@@ -172,7 +177,7 @@ extension RealNodes {
 
                     // Only `check` reads ties with an owner who is no sender, and so sees through a list that ends early.
                     let unconfirmed = group == .othersFollowers ? month.members.subtracting(month.listed) : []
-                    let excused = unconfirmed.union(forgotten).union(strangers)
+                    let excused = unconfirmed.union(forgotten).union(strangers).union(ended)
                         .union(ending == .cutShort ? differing : [])
                     try #require(table.count == dataset.count, place)
                     differing = []

@@ -135,6 +135,19 @@ extension RealNodes {
             }
         }
 
+        @Test(
+            "a follower whose follow has ended has left, even if the reading is cut short",
+            arguments: ["", " --max-age 30d"])
+        func leftUnseen(option: String) async throws {
+            try await RandomWorld.with(seed: 6, accounts: 60) { world in
+                try await world.run("check --from me.example -o ~/mine.ndjson")
+                try await world.steer("/set?actor=friend.example&unfollows=me.example")
+                try await world.steer("/end?after=10")
+                try await world.run("check --from me.example --update ~/mine.ndjson" + option, status: 1)
+                #expect(Self.ids(world.rows(of: "mine.ndjson"), flagged: "left") == ["did:plc:friend"])
+            }
+        }
+
         @Test("with --force, everybody has left a group that is whole and empty")
         func empty() async throws {
             try await RandomWorld.with(seed: 6, accounts: 0) { world in
@@ -166,9 +179,9 @@ extension RealNodes {
                     #expect(try await world.run("check \(line)", status: 2).said.contains(words), "\(line)")
                 }
                 #expect(try await world.requests().isEmpty)
-                #expect(try await world.run("check \(usual)", status: 1).said.contains("--force"))
                 #expect(Files.lines(world.path("one.csv")) == saved)
-                try await world.run("check \(usual) --force")
+                // A group that has only grown needs no --force.
+                try await world.run("check \(usual)")
                 #expect(try await Files.lines(world.path("one.csv")).count == Self.followers(in: world).count + 1)
             }
         }
