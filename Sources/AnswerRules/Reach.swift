@@ -63,13 +63,16 @@ package struct Reach: Hashable, Sendable {
     ) {
         let platform: Platform = account.screenName.platform
         guard !senders.isEmpty else { return }
-        guard verdict != .nonexistent, verdict != .suspended else {
-            canWrite = false
-            why = .gone
+        if let absence = AccountAbsence(verdict: verdict, isOptedOut: flags.contains(.optedOut)) {
+            switch absence {
+            case .gone:
+                canWrite = false
+                why = .gone
+            case .optedOut: why = .optedOut
+            }
             return
         }
-        if flags.contains(.optedOut) { why = .optedOut }
-        guard why == nil, Self.needsTies(verdict, on: platform), let ties else { return }
+        guard Self.needsTies(verdict, on: platform), let ties else { return }
         let others: [Int] = senders.indices.filter { senders[$0].id != account.accountID }
         let unblocked: [Int] = others.filter { !ties.blocks.has(bit: $0) }
         followsYou = unblocked.contains(where: ties.followsSenders.has)
@@ -119,7 +122,7 @@ package struct Reach: Hashable, Sendable {
         guard cells.count == AnswerColumn.reach.count else { return nil }
         let answers: [String: Bool] = ["yes": true, "no": false]
         let isMarked: Bool = cells[1] == Reason.doNotContact.rawValue
-        let isGone: Bool = verdict == .nonexistent || verdict == .suspended
+        let isGone: Bool = AccountAbsence(verdict: verdict, isOptedOut: false) == .gone
         followsYou = answers[cells[3]]
         youFollow = answers[cells[4]]
         if !isMarked {

@@ -49,7 +49,9 @@ extension TableRow {
         answer.followings = earlier.followings.flatMap { Int($0) }
         answer.followers = earlier.followers.flatMap { Int($0) }
         // The owner may have deleted the flags.
-        if answer.verdict == .protected, user.screenName.platform == .bluesky { answer.flags.insert(.optedOut) }
+        if AccountAbsence(verdict: answer.verdict, on: user.screenName.platform) == .optedOut {
+            answer.flags.insert(.optedOut)
+        }
         return answer
     }
 

@@ -1,3 +1,4 @@
+import AnswerRules
 import Coding
 import Values
 
@@ -107,8 +108,5 @@ extension [QuestionAnswer] {
 
 extension AccountAnswer {
     /// Whether the last check has found an account that may be shown.
-    package var showsProfile: Bool {
-        checkedAt != nil && verdict != .nonexistent && verdict != .suspended
-            && flags.isDisjoint(with: [.optedOut, .nonexistent, .suspended])
-    }
+    package var showsProfile: Bool { checkedAt != nil && AccountAbsence(verdict: verdict, flags: flags) == nil }
 }

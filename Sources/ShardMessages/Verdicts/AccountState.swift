@@ -1,3 +1,4 @@
+import AnswerRules
 import Values
 
 /// The state of a dataset's account at one time. The table, the graph and the counts are all derived from it.
@@ -49,7 +50,7 @@ extension QuestionAnswer {
     /// Whether the account was gone or had opted out. Always `false` for demo results, which may differ between
     /// questions.
     package var isAbsent: Bool {
-        (verdict == .nonexistent || verdict == .suspended || flags.contains(.optedOut)) && !flags.contains(.demo)
+        AccountAbsence(verdict: verdict, isOptedOut: flags.contains(.optedOut)) != nil && !flags.contains(.demo)
     }
 
     /// If this check found the account gone or opted out, returns the answer that replaces `older`, in which it was
