@@ -95,11 +95,14 @@ package struct Reach: Hashable, Sendable {
         }
     }
 
-    /// The same for a row with these flags. The mark `doNotContact` comes before any other reason.
+    /// Nobody can write to an account that is marked `doNotContact`, whatever the platform allows.
+    package static func canWrite(byPlatform answer: Bool?, isMarked: Bool) -> Bool? { isMarked ? false : answer }
+
+    /// This reach for a row with these flags. The mark `doNotContact` comes before any other reason.
     package func respecting(_ flags: Set<AnswerFlag>) -> Reach {
         guard flags.contains(.doNotContact) else { return self }
         var reach: Reach = self
-        reach.canWrite = false
+        reach.canWrite = Self.canWrite(byPlatform: canWrite, isMarked: true)
         reach.why = .doNotContact
         reach.via = []
         return reach

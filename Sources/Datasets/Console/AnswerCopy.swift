@@ -192,9 +192,11 @@ package actor AnswerCopy {
         ) { found in
             let mask: Int = try found[2]
             let isMarked: Bool = mask & Self.bits[.doNotContact, default: 0] != 0
+            // Without senders there is no answer `canWrite` that a mark could change.
+            let canWrite: Bool? = try Reach.canWrite(byPlatform: found[3] as Bool?, isMarked: isMarked && hasSenders)
             return try Row(
                 number: found[0], verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)),
-                canWrite: isMarked && hasSenders ? false : found[3] as Bool?, isContacted: found[4], mask: mask,
+                canWrite: canWrite, isContacted: found[4], mask: mask,
                 cells: JoinedCells(bytes: found[5]))
         }
     }

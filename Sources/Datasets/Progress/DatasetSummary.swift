@@ -1,4 +1,5 @@
 import API
+import AnswerRules
 import Coordinator
 import ShardMessages
 import Values
@@ -256,9 +257,15 @@ extension Dataset {
         contacted = tally.ticks
         notes = tally.texts
         if let marked, var counts = byCanWrite {
+            func correction(of answer: Bool) -> Int {
+                let withMarks: Int = marked.accounts {
+                    Reach.canWrite(byPlatform: $0.canWrite, isMarked: true) == answer
+                }
+                return withMarks - marked.accounts { $0.canWrite == answer }
+            }
             // The two were read a moment apart, so they may disagree while accounts are being checked.
-            counts.yes = max(0, counts.yes - marked.accounts { $0.canWrite == true })
-            counts.no += marked.accounts { $0.canWrite != false }
+            counts.yes = max(0, counts.yes + correction(of: true))
+            counts.no += correction(of: false)
             byCanWrite = counts
         }
         guard let group = record.terms?.group else { return }

@@ -55,4 +55,10 @@ struct ReachTests {
         #expect(cells.joined(separator: ",") == row.then)
         #expect(Reach(cells: cells) ?? Reach() == reach)
     }
+
+    @Test("a mark overrules every answer of the platform", arguments: [true, false, nil] as [Bool?])
+    func markOverrules(answer: Bool?) {
+        #expect(Reach.canWrite(byPlatform: answer, isMarked: true) == false)
+        #expect(Reach.canWrite(byPlatform: answer, isMarked: false) == answer)
+    }
 }
