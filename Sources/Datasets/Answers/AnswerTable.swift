@@ -9,6 +9,15 @@ import struct API.AccountProfile
 
 /// One row of an answer table.
 package struct AnswerRow: Sendable {
+    /// The value of `joinedAt` or `leftAt`.
+    package enum GroupTime: Hashable, Sendable {
+        case at(Timestamp)
+        /// The file's cell stays, whether or not it can be read as a time.
+        case asWritten
+
+        var time: Timestamp? { if case .at(let time) = self { time } else { nil } }
+    }
+
     /// The cells from the user's file, one for each of the dataset's headings.
     package private(set) var ownCells: [Cell]
     package private(set) var look: RowLook?
@@ -24,7 +33,7 @@ package struct AnswerRow: Sendable {
     /// Who can write to it by the platform's rules, whatever the organiser has marked.
     package private(set) var platformReach: Reach = Reach()
     /// The times of the readings that flagged the row `new` and `left`.
-    package var joinedAt: Timestamp?, leftAt: Timestamp?
+    package var joinedAt: GroupTime?, leftAt: GroupTime?
     /// Its cell in the column `groups`.
     package var groups: String = ""
     /// Whether the dataset has a sender on the platform of its account.
@@ -59,8 +68,10 @@ package struct AnswerRow: Sendable {
         eventsOfTies = row.facts.eventsOfTies
         // Before state version 10, a shard tells only when it has learnt of the change.
         let moves: [RowEvent] = events.filter { $0.kind == .joined || $0.kind == .left }
-        joinedAt = row.facts.joinedAt ?? (moves.first?.kind == .joined ? moves.first?.at : nil)
-        leftAt = row.facts.leftAt ?? (flags.contains(.left) ? moves.last?.at : nil)
+        let learntOfJoining: Timestamp? = moves.first?.kind == .joined ? moves.first?.at : nil
+        let learntOfLeaving: Timestamp? = flags.contains(.left) ? moves.last?.at : nil
+        joinedAt = (row.facts.joinedAt ?? learntOfJoining).map(GroupTime.at)
+        leftAt = (row.facts.leftAt ?? learntOfLeaving).map(GroupTime.at)
         filed = row.facts.filed
         let senders: Senders? = dataset.terms?.senders
         if let senders, row.facts.fingerprint == senders.fingerprint { ties = row.facts.ties }
@@ -123,26 +134,20 @@ package struct AnswerRow: Sendable {
 
     package var flags: Set<AnswerFlag> { answer?.flags ?? contact.flags.union([.invalid]) }
 
-    /// When the verdict last changed, and what it was before. An earlier answer table counts as a check at its time.
-    ///
-    /// A row without a verdict keeps that table's verdict here, without a time. So that verdict is not lost when the
-    /// table is overwritten.
-    package var lastChange: (at: Timestamp?, from: Verdict?) {
-        let own: (at: Timestamp?, from: Verdict?) =
-            answer?.previousVerdict == nil ? (nil, nil) : (answer?.since, answer?.previousVerdict)
-        guard let earlier, let answer, ["", answer.user.accountID?.text].contains(earlier.onlyForID) else { return own }
-        let stated: (at: Timestamp?, from: Verdict?) =
-            (Timestamp(earlier.changedAt), Verdict(name: earlier.previousVerdict))
-        guard let seed = Verdict(name: earlier.verdict) ?? (stated.at == nil ? stated.from : nil) else { return own }
-        guard let verdict = answer.verdict else { return (nil, seed) }
-        if let seededAt = Timestamp(earlier.checkedAt) {
-            // The cluster has seen a change since the earlier table was made, or it has no result that is newer than
-            // that table.
-            if let at = own.at, at.onCalendar > seededAt { return own }
-            if verdict != seed, answer.checkedAt.map({ $0.onCalendar < seededAt }) ?? false { return own }
+    package var lastChange: VerdictChange {
+        guard let answer else { return VerdictChange() }
+        guard let earlier, earlier.onlyForID.isEmpty || earlier.onlyForID == answer.user.accountID?.text else {
+            return VerdictChange(in: answer)
         }
-        if verdict != seed { return (answer.since, seed) }
-        return stated.at == nil || stated.from == nil ? own : stated
+        return EarlierVerdict(earlier).lastChange(beside: answer)
+    }
+}
+
+extension EarlierVerdict {
+    package init(_ cells: EarlierAnswer) {
+        self.init(
+            verdict: cells.verdict, checkedAt: cells.checkedAt, changedAt: cells.changedAt,
+            previousVerdict: cells.previousVerdict)
     }
 }
 
@@ -200,7 +205,8 @@ package struct AnswerTable: Sendable {
     }
 
     package static func cells(_ columns: [AnswerColumn], of row: AnswerRow) -> [Cell] {
-        let (change, profile): ((at: Timestamp?, from: Verdict?), AccountProfile?) = (row.lastChange, row.profile)
+        let change: VerdictChange = row.lastChange
+        let profile: AccountProfile? = row.profile
         return columns.map { column in
             switch column {
             case .accountID: Cell(row.answer?.user.accountID?.text ?? "")
@@ -224,8 +230,8 @@ package struct AnswerTable: Sendable {
             case .followingsCount: cell(profile?.followingsCount)
             case .postsCount: cell(profile?.postsCount)
             case .createdAt: Cell(profile?.createdAt.map { Timestamp($0).text } ?? "")
-            case .joinedAt: Cell(row.joinedAt?.text ?? "")
-            case .leftAt: Cell(row.leftAt?.text ?? "")
+            case .joinedAt: Cell(row.joinedAt?.time?.text ?? "")
+            case .leftAt: Cell(row.leftAt?.time?.text ?? "")
             }
         }
     }

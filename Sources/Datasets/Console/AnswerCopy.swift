@@ -118,7 +118,8 @@ package actor AnswerCopy {
         try sql.run(
             "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
             row.answer?.user.accountID?.text, Int(row.answer?.verdict?.rawValue ?? 0), Self.mask(of: row.flags),
-            row.lastChange.at?.milliseconds, row.leftAt?.milliseconds, row.platformReach.canWrite, row.isReachable,
+            row.lastChange.at?.milliseconds, row.leftAt?.time?.milliseconds, row.platformReach.canWrite,
+            row.isReachable,
             row.contact.note.contactedAt != nil, row.accountName, row.look?.encoded(), JoinedCells(cells).bytes)
     }
 

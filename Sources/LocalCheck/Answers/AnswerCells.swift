@@ -1,3 +1,4 @@
+import AnswerRules
 import Datasets
 import Files
 import Foundation
@@ -35,18 +36,17 @@ extension AnswerCells {
         let keepsHistory: Bool = Self.keepsHistory(of: row.table.earlier, beside: answered)
         let lasting: LastingCells = row.table.lasting
         for (place, column) in columns.enumerated() {
-            let isAsWritten: Bool = cells[place].text == Timestamp.asWrittenText
             var kept: String?
             switch column {
             case .accountID: if cells[place].text.isEmpty { cells[place].text = row.roundedID?.text ?? "" }
             case .flags:
                 cells[place].text = ([answered.flags.union(lasting.marks).text] + lasting.words).filter { !$0.isEmpty }
                     .joined(separator: " ")
-            case .checkedAt: if isAsWritten { kept = row.table.earlier?.checkedAt }
+            case .checkedAt: if answered.answer?.isUndated == true { kept = row.table.earlier?.checkedAt }
             case .changedAt: if keepsHistory { kept = row.table.earlier?.changedAt }
             case .previousVerdict: if keepsHistory { kept = row.table.earlier?.previousVerdict }
-            case .joinedAt: if isAsWritten { kept = lasting.joinedAt }
-            case .leftAt: if isAsWritten { kept = lasting.leftAt }
+            case .joinedAt: if answered.joinedAt == .asWritten { kept = lasting.joinedAt }
+            case .leftAt: if answered.leftAt == .asWritten { kept = lasting.leftAt }
             case .currentName, .verdict, .canWrite, .why, .via, .followsYou, .youFollow, .followings, .followers,
                 .displayName, .bio, .groups, .followersCount, .followingsCount, .postsCount, .createdAt:
                 break
@@ -61,20 +61,14 @@ extension AnswerCells {
         self.init(
             cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
             isMarked: filter.leavesRowsOut && answered.flags.contains(.doNotContact),
-            hidesProfile: answered.answer.map { $0.checkedAt != nil && !$0.showsProfile } ?? false)
+            hidesProfile: answered.answer?.isAbsent == true)
     }
 
     /// Whether the file has the last change of the verdict, in cells that are incomplete or cannot be read.
     private static func keepsHistory(of earlier: EarlierAnswer?, beside answered: AnswerRow) -> Bool {
-        guard let earlier, earlier.onlyForID.isEmpty, answered.lastChange.at == nil else { return false }
-        return earlier.verdict.isEmpty ? !earlier.changedAt.isEmpty : earlier.verdict == answered.answer?.verdict?.name
+        guard let earlier, earlier.onlyForID.isEmpty else { return false }
+        return EarlierVerdict(earlier).keepsCells(beside: answered.answer?.verdict, lastChange: answered.lastChange)
     }
-}
-
-extension Timestamp {
-    /// Stands for the time in a cell of the file, which is written back as it is. It is older than any check.
-    static let asWritten: Timestamp = Timestamp(milliseconds: 0)
-    fileprivate static let asWrittenText: String = asWritten.text
 }
 
 /// Holds a further column's answers in a temporary file, because the input is read for one column at a time.

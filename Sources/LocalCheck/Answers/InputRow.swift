@@ -42,7 +42,7 @@ extension TableRow {
         guard let user, let earlier, earlier.onlyForID.isEmpty, wasAnswered else { return nil }
         var answer = AccountAnswer(user: user, flags: earlierFlags)
         answer.currentName = ScreenName(earlier.currentName)
-        answer.checkedAt = Timestamp(earlier.checkedAt) ?? .asWritten
+        answer.checkedAt = Timestamp(earlier.checkedAt) ?? .undated
         answer.verdict = Verdict(name: earlier.verdict)
         answer.previousVerdict = Verdict(name: earlier.previousVerdict)
         answer.since = Timestamp(earlier.changedAt)

@@ -10,7 +10,6 @@ import struct CheckClient.AccountProfile
 ///
 /// It keeps the earlier answers that are younger than `--max-age`. With `--limit`, the rows without an answer are asked
 /// first, then those with the oldest, and the rest is kept.
-/// A row that is `failed` or `notChecked` keeps its answer beside that flag.
 struct KeptAnswers: Sendable {
     private let questions: [Question]
     private let needsDetails: Bool
@@ -40,7 +39,7 @@ struct KeptAnswers: Sendable {
 
         /// A row whose account was not found counts as oldest, because the user may have corrected its name since.
         init(of answer: AccountAnswer, in table: TableRow, row: Int) {
-            time = (table.wasFound ? answer.checkedAt : nil) ?? .asWritten
+            time = (table.wasFound ? answer.checkedAt : nil) ?? .undated
             self.row = row
         }
 
@@ -92,23 +91,23 @@ struct KeptAnswers: Sendable {
     /// On Bluesky, ties are read anew in every run.
     func keepsAndNeedsTies(_ number: Int, _ row: InputRow) -> Bool {
         senderPlatforms.contains(.bluesky) && row.table.user?.screenName.platform == .bluesky && row.member?.ties == nil
-            && keeps(number, row) && (pageAnswer(of: row)?.answer ?? answer(of: row.table))?.needsTies == true
+            && keeps(number, row) && (pageAnswer(of: row) ?? answer(of: row.table))?.needsTies == true
     }
 
-    /// The row as the group's page answers it; `nil` if the page lacks anything that this check asks for. It has no lists,
+    /// The answer of the group's page; `nil` if the page lacks anything that this check asks for. It has no lists,
     /// and on Bluesky no counts.
-    func pageAnswer(of row: InputRow) -> AnswerRow? {
+    func pageAnswer(of row: InputRow) -> AccountAnswer? {
         guard let member = row.member, let name = row.table.user?.screenName, member.answer.verdict != nil,
             questions == [.dm], !needsDetails || member.profile?.followersCount != nil,
             name.platform != .x || !senderPlatforms.contains(.x) || member.ties != nil
         else { return nil }
         var answer: AccountAnswer = member.answer
         if !name.isID, answer.currentName ?? name != name { answer.flags.insert(.renamed) }
-        return AnswerRow(ownCells: row.table.cells, answer: answer, earlier: row.table.earlier, profile: member.profile)
+        return answer
     }
 
     private func isYoung(_ answer: AccountAnswer, in row: InputRow) -> Bool {
-        guard let checkedAt = answer.checkedAt, checkedAt != .asWritten, checkedAt < tomorrow,
+        guard let checkedAt = answer.checkedAt, !answer.isUndated, checkedAt < tomorrow,
             freshness?.accepts(checkedAt) == true
         else {
             return false
@@ -135,33 +134,12 @@ struct KeptAnswers: Sendable {
         return needsDetails && answer.showsProfile && row.earlierProfile?.followersCount == nil ? nil : answer
     }
 
-    /// Fills the gaps of a `failed` or `notChecked` row with the file's earlier answer. Returns `nil` for other rows,
-    /// and if the file adds nothing.
-    func completing(_ checked: AnswerRow, from row: TableRow) -> AnswerRow? {
-        let gaps: Set<AnswerFlag> = [.notChecked, .failed]
-        guard var answer = checked.answer, !answer.flags.isDisjoint(with: gaps), let earlier = row.earlierAnswer
-        else { return nil }
-        if answer.checkedAt == nil {
-            let flags: Set<AnswerFlag> = answer.flags.intersection(gaps).union(earlier.flags.subtracting(gaps))
-            answer = earlier
-            answer.flags = flags
-        } else if questions.contains(.dm), answer.verdict == nil, earlier.verdict != nil {
-            // A list was read, and only the verdict is missing.
-            answer.verdict = earlier.verdict
-            answer.since = earlier.since
-            answer.previousVerdict = earlier.previousVerdict
-            answer.checkedAt = earlier.checkedAt
-            answer.flags.formUnion(earlier.flags.intersection([.followingOnly, .conditional, .demo]))
-        } else {
-            return nil
-        }
-        let profile: AccountProfile? = checked.answer?.checkedAt == nil ? row.earlierProfile : checked.profile
-        return AnswerRow(ownCells: checked.ownCells, answer: answer, profile: profile)
-    }
-
     /// The row's earlier answer; `nil` unless it answers every question.
     func answer(of row: TableRow) -> AccountAnswer? {
-        guard let answer = row.earlierAnswer else { return nil }
+        row.earlierAnswer.flatMap { answersEveryQuestion($0, in: row) ? $0 : nil }
+    }
+
+    func answersEveryQuestion(_ answer: AccountAnswer, in row: TableRow) -> Bool {
         let isWhole: Bool = questions.allSatisfy { question in
             switch question {
             case .dm: answer.verdict != nil
@@ -169,6 +147,6 @@ struct KeptAnswers: Sendable {
             case .followers: row.earlier?.followers != nil
             }
         }
-        return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo]) ? answer : nil
+        return isWhole && answer.flags.isDisjoint(with: [.invalid, .notChecked, .failed, .demo])
     }
 }

@@ -5,7 +5,9 @@ import ShardMessages
 import Tables
 import Values
 
-/// Gives each row of a check its answer: the one that was looked up, or else that of the group's page or of the file.
+import struct CheckClient.AccountProfile
+
+/// Gives each row of a check the answer that wins among its `AnswerSources`, with its membership, reach and flags.
 struct RowAnswers {
     private let plan: CheckPlan
     private let input: CheckInput
@@ -42,27 +44,8 @@ struct RowAnswers {
         if isNameTaken, let user = row.table.user {
             lookedUp = AnswerRow(ownCells: row.table.cells, answer: AccountAnswer(user: user, flags: [.notChecked]))
         }
-        var isEarlier: Bool = false
-        var answered: AnswerRow
-        if let fromPage = answers.pageAnswer(of: row), lookedUp?.answer?.checkedAt == nil {
-            answered = fromPage
-            summary.countMember(isNew: lookedUp == nil)
-        } else {
-            answered = try checked(row.table, as: lookedUp)
-            let isBeyondLimit: Bool =
-                answered.flags.contains(.notChecked) && !isNameTaken
-                && answered.answer.map { ending.limited.contains($0.user.screenName.platform) } == true
-            if answered.answer == nil || isBeyondLimit, let earlier = answers.answer(of: row.table) {
-                if plan.graph != nil { summary.unreadLists += 1 }
-                summary.countKept(earlier, wasFound: row.table.wasFound, isNew: answered.answer == nil)
-                answered = AnswerRow(ownCells: answered.ownCells, answer: earlier, profile: row.table.earlierProfile)
-            } else if let member = row.member, input.isOfPages {
-                answered = completing(answered, from: member)
-            } else if let completed = answers.completing(answered, from: row.table) {
-                answered = completed
-                isEarlier = true
-            }
-        }
+        var (answered, isEarlier) = try winningAnswer(
+            to: row, lookedUp: lookedUp.map(flaggingFailure), isNameTaken: isNameTaken, counting: &summary)
         let ties: Ties? = lookedUp?.ties ?? tiesOnly?.ties ?? row.member?.ties
         setMembership(of: row, in: &answered, lookedUp: lookedUp?.answer, ties: ties)
         if let senders, !isNameTaken {
@@ -98,33 +81,69 @@ struct RowAnswers {
         return answer
     }
 
-    /// The row as the node has it. A row that keeps its earlier answer is not in the node, and has no answer here.
-    private func checked(_ row: TableRow, as lookedUp: AnswerRow?) throws -> AnswerRow {
-        let column: Int = input.layout.accountColumn
-        guard
-            var answered = lookedUp
-                ?? answers.answer(of: row).map({ _ in AnswerRow(ownCells: row.cells, answer: nil) }),
-            answered.ownCells.dropFirst(column).first?.text ?? "" == row.cells.dropFirst(column).first?.text ?? ""
-        else { throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again") }
-        let name: String? = answered.answer?.user.screenName.withoutVariant.folded.lowercased()
-        if name.map(ending.failed.contains) == true, answered.answer?.flags.remove(.notChecked) != nil {
-            answered.answer?.flags.insert(.failed)
+    /// - Parameter lookedUp: the row as the node has it. A row that needs no look-up is not in the node.
+    /// - Returns: also whether the earlier table stands in for a look-up that is incomplete.
+    private func winningAnswer(
+        to row: InputRow, lookedUp: AnswerRow?, isNameTaken: Bool, counting summary: inout CheckSummary
+    ) throws -> (row: AnswerRow, isEarlier: Bool) {
+        let table: TableRow = row.table
+        func saved() throws -> AnswerRow { try verified(lookedUp, against: table) }
+        func answered(_ answer: AccountAnswer?, profile: AccountProfile?) throws -> AnswerRow {
+            AnswerRow(ownCells: try saved().ownCells, answer: answer, profile: profile)
         }
-        return answered
+        switch sources(of: row, lookUp: lookedUp?.answer, isNameTaken: isNameTaken).winner {
+        case .lookUp: return (try saved(), isEarlier: false)
+        case .lookUpWithoutPage: return (try answered(lookedUp?.answer, profile: nil), isEarlier: false)
+        case .lookUpWithPageVerdict(let answer):
+            return (try answered(answer, profile: lookedUp?.profile ?? row.member?.profile), isEarlier: false)
+        case .lookUpWithEarlierVerdict(let answer):
+            return (try answered(answer, profile: lookedUp?.profile), isEarlier: true)
+        case .page(let answer):
+            summary.countMember(isNew: lookedUp == nil)
+            let fromPage = AnswerRow(
+                ownCells: table.cells, answer: answer, earlier: table.earlier, profile: row.member?.profile)
+            return (fromPage, isEarlier: false)
+        case .earlier(let answer):
+            let kept: AnswerRow = try answered(answer, profile: table.earlierProfile)
+            if plan.graph != nil { summary.unreadLists += 1 }
+            summary.countKept(answer, wasFound: table.wasFound, isNew: lookedUp?.answer == nil)
+            return (kept, isEarlier: false)
+        case .earlierAsFallback(let answer):
+            return (try answered(answer, profile: table.earlierProfile), isEarlier: true)
+        }
     }
 
-    /// Combines a member's look-up with its page entry, whose verdict is the fallback. If the account has gone or opted
-    /// out since, nothing of the page counts.
-    private func completing(_ row: AnswerRow, from member: Member) -> AnswerRow {
-        guard var answer = row.answer else { return row }
-        if answer.checkedAt != nil, !answer.showsProfile { return AnswerRow(ownCells: row.ownCells, answer: answer) }
-        guard plan.source.questions.contains(.dm), answer.verdict == nil, member.answer.verdict != nil else {
-            return row
+    private func sources(of row: InputRow, lookUp: AccountAnswer?, isNameTaken: Bool) -> AnswerSources<AccountAnswer> {
+        var sources = AnswerSources<AccountAnswer>(questions: plan.source.questions)
+        sources.lookUp = lookUp
+        sources.wholePage = answers.pageAnswer(of: row)
+        if input.isOfPages { sources.pageEntry = row.member?.answer }
+        if let earlier = row.table.earlierAnswer {
+            sources.earlier = earlier
+            sources.isEarlierWhole = answers.answersEveryQuestion(earlier, in: row.table)
         }
-        answer.verdict = member.answer.verdict
-        answer.checkedAt = member.answer.checkedAt
-        answer.flags.formUnion(member.answer.flags)
-        return AnswerRow(ownCells: row.ownCells, answer: answer, profile: row.profile ?? member.profile)
+        if let lookUp, !isNameTaken {
+            sources.isLimitReached = ending.limited.contains(lookUp.user.screenName.platform)
+        }
+        return sources
+    }
+
+    /// The node's row, or one without an answer if the row keeps its earlier answer. Throws if the node has another row.
+    private func verified(_ lookedUp: AnswerRow?, against row: TableRow) throws -> AnswerRow {
+        func account(in cells: [Cell]) -> String { cells.dropFirst(input.layout.accountColumn).first?.text ?? "" }
+        if let lookedUp, account(in: lookedUp.ownCells) == account(in: row.cells) { return lookedUp }
+        if lookedUp == nil, answers.answer(of: row) != nil { return AnswerRow(ownCells: row.cells, answer: nil) }
+        throw CommandFailure("the saved work does not match row \(row.line); give --fresh to start again")
+    }
+
+    /// Replaces `notChecked` by `failed` if this run has given up on the account.
+    private func flaggingFailure(_ lookedUp: AnswerRow) -> AnswerRow {
+        var row: AnswerRow = lookedUp
+        let name: String? = row.answer?.user.screenName.withoutVariant.folded.lowercased()
+        if name.map(ending.failed.contains) == true, row.answer?.flags.remove(.notChecked) != nil {
+            row.answer?.flags.insert(.failed)
+        }
+        return row
     }
 
     /// An update decides the row's membership anew. Any other check keeps what the file says.
@@ -134,14 +153,14 @@ struct RowAnswers {
         guard var answer = answered.answer else { return }
         var membership = GroupMembership(flags: row.table.earlierFlags)
         if let departures = input.departures {
-            let isChecked: Bool = lookedUp?.checkedAt != nil || answer.checkedAt != nil && !answer.showsProfile
+            let isChecked: Bool = lookedUp?.checkedAt != nil || answer.isAbsent
             let presence = GroupMembership.Presence(showsProfile: answer.showsProfile, verdict: answer.verdict)
             let hadLeft: Bool = membership.hasLeft
             membership =
                 departures.membership(of: row, presence: isChecked ? presence : .notChecked, ties: ties)
                 ?? GroupMembership(hasLeft: hadLeft)
-            if membership.isNew { answered.joinedAt = departures.readAt }
-            if membership.hasLeft, !hadLeft, answered.leftAt == nil { answered.leftAt = departures.readAt }
+            if membership.isNew { answered.joinedAt = .at(departures.readAt) }
+            if membership.hasLeft, !hadLeft, answered.leftAt == nil { answered.leftAt = .at(departures.readAt) }
             if departures.isMember(row, ties: ties), hadLeft || CellDate(row.table.lasting.leftAt) != .unreadable {
                 answered.leftAt = nil
             }

@@ -3,7 +3,7 @@ import Coding
 import Values
 
 /// The answers to some questions about one account.
-package struct AccountAnswer: Hashable, Sendable, PackedRecord {
+package struct AccountAnswer: Hashable, Sendable, PackedRecord, CheckedAnswer {
     /// The user, with its imported id, or else with the id that the last check found.
     package var user: UserReference
     /// The name that the last check found.
