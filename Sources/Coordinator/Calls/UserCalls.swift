@@ -56,9 +56,9 @@ package struct UserCall: OperatorCall {
         _ scope: RelationQuery.Scope, of shard: ShardID, after cursor: [UInt8]? = nil, in node: inout NodeContext
     ) {
         let page = Page(after: cursor, limit: Limits.relationsInUser)
-        let knowsIDs: Bool = node.registry.stateVersion >= StateVersion.accounts
+        let account: AccountID? = node.registry.stateVersion >= StateVersion.accounts ? record?.user.accountID : nil
         let query = RelationQuery(
-            scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: knowsIDs ? record?.user.accountID : nil
+            scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: account
         )
         outstanding += 1
         node.ask(.relations(query), of: shard, then(.searched(scope, shard)))

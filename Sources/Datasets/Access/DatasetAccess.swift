@@ -76,9 +76,9 @@ package struct DatasetAccess: Sendable {
 
     package func shards() async throws -> [ShardID] { ShardID.all(count: try await run(RegistryReadCall()).shardCount) }
 
-    /// Whether datasets have terms, which needs all nodes upgraded.
-    func hasJobs(patiently: Bool = true) async throws -> Bool {
-        try await run(RegistryReadCall(), patiently: patiently).stateVersion >= StateVersion.jobs
+    /// The ``StateVersion`` in force. It rises only when all nodes are upgraded.
+    package func stateVersion(patiently: Bool = true) async throws -> UInt32 {
+        try await run(RegistryReadCall(), patiently: patiently).stateVersion
     }
 
     /// Repeats a command in every shard until that shard is done, and returns the sum of the steps' counts.
@@ -169,7 +169,7 @@ package struct DatasetAccess: Sendable {
     package func recheck(_ record: DatasetRecord, olderThanSeconds seconds: Int?) async throws -> DatasetStep {
         let moment: Timestamp =
             seconds.map { environment.clocks.time($0, before: environment.now()) } ?? Timestamp(milliseconds: .max)
-        guard try await hasJobs() else {
+        guard try await stateVersion() >= StateVersion.jobs else {
             return try await runInAllShards { .recheck(record.id, olderThan: moment, from: $0) }
         }
         var change = DatasetChange()

@@ -89,18 +89,18 @@ package struct DatasetUpload: Sendable {
     ) {
         // During an upgrade, a dataset with default options is added without terms. One with other options is refused.
         let isUsual: Bool = settings == DatasetChange(questions: settings.questions)
-        let stateVersion: UInt32 = try await access.run(RegistryReadCall(), patiently: false).stateVersion
-        let hasJobs: Bool = stateVersion >= StateVersion.jobs
+        let stateVersion: UInt32 = try await access.stateVersion(patiently: false)
         // A cluster that has old nodes refuses this, before the file is read.
         if settings.stateVersion >= StateVersion.reach { _ = try await access.ask(.activity([]), patiently: false) }
         if keepsGroup || contactedColumn != nil || settings.stateVersion >= StateVersion.contacts {
             try await access.requireContacts()
         }
-        let old: DatasetRecord? = replaces && hasJobs ? try await access.existingRecord(named: name) : nil
+        let old: DatasetRecord? =
+            replaces && stateVersion >= StateVersion.jobs ? try await access.existingRecord(named: name) : nil
         let predecessor: DatasetID? = stateVersion >= StateVersion.reach ? old?.id : nil
         let now: Timestamp = access.environment.now()
         var terms: DatasetTerms? =
-            hasJobs || !isUsual
+            stateVersion >= StateVersion.jobs || !isUsual
             ? old?.terms?.replaced(by: settings, of: predecessor, keepingGroup: keepsGroup, at: now)
                 ?? DatasetTerms(settings, at: now) : nil
         var owners: RowOwners?

@@ -30,7 +30,7 @@ struct RowOwners: Sendable {
         clocks = access.environment.clocks
         self.replaced = replaced
         try await finder.catchUp()
-        if try await access.run(RegistryReadCall()).stateVersion >= StateVersion.reach {
+        if try await access.stateVersion() >= StateVersion.reach {
             newAccounts = NewAccounts(folder: access.environment.scratchFolder)
         }
         guard let replaced else { return }

@@ -73,7 +73,7 @@ package struct DatasetRows: Sendable {
         guard contacts != .omitted else { return rows }
         let accounts: [AccountID] = rows.compactMap(\.row.answer?.user.accountID)
         var found: ArraySlice<Contact> =
-            try await access.hasContacts()
+            try await access.stateVersion() >= StateVersion.contacts
             ? access.contacts(of: accounts, in: record, withHistory: contacts == .withHistory)[...]
             : access.contactsDuringUpgrade(of: accounts, in: record)[...]
         for index in rows.indices {

@@ -51,13 +51,12 @@ package actor AnswerCopies {
         async throws -> (copy: AnswerCopy, outdatedSince: Timestamp?)
     {
         let askedAt: ContinuousClock.Instant = .now
-        let version: UInt32 = try await access.run(RegistryReadCall()).stateVersion
-        let canTell: Bool = version >= StateVersion.reach
-        let indexes: [UInt64]? = canTell ? try await access.run(QueryCall.appliedIndexes()) : nil
+        let version: UInt32 = try await access.stateVersion()
+        let versionTellsChanges: Bool = version >= StateVersion.reach
+        let indexes: [UInt64]? = versionTellsChanges ? try await access.run(QueryCall.appliedIndexes()) : nil
         let state = State(record: record, progress: progress, appliedIndexes: indexes)
-        let hasContacts: Bool = version >= StateVersion.contacts
         func isPresent(_ entry: Entry) -> Bool {
-            canTell && entry.state == state || entry.state.record == record && entry.begun > askedAt
+            versionTellsChanges && entry.state == state || entry.state.record == record && entry.begun > askedAt
         }
         var mayBeBehind: Bool = mayBeBehind
         while true {
@@ -67,10 +66,11 @@ package actor AnswerCopies {
             }
             if let stale {
                 if state.isBeingChecked, Self.needsRenewal(stale), obstacle(toReading: state) == nil {
-                    read(state, hasContacts: hasContacts, keeping: stale, with: access)
+                    read(state, stateVersion: version, keeping: stale, with: access)
                 }
                 let copy: AnswerCopy = try await stale.copy.value
-                let hasAllContacts: Bool = hasContacts ? try await copy.catchUp(with: record, access) : true
+                let hasAllContacts: Bool =
+                    version >= StateVersion.contacts ? try await copy.catchUp(with: record, access) : true
                 // Many contacts change at once while those of a file get their ids.
                 if hasAllContacts || state.isBeingChecked { return (copy, stale.readAt) }
                 mayBeBehind = false
@@ -78,7 +78,7 @@ package actor AnswerCopies {
                 await noteEnd(ofReadingAt: other.begun)
                 try Task.checkCancellation()
             } else {
-                return (try await read(state, hasContacts: hasContacts, with: access).copy.value, nil)
+                return (try await read(state, stateVersion: version, with: access).copy.value, nil)
             }
         }
     }
@@ -109,11 +109,11 @@ package actor AnswerCopies {
     ///
     /// - Parameter stale: the copy that is served until this one is made.
     @discardableResult
-    private func read(_ state: State, hasContacts: Bool, keeping stale: Entry? = nil, with access: DatasetAccess)
+    private func read(_ state: State, stateVersion: UInt32, keeping stale: Entry? = nil, with access: DatasetAccess)
         -> Entry
     {
         let task = Task.detached {
-            let version: Int = hasContacts ? try await access.contactsVersion() : 0
+            let version: Int = stateVersion >= StateVersion.contacts ? try await access.contactsVersion() : 0
             let copy = try AnswerCopy(of: state.record, contactsVersion: version, in: access.environment.scratchFolder)
             var rows = DatasetRows(of: state.record, with: access)
             var page: [DatasetRows.Row]? = try await rows.next()

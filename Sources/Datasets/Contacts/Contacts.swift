@@ -11,11 +11,6 @@ extension DatasetAccess {
     /// The name under which the caller's ticks and marks are stored.
     var author: String? { if case .operator(let name, _) = caller { name } else { nil } }
 
-    /// Whether the cluster has marks, and datasets see each other's ticks. That needs all nodes upgraded.
-    package func hasContacts(patiently: Bool = true) async throws -> Bool {
-        try await run(RegistryReadCall(), patiently: patiently).stateVersion >= StateVersion.contacts
-    }
-
     /// - Throws: the ``Refusal`` that says why, if the cluster has nodes of an earlier release.
     package func requireContacts() async throws {
         _ = try await contactsVersion(patiently: false)
@@ -45,7 +40,8 @@ extension DatasetAccess {
 
     /// - Throws: a ``Refusal`` if the dataset has no such account, or if the edit would replace a text unseen.
     package func apply(_ edit: NoteEdit, to account: AccountID, in record: DatasetRecord) async throws -> DatasetNote {
-        if edit.revision == nil, edit.isMarked == nil, try await !hasContacts(patiently: false) {
+        if edit.revision == nil, edit.isMarked == nil, try await stateVersion(patiently: false) < StateVersion.contacts
+        {
             return try await applyDuringUpgrade(edit, to: account, in: record)
         }
         // This also waits for the contacts of the dataset's file, which would otherwise undo the edit.

@@ -123,7 +123,7 @@ package struct FollowGraph: Sendable {
         try await access.readAll(.follows(lists), pageSize: Self.piecesPerPage) { pieces in
             for piece in pieces where try lists.dataset == nil || collection.counts(piece) { try collection.add(piece) }
         }
-        if try await access.hasJobs() {
+        if try await access.stateVersion() >= StateVersion.jobs {
             let finder = AccountFinder(access: access)
             try await finder.catchUp()
             try await collection.addChecks(from: finder, asOf: lists.asOf, rowsDecide: lists.dataset != nil)

@@ -21,11 +21,13 @@ extension DatasetAccess {
         let figures: [DatasetFigures?] =
             registry.stateVersion < StateVersion.jobs
             ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
-        let hasContacts: Bool = registry.stateVersion >= StateVersion.contacts
-        let tallies: [DatasetTally]? = hasContacts ? try await run(QueryCall.tallies(of: records.map(\.id))) : nil
+        let tallies: [DatasetTally]? =
+            registry.stateVersion >= StateVersion.contacts
+            ? try await run(QueryCall.tallies(of: records.map(\.id))) : nil
         let isSettled: Bool = zip(records, progress).contains { $0.hasSenders && $1?.accounts(where: \.isWaiting) == 0 }
         let marked: [DatasetID: DatasetProgress] = try await countsOfMarked(
-            in: hasContacts ? records.filter(\.hasSenders).map(\.id) : [], isExact: isSettled)
+            in: registry.stateVersion >= StateVersion.contacts ? records.filter(\.hasSenders).map(\.id) : [],
+            isExact: isSettled)
         return records.indices.compactMap { index in
             let record: DatasetRecord = records[index]
             guard let progress = progress[index] else { return nil }

@@ -57,11 +57,11 @@ extension Endpoints {
         }
         var capability: ShardMessages.Capability? = given.capability.map { ShardMessages.Capability($0) }
         // During an upgrade the answer shows that it was not taken.
-        if !knowsAccounts { capability?.byID = false }
+        if stateVersion < StateVersion.accounts { capability?.byID = false }
         var registration = ShardMessages.Registration(
             screenName: given.screenName, secret: secret, capability: capability,
             invited: false)
-        if knowsAccounts {
+        if stateVersion >= StateVersion.accounts {
             registration.displayName = given.displayName?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         }
         let registered: Upserted<ClientRecord> = try await call.run(

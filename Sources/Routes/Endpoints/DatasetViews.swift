@@ -61,7 +61,7 @@ extension Endpoints {
             page.accountColumn = copy.keys[record.accountColumn]
             page.groupTitles = record.groupTitles
             page.outdatedSince = outdatedSince?.date
-            if try await access(call).hasContacts() {
+            if try await access(call).stateVersion() >= StateVersion.contacts {
                 let numbers: [Int] = page.rows.compactMap(\.number)
                 page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows
                 // The copy of a table that is being checked may lack the last ticks and marks.

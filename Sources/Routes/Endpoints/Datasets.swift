@@ -72,10 +72,6 @@ extension Endpoints {
 
     func access(_ call: Call) -> DatasetAccess { environment.datasets(for: call.caller, stale: call.stale) }
 
-    /// Whether the cluster's state version has marks and contacts from files. This node's copy of the registry may lag
-    /// slightly.
-    var knowsContacts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.contacts }
-
     private func add(_ operation: AddDataset, _ call: Call) async throws -> Answer {
         guard let name = DatasetName(operation.name) else {
             throw MalformedCall(
@@ -105,7 +101,7 @@ extension Endpoints {
         }
         upload.keepsGroup = operation.keepSource
         upload.contactedColumn = operation.contactedColumn
-        if knowsContacts { upload.settings.group?.optedOut = operation.optedOut }
+        if stateVersion >= StateVersion.contacts { upload.settings.group?.optedOut = operation.optedOut }
         let stored: (hasReplaced: Bool, notes: ReadingNotes)
         do {
             stored = try await upload.store(file.bytes, with: access(call))
@@ -159,8 +155,10 @@ extension Endpoints {
             // A preview gets a truncated file, so an error after the first rows is expected. A count needs the whole file.
             if preview.rows.isEmpty || removed != nil { throw HTTPProblem(error).closing() }
         }
-        if !knowsContacts { preview.contactedColumn = nil }
-        let contactHints: [String?] = [knowsContacts ? contactHint : nil, campaign.hintAboutContacts]
+        if stateVersion < StateVersion.contacts { preview.contactedColumn = nil }
+        let contactHints: [String?] = [
+            stateVersion >= StateVersion.contacts ? contactHint : nil, campaign.hintAboutContacts,
+        ]
         let hints: [String] = (preview.reading?.hints ?? []) + contactHints.compactMap(\.self)
         if !hints.isEmpty { preview.reading?.hints = hints }
         if !campaign.senders.isEmpty { preview.senders = campaign.senders }

@@ -113,7 +113,7 @@ extension Endpoints {
 
     /// The id for a new job; `nil` during an upgrade, while the shards do not track progress.
     private func jobID(_ chosen: String?) throws(MalformedCall) -> JobID? {
-        guard environment.registry()?.stateVersion ?? 0 >= StateVersion.longHistories else { return nil }
+        guard stateVersion >= StateVersion.longHistories else { return nil }
         guard let chosen else { return JobID(proxy: .random(in: 1 ... .max)) }
         guard let id = JobID(chosen) else {
             throw MalformedCall(.invalidFields("job must be up to 16 hex digits.", field: "job"))

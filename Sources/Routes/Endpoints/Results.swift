@@ -17,8 +17,9 @@ extension Endpoints {
         guard let given = call.json?["results"], given.count <= HTTPLimits.rowsPerReport else {
             throw MalformedCall(.tooLarge("One report may carry at most \(HTTPLimits.rowsPerReport) rows."))
         }
-        let takesProfiles: Bool = environment.registry()?.stateVersion ?? 0 >= StateVersion.profiles
-        var report = ReportRows(capacity: given.count, takesIDs: knowsAccounts, takesProfiles: takesProfiles)
+        let takesProfiles: Bool = stateVersion >= StateVersion.profiles
+        var report = ReportRows(
+            capacity: given.count, takesIDs: stateVersion >= StateVersion.accounts, takesProfiles: takesProfiles)
         for row in given.elements { report.judge(row) }
         let receipt = try await submit(&report, operation, call)
         return .with {

@@ -3,6 +3,7 @@ import Coordinator
 import HTTPServer
 import NIOHTTP1
 import Pages
+import Values
 
 /// Signing browsers in and out.
 extension Endpoints {
@@ -46,7 +47,8 @@ extension Endpoints {
 
     private func sessions(for call: Call) async throws -> Sessions {
         try await call.run(AuthenticationCall(as: .operator))
-        guard call.authorization != nil, knowsAccounts, let sessions = Sessions(environment) else {
+        guard call.authorization != nil, stateVersion >= StateVersion.accounts, let sessions = Sessions(environment)
+        else {
             throw Refusal.conflict("signing in needs an operator's token, and all nodes upgraded")
         }
         return sessions

@@ -37,7 +37,7 @@ extension Endpoints {
             Route(DeleteUser.self, handler: delete),
             Route(UnblockUser.self) { operation, call in
                 let command: Command = .graph(.block(operation.screenName, false))
-                if knowsAccounts {
+                if stateVersion >= StateVersion.accounts {
                     try await call.run(BroadcastCall(command))
                 } else {
                     try await call.run(CommandCall(command, to: .user(operation.screenName)))
@@ -47,9 +47,8 @@ extension Endpoints {
         ]
     }
 
-    /// Whether the cluster's state version identifies accounts by id. This node's copy of the registry may lag
-    /// slightly.
-    var knowsAccounts: Bool { environment.registry()?.stateVersion ?? 0 >= StateVersion.accounts }
+    /// The ``StateVersion`` in force; 0 before the node has a registry. This node's copy of it may lag slightly.
+    var stateVersion: UInt32 { environment.registry()?.stateVersion ?? 0 }
 
     private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
         let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutUser))
@@ -92,7 +91,9 @@ extension Endpoints {
         let name: ScreenName = operation.screenName
         let found: AccountLocation = try await call.run(AccountCall(name: name, search: .withoutID))
         // The account may be deleted already. Every shard knows its names and its id then.
-        if operation.block, knowsAccounts { try await call.run(BroadcastCall(.graph(.block(name, true)))) }
+        if operation.block, stateVersion >= StateVersion.accounts {
+            try await call.run(BroadcastCall(.graph(.block(name, true))))
+        }
         let account: AccountID? = try await account(found.account, named: name, call)
         for key in found.keys {
             try await call.run(UserDeletionCall(name: key, blocks: operation.block, account: account))
