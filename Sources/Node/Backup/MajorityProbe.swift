@@ -23,7 +23,7 @@ package enum MajorityProbe {
     }
 
     /// The shards that have a healthy majority once the node in the folder runs again.
-    package static func healthyShards(around path: String) async throws -> Set<String> {
+    package static func healthyShards(around path: String) async throws -> Set<ShardID> {
         let folder = DataFolder(path: path)
         let peers: [KnownPeer] = LogRepair.peers(in: folder)
         guard !peers.isEmpty, let key = try CertificateFolder(path: folder.certificates).nodeKey() else { return [] }
@@ -31,8 +31,8 @@ package enum MajorityProbe {
         let questions: [Task<[String], any Error>] = peers.map { peer in
             Task { try await ask(peer, showing: certificate) }
         }
-        var healthy: Set<String> = []
-        for question in questions { healthy.formUnion(try await question.value) }
+        var healthy: Set<ShardID> = []
+        for question in questions { healthy.formUnion(try await question.value.compactMap { ShardID($0) }) }
         return healthy
     }
 

@@ -18,7 +18,6 @@ package enum Recovery {
     /// Number of indexes and terms to skip. No replica can be that far ahead, and it is small compared with the range
     /// of 2^47.
     static let step: UInt64 = 1 << 20
-    private static let unfinished: String = "it has lost transactions, and its recovery is not complete"
 
     /// Recovers the folder's shards. The node must be stopped. An interrupted recovery can be run again.
     ///
@@ -29,7 +28,7 @@ package enum Recovery {
     ///   - healthy: what ``MajorityProbe`` has found. The recovery is refused if it would overwrite such a shard.
     /// - Throws: an error whose `description` is the line to print.
     package static func run(
-        _ path: String, gone: [String]?, shards: [String] = [], healthy: Set<String> = [], at moment: String
+        _ path: String, gone: [String]?, shards: [String] = [], healthy: Set<ShardID> = [], at moment: String
     ) throws
         -> RecoveryReport
     {
@@ -42,7 +41,7 @@ package enum Recovery {
         defer { withExtendedLifetime(lock) {} }
         let isLastNode: Bool = gone == nil && shards.isEmpty
         // Opening a log that has lost its end already changes the folder.
-        try refuse(healthy: isLastNode ? healthy : healthy.intersection(shards))
+        try refuse(healthy: isLastNode ? healthy : healthy.intersection(shards.compactMap { ShardID($0) }))
         let (log, isShort): (NodeLog, Bool) = try openLog(in: folder, acceptingLoss: isLastNode)
         guard let node = try log.value(for: IdentityKey.node.rawValue).flatMap(NodeID.init),
             let cluster = try log.value(for: IdentityKey.cluster.rawValue)
@@ -52,7 +51,8 @@ package enum Recovery {
         guard let own = registry.member(node) else { throw RecoveryError.noRegistry(folder: path) }
         let lost = try lostNodes(gone, registry, node)
         let wanted = try shards.map { id throws(RecoveryError) in
-            guard let replica = replicas.first(where: { $0.shard?.description == id && !$0.isEmpty }) else {
+            guard let shard = ShardID(id), let replica = replicas.first(where: { $0.shard == shard && !$0.isEmpty })
+            else {
                 throw .noReplica(shard: id)
             }
             return replica.key
@@ -62,7 +62,7 @@ package enum Recovery {
             try isLogBehind
             ? replicas.filter { !$0.isEmpty }
             : choose(replicas.filter { wanted.isEmpty || wanted.contains($0.key) }, registry, lost)
-        try refuse(healthy: healthy.intersection(chosen.compactMap { $0.shard?.description }))
+        try refuse(healthy: healthy.intersection(chosen.compactMap(\.shard)))
         if registry.stateVersion < StateVersion.recoveryEvents {
             guard shards.isEmpty else { throw RecoveryError.unfinishedUpgrade }
             // An older program could not read the events that a recovered shard sends.
@@ -103,15 +103,16 @@ package enum Recovery {
             try refuseIfUnfinished(in: folder)
             return (try NodeLog(path: folder.log), false)
         } catch StoreError.corrupt(let file, _) where acceptingLoss && file.hasSuffix("-wal") {
-            try PrivateFile.write("node.db-wal: \(unfinished)".utf8, to: folder.damageMarker)
+            try DamageMarker.unfinishedRecovery.write(in: folder)
             return (try NodeLog(path: folder.log, acceptingLoss: true), true)
         }
     }
 
     /// Throws if a recovery has opened a log that has lost its end, and was then refused or interrupted.
     static func refuseIfUnfinished(in folder: DataFolder) throws {
-        let marker = String(decoding: try PrivateFile.read(folder.damageMarker) ?? [], as: UTF8.self)
-        if marker.hasSuffix(unfinished) { throw StoreError.corrupt(file: folder.log + "-wal", detail: unfinished) }
+        guard try DamageMarker.read(in: folder)?.state == .unfinishedRecovery else { return }
+        throw StoreError.corrupt(
+            file: folder.log + "-wal", detail: "it has lost transactions, and its recovery is not complete")
     }
 
     /// Gives a member another key in the stored registry, of which `replica` must be the only voter.
@@ -133,8 +134,8 @@ package enum Recovery {
         return applied > replica.last
     }
 
-    private static func refuse(healthy shards: Set<String>) throws(RecoveryError) {
-        guard shards.isEmpty else { throw .healthyMajority(shards: shards.compactMap { Int($0) }.sorted()) }
+    private static func refuse(healthy shards: Set<ShardID>) throws(RecoveryError) {
+        guard shards.isEmpty else { throw .healthyMajority(shards: shards.map { Int($0.rawValue) }.sorted()) }
     }
 
     /// Each recovered shard may have lost writes whose effects the other shards have kept.

@@ -48,7 +48,7 @@ enum Founding {
         // Nobody reads the `node.json` of a private node, and nobody mixes its files with those of another node.
         let known = configuration.isPrivate ? nil : try IdentityFile.read(folder.identity)
         let repair = LogRepair(configuration: configuration, folder: folder, logger: logger)
-        let damage: String? = try repair.pendingDamage
+        let damage: DamageMarker? = try repair.pendingDamage
         if !repair.hasPeers { try Recovery.refuseIfUnfinished(in: folder) }
         if let damage {
             guard let known else {
@@ -77,7 +77,7 @@ enum Founding {
             try CertificateRepair(folder: folder, log: log, logger: logger).run(hosts: [configuration.advertise])
         }
         var state: StoredNodeState = try read(configuration, folder, log, known: known)
-        state.replacedLog = damage
+        state.replacedLog = damage?.description
         return state
     }
 

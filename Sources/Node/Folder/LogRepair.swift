@@ -41,16 +41,14 @@ struct LogRepair {
 
     /// What an earlier start has found wrong with `node.db`, if that is not repaired yet. Damage in its checksums ends
     /// when the operator deletes them.
-    var pendingDamage: String? {
+    var pendingDamage: DamageMarker? {
         get throws {
-            let damage: String? = try PrivateFile.read(folder.damageMarker).map { String(decoding: $0, as: UTF8.self) }
+            let damage: DamageMarker? = try DamageMarker.read(in: folder)
             let isOver: Bool =
-                damage.map(Self.isInChecksums) == true && !PrivateFile.names(in: folder.path).contains("node.db-sums")
+                damage?.state == .damagedChecksums && !PrivateFile.names(in: folder.path).contains("node.db-sums")
             return isOver ? nil : damage
         }
     }
-
-    private static func isInChecksums(_ damage: String) -> Bool { damage.contains("node.db-sums: ") }
 
     /// Whether the node knows other members that could replace its log.
     var hasPeers: Bool { !peers.isEmpty }
@@ -67,7 +65,7 @@ struct LogRepair {
         guard case StoreError.corrupt(let file, let detail) = error, file.hasPrefix(folder.log), hasPeers else {
             return
         }
-        guard (try? PrivateFile.write("\(file): \(detail)".utf8, to: folder.damageMarker)) != nil else { return }
+        guard (try? DamageMarker(file: file, detail: detail).write(in: folder)) != nil else { return }
         // The listening sockets must not stay open.
         for descriptor in PrivateFile.names(in: "/dev/fd").compactMap({ Int32($0) }) where descriptor > STDERR_FILENO {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
@@ -79,7 +77,7 @@ struct LogRepair {
 
     /// Replaces the folder's log and shards with those of a new member. It first waits until every group has a majority
     /// without this node.
-    func rejoin(as identity: IdentityFile, after damage: String) async throws {
+    func rejoin(as identity: IdentityFile, after damage: DamageMarker) async throws {
         logger.error("the log is damaged: asking the other nodes for new replicas", metadata: ["damage": "\(damage)"])
         let remedy: String = "start this node with an empty folder and a join token"
         guard let key = try CertificateFolder(path: folder.certificates).nodeKey() else {
@@ -91,7 +89,7 @@ struct LogRepair {
         let members: [KnownPeer] = peers
         let addresses: [HostPort] = members.map { HostPort(host: $0.address.host, port: Int($0.address.port)) }
         let lastResort: String =
-            Self.isInChecksums(damage)
+            damage.state == .damagedChecksums
             ? "stop this node, delete \(folder.log)-sums and start again; the log then counts as right without proof"
             : "run dmcheck shard recover on one that is, and restore a backup only if none is"
         for round in 0... {

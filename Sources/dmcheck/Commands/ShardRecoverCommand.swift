@@ -46,7 +46,7 @@ struct ShardRecoverCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let healthy: Set<String> = try await MajorityProbe.healthyShards(around: data)
+        let healthy = try await MajorityProbe.healthyShards(around: data)
         let report = try Recovery.run(
             data, gone: gone.isEmpty ? nil : gone, shards: shard, healthy: healthy, at: Wording.time(Date()))
         Terminal.output(json ? try report.line : text(report))

@@ -1,5 +1,6 @@
 import Coding
 import Foundation
+import HashRing
 import Node
 import ShardMessages
 import ShardStore
@@ -81,12 +82,13 @@ struct RecoveryTests {
             #expect(throws: RecoveryError.noReplica(shard: "3")) {
                 try Recovery.run(folder, gone: nil, shards: ["3"], at: Self.moment)
             }
+            let ids: [ShardID] = ShardID.all(count: 2)
             for shards in [[], ["2"]] {
                 #expect(throws: RecoveryError.healthyMajority(shards: [2])) {
-                    try Recovery.run(folder, gone: nil, shards: shards, healthy: ["2"], at: Self.moment)
+                    try Recovery.run(folder, gone: nil, shards: shards, healthy: [ids[1]], at: Self.moment)
                 }
             }
-            let report = try Recovery.run(folder, gone: nil, shards: ["2"], healthy: ["1"], at: Self.moment)
+            let report = try Recovery.run(folder, gone: nil, shards: ["2"], healthy: [ids[0]], at: Self.moment)
             #expect(report.groups.map(\.outcome) == [.leftAlone, .leftAlone, .recovered])
 
             #expect(try Recovery.run(folder, gone: nil, at: Self.moment).recovered == 2)
