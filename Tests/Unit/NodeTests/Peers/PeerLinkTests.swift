@@ -1,6 +1,8 @@
+import Cryptography
 import HashRing
 import NIOCore
 import NIOPosix
+import Node
 import PeerNetwork
 import Testing
 
@@ -143,22 +145,28 @@ struct PeerLinkTests {
     @Test("links survive the renewal of certificates, and new links use the new certificate")
     func renewal() async throws {
         let cluster = try PeerCluster()
-        let stranger = try PeerCluster()
+        let renewed = try cluster.certificate(PeerCluster.node(1))
         try await TestPeer.run(1, in: cluster) { one in
             try await TestPeer.run(2, in: cluster) { two in
                 await Self.link(one, two)
-                // Not valid here, so that it can be seen which one a handshake used.
-                one.network.renew(try stranger.certificates(one.node))
-                one.network.send([1], to: two.node)
+                try await TestPeer.run(3, in: cluster) { three in
+                    // The third peer admits only the new certificate's key, so a link shows which one was used.
+                    try three.recorder.register(one.node, renewed)
+                    three.network.setPeers([one.node: one.address])
+                    await three.wait(forCount: "handshakes_refused_total{member}")
+                    #expect(three.recorder.events.isEmpty)
+
+                    one.network.renew(try PeerCertificates(authority: cluster.authority.certificate, node: renewed))
+                    one.network.setPeers([two.node: two.address, three.node: three.address])
+                    one.network.send([1], to: two.node)
+                    await three.recorder.wait(for: .connected(one.node))
+                    await one.recorder.wait(for: .connected(three.node))
+                    #expect(three.recorder.events.contains(.connected(one.node)))
+                    #expect(one.recorder.events.contains(.connected(three.node)))
+                }
                 await two.recorder.wait(for: .frame([1], one.node))
-                #expect(two.count("handshakes_refused_total{certificate}") == 0)
-                two.network.setPeers([:])
-                await two.recorder.wait(for: .disconnected(one.node))
-                #expect(two.count("handshakes_refused_total{certificate}") == 0)
-                one.network.renew(try cluster.certificates(one.node))
-                two.network.setPeers([one.node: one.address])
-                await two.recorder.wait(for: .connected(one.node), times: 2)
                 #expect(!one.recorder.events.contains(.disconnected(two.node)))
+                #expect(!two.recorder.events.contains(.disconnected(one.node)))
             }
         }
     }
