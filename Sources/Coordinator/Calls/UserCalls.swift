@@ -57,9 +57,7 @@ package struct UserCall: OperatorCall {
     ) {
         let page = Page(after: cursor, limit: Limits.relationsInUser)
         let account: AccountID? = node.registry.stateVersion >= StateVersion.accounts ? record?.user.accountID : nil
-        let query = RelationQuery(
-            scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: account
-        )
+        let query = RelationQuery(scope, RelationFilter(asOf: asOf), page, wantsNewest: true, account: account)
         outstanding += 1
         node.ask(.relations(query), of: shard, then(.searched(scope, shard)))
     }

@@ -119,8 +119,8 @@ package actor AnswerCopy {
             "REPLACE INTO answers VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", place, number,
             row.answer?.user.accountID?.text, Int(row.answer?.verdict?.rawValue ?? 0), Self.mask(of: row.flags),
             row.lastChange.at?.milliseconds, row.leftAt?.time?.milliseconds, row.platformReach.canWrite,
-            row.isReachable,
-            row.contact.note.contactedAt != nil, row.accountName, row.look?.encoded(), JoinedCells(cells).bytes)
+            row.isReachable, row.contact.note.contactedAt != nil, row.accountName, row.look?.encoded(),
+            JoinedCells(cells).bytes)
     }
 
     // MARK: Ticks, notes and marks
@@ -197,8 +197,7 @@ package actor AnswerCopy {
             let canWrite: Bool? = try Reach.canWrite(byPlatform: found[3] as Bool?, isMarked: isMarked && hasSenders)
             return try Row(
                 number: found[0], verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)),
-                canWrite: canWrite, isContacted: found[4], mask: mask,
-                cells: JoinedCells(bytes: found[5]))
+                canWrite: canWrite, isContacted: found[4], mask: mask, cells: JoinedCells(bytes: found[5]))
         }
     }
 

@@ -47,9 +47,6 @@ extension Endpoints {
         ]
     }
 
-    /// The ``StateVersion`` in force; 0 before the node has a registry. This node's copy of it may lag slightly.
-    var stateVersion: UInt32 { environment.registry()?.stateVersion ?? 0 }
-
     private func show(_ operation: ShowUser, _ call: Call) async throws -> API.UserRecord {
         let found: AccountLocation = try await call.run(AccountCall(name: operation.screenName, search: .withoutUser))
         var record: ShardMessages.UserRecord = try await call.run(
