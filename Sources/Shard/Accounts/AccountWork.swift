@@ -29,7 +29,7 @@ final class AccountWork: ShardPart {
     /// Whether more users' ids can be sent to the shards of those ids now. After an upgrade, sending all of them takes
     /// many log entries.
     var hasWork: Bool {
-        announced < users.nextUID && context.hasAccounts
+        announced < users.nextUID && context.version.includes(.accounts)
             && channels.heads.allSatisfy { $0.target == context.shard || $0.last - $0.first < Limits.pointerWindow }
     }
 
@@ -70,7 +70,7 @@ final class AccountWork: ShardPart {
 
     /// If a name was blocked before its owner was known, erases and blocks the first account that is found under it.
     private func eraseIfBlocked(_ uid: Int64, foundAs name: ScreenName) throws {
-        guard context.hasJobs, try graph.isBlocked(UserReference(screenName: name)),
+        guard context.version.includes(.jobs), try graph.isBlocked(UserReference(screenName: name)),
             try !graph.deleted.sparesIDs(graph.key(name)), let user = try live(uid), let key = user.name,
             let id = user.account
         else { return }
@@ -101,7 +101,7 @@ final class AccountWork: ShardPart {
             if entry.state.isDeleted {
                 try erasure.allowReturn(of: id)
                 // The contacts of its rows have waited for this.
-                if context.hasContacts { datasets.noteChange(ofUser: user.uid) }
+                if context.version.includes(.contacts) { datasets.noteChange(ofUser: user.uid) }
             }
         }
         identities.point(.id, from: ScreenName(id: id), to: user.uid)
@@ -124,7 +124,7 @@ final class AccountWork: ShardPart {
     // MARK: From other shards
 
     func apply(_ deletion: AccountDeletion) throws -> Outcome {
-        guard context.hasAccounts else { return .refused(.notConfigured) }
+        guard context.version.includes(.accounts) else { return .refused(.notConfigured) }
         try take(.deleted(deletion, users: []), from: context.shard)
         // Run one erasure step now, so that most list entries are already erased when the deletion is answered.
         try graphWork.step()
@@ -192,7 +192,9 @@ final class AccountWork: ShardPart {
         {
             try datasets.profiles.erase(user.uid)
         }
-        if state.answers.contains(where: { $0.verdict == .skipped }) || context.hasReach && datasets.asksForDetails {
+        if state.answers.contains(where: { $0.verdict == .skipped })
+            || context.version.includes(.reach) && datasets.asksForDetails
+        {
             datasets.noteDoubt(about: user.uid)
         }
         if !known.contains(alias) { identities.send(try self.state(of: user), from: user.uid, to: alias) }
@@ -218,7 +220,7 @@ final class AccountWork: ShardPart {
     /// its ids again.
     static func reconcile(_ shards: [AccountWork]) throws {
         let deletions: [AccountDeletion] = try shards.flatMap { try $0.graph.deleted.deletions() }
-        for work in shards where work.context.hasAccounts {
+        for work in shards where work.context.version.includes(.accounts) {
             for deletion in deletions { try work.erasure.adopt(deletion) }
             work.announceAgain()
         }

@@ -74,15 +74,15 @@ final class Identities {
     // MARK: Notes
 
     func note(_ nameObservations: [(uid: Int64, observed: NameObservation)]) {
-        if context.hasAccounts { notes.nameObservations += nameObservations }
+        if context.version.includes(.accounts) { notes.nameObservations += nameObservations }
     }
-    func noteRedecision(of uid: Int64) { if context.hasAccounts { notes.redecided.insert(uid) } }
+    func noteRedecision(of uid: Int64) { if context.version.includes(.accounts) { notes.redecided.insert(uid) } }
     func noteChange(of uid: Int64) { if isInUse { notes.changed.insert(uid) } }
     func noteForReview(_ uid: Int64) { notes.identified.insert(uid) }
 
     /// Withdraws the user's old id, and has the new one announced.
     func noteNewID(of user: UserRow, before: AccountID?) throws {
-        guard context.hasAccounts, before != user.account else { return }
+        guard context.version.includes(.accounts), before != user.account else { return }
         if let before {
             point(.withdrawnID, from: ScreenName(id: before), to: user.uid)
             try forgetAliases(of: user)

@@ -14,7 +14,7 @@ struct UserKeys: ShardPart {
         guard let holder else {
             // The name may be blocked because of an earlier owner. This account is then stored under its id.
             let isSpared: Bool =
-                try context.hasJobs && graph.isBlocked(UserReference(screenName: named.screenName))
+                try context.version.includes(.jobs) && graph.isBlocked(UserReference(screenName: named.screenName))
                 && graph.deleted.sparesIDs(graph.key(named.screenName))
             return try isSpared ? userHere(with: id) : named
         }
@@ -36,7 +36,7 @@ struct UserKeys: ShardPart {
 
     /// The id of a reference and the user with its name, unless that user is known to be the same account.
     private func conflict(of named: UserReference) throws -> (id: AccountID, holder: UserRow?)? {
-        guard context.hasAccounts, let id = named.accountID, !named.screenName.isID else { return nil }
+        guard context.version.includes(.accounts), let id = named.accountID, !named.screenName.isID else { return nil }
         let holder: UserRow? = try users.find(named.screenName)
         return holder?.account?.isSameAccount(as: id) == true ? nil : (id, holder)
     }
@@ -46,7 +46,7 @@ struct UserKeys: ShardPart {
     ///
     /// - Returns: whether the name was freed.
     func freeFormerName(for named: UserReference) throws -> Bool {
-        guard context.hasAccounts, !named.screenName.isID, var user = try users.find(named.screenName),
+        guard context.version.includes(.accounts), !named.screenName.isID, var user = try users.find(named.screenName),
             let id = user.account, named.accountID?.isSameAccount(as: id) != true,
             try currentName.newName(of: user) != nil || nameObservations.isWithoutName(user)
         else { return false }

@@ -31,9 +31,10 @@ struct BucketChoice: ShardPart {
     {
         // Before state version 3, buckets that fit the client's allowance were preferred. That let a client choose its
         // bucket: with a small usage window, it got the bucket that an accomplice had made small.
-        let preferredSize = context.hasVersion3 ? Int.max : allowance
+        let preferredSize = context.version.includes(.relationsAndTrust) ? Int.max : allowance
         let hasNoExclusions =
-            try context.hasVersion3 && skipped.isEmpty && buckets.exclusions.byClient[order.client] == nil
+            try context.version.includes(.relationsAndTrust) && skipped.isEmpty
+            && buckets.exclusions.byClient[order.client] == nil
             && (order.isByID || !buckets.mayNeedIDs())
         let entry =
             hasNoExclusions

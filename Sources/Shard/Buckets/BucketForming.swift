@@ -91,9 +91,9 @@ struct BucketForming: ShardPart {
             let isMoved: Bool = try tasks.status(of: key).outcome == .moved
             if !isMoved { endedChecks += 1 }
             // The previous check has inherited from all before it.
-            if endedChecks > 1, context.hasLongHistories { break }
+            if endedChecks > 1, context.version.includes(.longHistories) { break }
             // A task that was moved during an earlier check has no votes that still count.
-            moved = (moved || !context.hasVersion3) && isMoved
+            moved = (moved || !context.version.includes(.relationsAndTrust)) && isMoved
             found += buckets.exclusions.excluded(from: key, 1, at: context.now).filter {
                 moved || $0.until != Exclusions.forEver
             }

@@ -208,7 +208,7 @@ final class BucketStore {
     /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
     /// services that are not active. From state version 7 on, ``Acceptance`` ends the wait of held users.
     func giveUpApart() throws {
-        for queue in tasks.queues.all where queue.role != .held || !context.hasRoots {
+        for queue in tasks.queues.all where queue.role != .held || !context.version.includes(.roots) {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             func isOver(_ start: Timestamp) -> Bool {
                 context.endOfWait(for: service.name, since: start) <= context.now

@@ -53,7 +53,7 @@ extension HomeClient {
             conduct.absence?.excusedLeases += 1
             return false
         }
-        if context.hasReach {
+        if context.version.includes(.reach) {
             conduct.absence =
                 conduct.absence?.next(at: context.now)
                 ?? Absence(start: context.now, excusedLeases: 0, numberInSeries: 1)

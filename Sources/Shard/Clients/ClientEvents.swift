@@ -10,7 +10,7 @@ extension ClientStore {
         case .rootChanged(_, let status): if status.camp == .contested { try reinstateVictims() }
         case .trustChanged(let client, let status):
             try distrustAllies(of: client, status)
-            if status.isQuarantined, context.hasRoots { try revisit(allies: status.allies) }
+            if status.isQuarantined, context.version.includes(.roots) { try revisit(allies: status.allies) }
         case .leaseDead(_, let slot, let lease, _): try leaseDied(slot, lease)
         case .leaseEnded(_, let slot, let lease, let ending, let users, _):
             try leaseEnded(slot, lease, ending, users: users)

@@ -125,7 +125,7 @@ final class ClientStore {
         var record = client.record(at: context.now)
         record.reliability = try reputations.reliability(of: client.id)
         record.isVouched = try record.reliability != nil && reputations.isVouched(client.id)
-        if context.hasRoots { record.displayName = try clients.displayName(of: client.id) }
+        if context.version.includes(.roots) { record.displayName = try clients.displayName(of: client.id) }
         record.isAgreementSecret = context.configuration.services.contains(where: isMeasuring)
         return record
     }

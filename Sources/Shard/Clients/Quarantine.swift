@@ -141,7 +141,7 @@ extension ClientStore {
     }
 
     func vouch(_ vouching: Vouching, for id: ClientID) throws -> Outcome {
-        guard context.hasRoots else { return .refused(.notConfigured) }
+        guard context.version.includes(.roots) else { return .refused(.notConfigured) }
         guard let client = try clients.find(id), client.status != .reset else { return .refused(.unknownClient) }
         if try reputations.vouch(vouching, for: id) {
             try activity.add(vouching == .withdrawn ? "unvouched" : "vouched", of: id, at: context.now)

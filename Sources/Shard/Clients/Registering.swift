@@ -6,10 +6,11 @@ extension ClientStore {
     func register(_ id: ClientID, _ registration: Registration) throws -> Outcome {
         if let refusal = try rejection(to: registration, of: id) { return .refused(refusal) }
         var capability = registration.capability ?? Capability()
-        if !context.hasAccounts { capability.byID = false }
+        if !context.version.includes(.accounts) { capability.byID = false }
         context.note(.registered(id, registration.secret))
         // After a reset, another person may register with this id, so the old display name is removed.
-        if context.hasRoots, let name = try registration.displayName ?? (clients.find(id)?.status == .reset ? "" : nil)
+        if context.version.includes(.roots),
+            let name = try registration.displayName ?? (clients.find(id)?.status == .reset ? "" : nil)
         {
             try clients.setDisplayName(name, of: id)
         }
@@ -18,7 +19,7 @@ extension ClientStore {
                 id: id, screenName: registration.screenName, secret: registration.secret, capability: capability,
                 at: context.now)
             try clients.save(client)
-            if context.lastRecovery != nil, context.hasRecoveryEvents {
+            if context.lastRecovery != nil, context.version.includes(.recoveryEvents) {
                 // The other shards may still trust a lost client that had this id.
                 for shard in context.shards { try reputations.repeatStatus(of: id, to: shard) }
             }

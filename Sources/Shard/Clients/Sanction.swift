@@ -72,7 +72,7 @@ enum Sanction: Hashable {
     case sentence(String)
 
     init(_ cause: SanctionCause, in context: ShardContext) {
-        self = context.hasTypedCauses ? .typed(cause) : .sentence(cause.sentence)
+        self = context.version.includes(.typedCauses) ? .typed(cause) : .sentence(cause.sentence)
     }
 
     var cause: SanctionCause {

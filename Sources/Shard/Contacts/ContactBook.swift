@@ -124,7 +124,7 @@ struct ContactBook {
             try sql.run(
                 "REPLACE INTO dataset_notes VALUES(?, ?, ?, ?)", name, account.text, key, contact.note.encoded())
         }
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         try sql.run(
             "REPLACE INTO note_edits VALUES(?, ?, ?, ?, ?)", name, account.text, key, contact.revision,
             contact.contactedBy)
@@ -135,7 +135,7 @@ struct ContactBook {
     }
 
     private func count(_ change: DatasetTally, in name: DatasetName) throws {
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         try sql.run(
             "INSERT INTO note_counts VALUES(?1, ?2, ?3) ON CONFLICT DO UPDATE SET ticks = ticks + ?2, texts = texts + ?3",
             name, change.ticks, change.texts)
@@ -150,7 +150,7 @@ struct ContactBook {
 
     /// - Parameter account: `nil` for any number of accounts. That also erases the ids of the earlier changes.
     private func noteChange(of account: AccountID?) throws {
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         try sql.run("INSERT INTO contact_changes VALUES(NULL, ?)", account?.text)
         try sql.run(
             "DELETE FROM contact_changes WHERE number <= (SELECT max(number) FROM contact_changes) - ?",
@@ -159,7 +159,7 @@ struct ContactBook {
 
     /// After a recovery: skips the numbers of lost changes, and returns a revision that no lost edit can have had.
     func skipNumbers() throws -> Int {
-        guard context.hasContacts else { return 0 }
+        guard context.version.includes(.contacts) else { return 0 }
         try sql.run(
             "INSERT INTO contact_changes SELECT ifnull(max(number), 0) + ?, NULL FROM contact_changes",
             LastRecovery.skippedNumbers)

@@ -41,7 +41,8 @@ struct ContactCalls: ShardPart {
         let old: Contact = try book.contact(of: account, key: key, in: name, withHistory: true)
         var new: Contact = old
         try body(&new)
-        if new.revision != old.revision, context.hasRecoveryEvents, let recovery = context.lastRecovery {
+        if new.revision != old.revision, context.version.includes(.recoveryEvents), let recovery = context.lastRecovery
+        {
             new.revision = max(new.revision, recovery.firstRevision)
         }
         try book.save(new, replacing: old, of: account, key: key, in: name, by: author)

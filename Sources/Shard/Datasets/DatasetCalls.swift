@@ -14,7 +14,7 @@ struct DatasetCalls: ShardPart {
     private var lists: ListSource { ListSource(stores: stores) }
 
     func apply(_ command: DatasetCommand) throws -> Outcome {
-        guard context.configuration.stateVersion >= command.stateVersion else { return .refused(.notConfigured) }
+        guard context.version.includes(number: command.stateVersion) else { return .refused(.notConfigured) }
         guard !context.areDatasetsInDoubt else { return .refused(.notConfigured) }
         let catalog: DatasetCatalog = datasets.catalog
         do {
@@ -77,7 +77,8 @@ struct DatasetCalls: ShardPart {
             let (rows, next) = try datasets.tables.rows(of: id, numbered: numbers)
             return .dataset(.rows(try answer(to: rows, of: part, next: next, asOf: nil)))
         case .contacts(let query):
-            return context.hasContacts ? .dataset(.contacts(try contacts.answer(query))) : .refused(.notConfigured)
+            return context.version.includes(.contacts)
+                ? .dataset(.contacts(try contacts.answer(query))) : .refused(.notConfigured)
         case .follows(let filter, let page):
             if let id = filter.dataset, datasets.whole(id) == nil { return .refused(.unknownDataset) }
             return .dataset(.follows(try FollowReader(filter, page, in: lists, datasets: datasets).page()))
@@ -85,7 +86,8 @@ struct DatasetCalls: ShardPart {
         case .asked(let service, let asOf, let page):
             return .dataset(.asked(try answers.askedAccounts(service, asOf: asOf, page)))
         case .reach(let query):
-            return context.hasReach ? .dataset(.reach(try reach.answer(query))) : .refused(.notConfigured)
+            return context.version.includes(.reach)
+                ? .dataset(.reach(try reach.answer(query))) : .refused(.notConfigured)
         }
     }
 
@@ -135,7 +137,7 @@ struct DatasetCalls: ShardPart {
             answered.answer?.flags = [.failed]
         } else if row.binding == .bound {
             answered.answer = answer
-            guard context.hasJobs else { return answered }
+            guard context.version.includes(.jobs) else { return answered }
             if part.detailsSince != nil, answer.showsProfile {
                 answered.profile = try datasets.profiles.profile(of: user.uid) ?? ""
                 // A check of an alias updates the verdict but not this profile, so `checkedAt` must not be later than

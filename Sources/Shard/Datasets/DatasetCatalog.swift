@@ -80,7 +80,7 @@ final class DatasetCatalog {
                 record.terms?.timeline = terms.timeline
             }
         }
-        if context.hasReach { record.terms?.noteChecks(scheduledAt: nil, by: context.clocks) }
+        if context.version.includes(.reach) { record.terms?.noteChecks(scheduledAt: nil, by: context.clocks) }
         record.hasNotes = try contacts.hasNotes(in: record.name)
         record.createdAt = context.now
         try sql.run(
@@ -105,7 +105,7 @@ final class DatasetCatalog {
     func noteChangeOfNotes(in name: DatasetName) throws {
         guard var record = try record(named: name) else { return }
         record.hasNotes = try contacts.hasNotes(in: name)
-        if !context.hasContacts { record.noteEdits += 1 }
+        if !context.version.includes(.contacts) { record.noteEdits += 1 }
         try save(record)
     }
 
@@ -119,13 +119,13 @@ final class DatasetCatalog {
 
     /// Notes that a period of a dataset's schedule has begun. Only the catalog's shard has the record.
     func noteScheduledCheck(of id: DatasetID, at start: Timestamp, after previous: Timestamp?) throws {
-        guard context.hasReach, var record = try record(id) else { return }
+        guard context.version.includes(.reach), var record = try record(id) else { return }
         for time in [previous, start] { record.terms?.noteChecks(scheduledAt: time, by: context.clocks) }
         try save(record)
     }
 
     private func noteChecks(in terms: inout DatasetTerms) {
-        if context.hasReach {
+        if context.version.includes(.reach) {
             terms.noteChecks(scheduledAt: terms.lastScheduled(at: context.now, by: context.clocks), by: context.clocks)
         }
     }

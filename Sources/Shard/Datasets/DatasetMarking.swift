@@ -35,7 +35,7 @@ struct DatasetMarking: ShardPart {
         part.scheduledAt = terms?.lastScheduled(at: context.now, by: context.clocks)
         for moment in [part.scheduledAt, terms?.recheckedUpTo].compactMap(\.self) { part.makeStale(upTo: moment) }
         let (rows, next) = try tables.rows(of: part.id, from: part.nextRow)
-        if context.hasAccounts {
+        if context.version.includes(.accounts) {
             // One row at a time, because an earlier row can change which user a name belongs to.
             for row in rows { try adopt(row, lane: lane, into: &part) }
         } else {
@@ -61,7 +61,8 @@ struct DatasetMarking: ShardPart {
             return try leaveOut(row, of: &part)
         }
         // The row shares the user of another name, so adding that user does not test the row's own name.
-        if context.hasReach, let name = row.writtenName, try graph.isBlocked(UserReference(screenName: name)),
+        if context.version.includes(.reach), let name = row.writtenName,
+            try graph.isBlocked(UserReference(screenName: name)),
             try !graph.deleted.sparesIDs(graph.key(name))
         {
             return try leaveOut(row, of: &part)
@@ -128,7 +129,9 @@ struct DatasetMarking: ShardPart {
         if otherID.isEmpty {
             _ = try ask(about: &user, for: part, firstTime: isNew ? part.questions : [], lane: lane)
             // From state version 8 on, the account is counted at the end of the log entry.
-            standing = try context.hasJobs ? .countedElsewhere : needs.ownCount(of: user, in: part, firstRow: row).0
+            standing =
+                try context.version.includes(.jobs)
+                ? .countedElsewhere : needs.ownCount(of: user, in: part, firstRow: row).0
         }
         let account = DatasetAccount(
             uid: user.uid, dataset: part.id, otherID: otherID, firstRow: row, standing: standing)
@@ -258,7 +261,8 @@ struct DatasetMarking: ShardPart {
         var effect: Effect = .kept
         for question in part.questions {
             let findings: Findings = try observations.findings(of: user, on: question)
-            if context.hasJobs, firstTime.contains(question), [.pending, .bucketed, .leased].contains(findings.state),
+            if context.version.includes(.jobs), firstTime.contains(question),
+                [.pending, .bucketed, .leased].contains(findings.state),
                 !user.marks.contains(.leftBehind(question)),
                 try needs.parts(asking: question, about: user).allSatisfy({ $0.id == part.id })
             {
@@ -278,7 +282,9 @@ struct DatasetMarking: ShardPart {
         guard let service = needs.service(for: question, about: user), service.state != .revoked else { return .kept }
         let marking = Marking(service: service.name, lane: lane)
         let isNew: Bool = try marker.recheck(user, marking, queues.queue(marking))
-        if findings.state == .unmarked, service.schema == .users, findings.decision == nil || !context.hasJobs {
+        if findings.state == .unmarked, service.schema == .users,
+            findings.decision == nil || !context.version.includes(.jobs)
+        {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
         let outdated: UserRow.Marks = isNew ? [.ordered(question), .leftBehind(question)] : .leftBehind(question)

@@ -47,7 +47,7 @@ struct DatasetNeeds: ShardPart {
     private func isBackWithoutProfile(
         _ user: UserRow, after result: Observation, to question: Question, in part: DatasetPart
     ) throws -> Bool {
-        guard context.hasReach, user.marks.contains(.aliases), part.detailsSince != nil,
+        guard context.version.includes(.reach), user.marks.contains(.aliases), part.detailsSince != nil,
             question == part.questions.first, try datasets.profiles.profile(of: user.uid) == nil,
             let last = try answers.lastCheck(of: user)
         else { return false }
@@ -117,13 +117,14 @@ struct DatasetNeeds: ShardPart {
         var standing = Standing(on: user.name?.platform ?? .first)
         var figures = AccountFigures()
         let isUnusual: Bool =
-            context.hasJobs && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
+            context.version.includes(.jobs) && (user.marks.contains(.unboundRows) || !observations.revertMarks.isEmpty)
         let row: RowUser? = isUnusual ? try datasets.tables.rowUser(firstRow, of: part.id) : nil
         if let row, try isLost(row, at: user) { return (.otherAccount, figures) }
         let read: [Question: Findings] = try part.questions.reduce(into: [:]) {
             $0[$1] = try observations.findings(of: user, on: $1)
         }
-        let lastCheck: QuestionAnswer? = try context.hasReach ? answers.lastCheck(of: user, read: read) : nil
+        let lastCheck: QuestionAnswer? =
+            try context.version.includes(.reach) ? answers.lastCheck(of: user, read: read) : nil
         for question in part.questions {
             let findings: Findings = read[question] ?? Findings()
             // If an earlier answer is fresh enough, this dataset does not wait for a check that another dataset has
@@ -132,7 +133,7 @@ struct DatasetNeeds: ShardPart {
                 user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
             if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
                 if findings.state == .failed {
-                    standing.noteFailure(of: question, inDetail: context.hasJobs)
+                    standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))
                 } else {
                     standing.noteWait(
                         for: question, isUndecided: !findings.undecided.isEmpty || findings.conditional != nil)
@@ -147,7 +148,7 @@ struct DatasetNeeds: ShardPart {
                 newer = lastCheck.absence(replacing: answer) ?? newer
             }
             if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
-            guard context.hasJobs else { continue }
+            guard context.version.includes(.jobs) else { continue }
             if let at = newer?.checkedAt ?? findings.decision?.at, at < part.terms?.asked(question) ?? at,
                 try !wants(question, about: user, with: findings, in: part)
             {

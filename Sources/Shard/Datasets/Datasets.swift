@@ -102,7 +102,7 @@ final class Datasets {
         try tables.save(account)
         part.progress.count(account.standing, 1)
         if user.marks.contains(.aliases) { identities.noteChange(of: user.uid) }
-        guard context.hasJobs || user.marks.contains(.aliases) else { return }
+        guard context.version.includes(.jobs) || user.marks.contains(.aliases) else { return }
         save(part)
         noteChange(ofUser: user.uid)
     }
@@ -119,7 +119,7 @@ final class Datasets {
     /// Call this after rows have moved to another user. Erases the user's ties where it has no row left.
     func finishMovingRows(of uid: Int64, in ids: [DatasetID]) throws {
         for id in ids where try hasPrivateData && !tables.contains(uid, in: id) { try reach.erase(uid, in: id) }
-        if context.hasJobs { identities.noteChange(of: uid) }
+        if context.version.includes(.jobs) { identities.noteChange(of: uid) }
     }
 
     /// Recounts an account at the end of the log entry. If its ties have failed, the recount creates a new task for them.
@@ -175,7 +175,7 @@ final class Datasets {
 
     func noteChange(ofTask key: TaskKey) { if isInUse { changedTasks.append(key) } }
 
-    func noteDoubt(about uid: Int64) { if isInUse, context.hasJobs { doubted.insert(uid) } }
+    func noteDoubt(about uid: Int64) { if isInUse, context.version.includes(.jobs) { doubted.insert(uid) } }
 
     func takeDoubted() -> [Int64] { exchange(&doubted, with: []).sorted() }
 
@@ -229,7 +229,7 @@ final class Datasets {
     }
 
     private func setFigures(_ new: AccountFigures, of uid: Int64, in id: DatasetID) throws {
-        guard context.hasJobs, case let old = try figures.replace(by: new, of: uid, in: id), old != new,
+        guard context.version.includes(.jobs), case let old = try figures.replace(by: new, of: uid, in: id), old != new,
             var part = unlessDropped(id)
         else { return }
         var sum: AccountFigures = part.figures ?? AccountFigures()
@@ -249,7 +249,7 @@ final class Datasets {
 
     /// Notes that an operator or a crawl has asked for the user's task, which must then outlive its datasets.
     func noteOrder(for user: UserRow, in service: ServiceName) throws {
-        guard context.hasJobs, isInUse || watchesLeases,
+        guard context.version.includes(.jobs), isInUse || watchesLeases,
             let question = context.service(service).flatMap({ Question(answeredBy: $0) }),
             try user.marks.contains(.leftBehind(question)) || !tables.accounts(of: user.uid).isEmpty
         else { return }
@@ -398,7 +398,7 @@ final class Datasets {
     /// Drops the datasets that a backup does not hold whole: those that were added, replaced or deleted while its
     /// shards were copied. The others get the newest terms that any shard has.
     static func reconcile(_ shards: [ShardParts]) throws {
-        let current: [ShardParts] = shards.filter(\.datasets.context.hasDatasets)
+        let current: [ShardParts] = shards.filter { $0.context.version.includes(.datasets) }
         let published: [DatasetID] = try current.flatMap { try $0.datasets.catalog.publishedIDs() }
         let whole = Set(published.filter { id in shards.allSatisfy { $0.datasets.whole(id) != nil } })
         let known: [DatasetID] = try current.flatMap {
@@ -418,7 +418,7 @@ final class Datasets {
                 try shard.datasets.catalog.deleteKeepingNotes(id)
                 try shard.datasets.drop(id)
             }
-            for record in records where shard.datasets.context.hasJobs {
+            for record in records where shard.context.version.includes(.jobs) {
                 if let terms = record.terms { shard.datasetPasses.adopt(terms, of: record.id) }
             }
             try shard.datasets.finishEntry(in: shard.observations, shard.datasetNeeds)

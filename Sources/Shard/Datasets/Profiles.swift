@@ -19,7 +19,7 @@ final class Profiles {
     init(_ context: ShardContext) { self.context = context }
 
     func isInUse() throws -> Bool {
-        guard context.hasJobs else { return false }
+        guard context.version.includes(.profiles) else { return false }
         hasRows = try hasRows ?? (context.sql.value("SELECT uid FROM profiles LIMIT 1") as Int64? != nil)
         return hasRows == true
     }

@@ -41,7 +41,7 @@ struct Granting: ShardPart {
                 state: .live,
                 attempt: bucket.attempts + 1, userCount: waiting, reported: false,
                 positions: waiting == bucket.count ? nil : positions, isProven: order.isProven,
-                isByID: order.isByID && context.hasAccounts, seconds: order.seconds))
+                isByID: order.isByID && context.version.includes(.accounts), seconds: order.seconds))
         if settings.trust == .sampled {
             try trust.confirmations.setNetwork(order.network, of: lease, in: order.service)
         }
@@ -50,7 +50,8 @@ struct Granting: ShardPart {
     }
 
     private func fixListLimits(of lease: Lease, _ bucket: Bucket, in name: ServiceName) throws {
-        guard context.hasJobs, datasets.isInUse, let service = context.service(name), service.schema == .users
+        guard context.version.includes(.jobs), datasets.isInUse, let service = context.service(name),
+            service.schema == .users
         else {
             return
         }
@@ -70,7 +71,7 @@ struct Granting: ShardPart {
     /// The volunteer of release 0.1.0, which asks by id and names no seconds, would pay for such a user again and again.
     private func bucketGivenBack(by order: GrantOrder, from queue: Int) throws -> Bucket? {
         let isPaid: Bool = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0 > 0
-        guard context.configuration.stateVersion >= StateVersion.shortLeases, trust.statuses.isVouched(order.client),
+        guard context.version.includes(.shortLeases), trust.statuses.isVouched(order.client),
             !(isPaid && order.isByID && order.seconds == nil),
             try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
         else { return nil }

@@ -97,7 +97,8 @@ struct LeaseEnding: ShardPart {
     /// A shard that is on ends a lease within seconds of its grace period. If it was off, the client could not report.
     private func expiredInDowntime(_ lease: Lease) -> Bool {
         let grace: Int = lease.terms(under: context.settings(tasks.service(of: lease.first))).grace
-        return context.notesDowntime && context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
+        return context.version.includes(.downtime)
+            && context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
     }
 
     /// Whether a bucket's users must be leased one by one. Any of these is enough:

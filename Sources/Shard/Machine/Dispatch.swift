@@ -12,16 +12,7 @@ extension ShardMachine {
         context.begin(stamp: entry.stamp, seed: entry.seed)
         switch entry.command {
         case .configure(let configuration):
-            let sampled: [ServiceName] = context.sampledServices
-            let notedDowntime: Bool = context.notesDowntime
-            let limits: [Int]? = context.listLimits
-            let hadContacts: Bool = context.hasContacts
-            try context.configure(configuration)
-            if context.hasContacts, !hadContacts { try parts.datasets.catalog.countEarlierNotes() }
-            if context.listLimits != limits { parts.datasetPasses.beginAll() }
-            if context.notesDowntime, !notedDowntime { try parts.restartWaits() }
-            try parts.trust.review(sampled.filter { !context.sampledServices.contains($0) })
-            parts.leases.noteAllLive()
+            try parts.configure(configuration)
             return .done
         case .digest: return .digest(try beginDigest())
         case .jobStep:
@@ -54,11 +45,11 @@ extension ShardMachine {
         case .recheck(let names, let marking): return try parts.adding.recheck(names, marking)
         case .recheckOlder(let moment, let marking): return try parts.jobs.start(.recheck(olderThan: moment), marking)
         case .reportedJob(let id, let marking, let moment):
-            guard context.hasLongHistories else { return .refused(.notConfigured) }
+            guard context.version.includes(.longHistories) else { return .refused(.notConfigured) }
             return try parts.jobs.start(moment.map { .recheck(olderThan: $0) } ?? .markUnmarked, marking, as: id)
         case .deleteUser(let name): return try parts.deleting.delete(name)
         case .deleteAccount(let name, let account):
-            guard context.hasAccounts else { return .refused(.notConfigured) }
+            guard context.version.includes(.accounts) else { return .refused(.notConfigured) }
             return try parts.deleting.delete(name, as: account)
         case .adoptDeletion(let deletion): return try parts.accountWork.apply(deletion)
         case .graph(let command): return try parts.graphWork.apply(command)
@@ -101,13 +92,13 @@ extension OutboxEvent {
     fileprivate func isUnderstood(in context: ShardContext) -> Bool {
         switch self {
         case .leaseDead, .leaseEnded, .resultsAccepted, .faults: true
-        case .graph, .compared, .trustChanged, .revert: context.hasVersion3
-        case .datasetDropped: context.hasDatasets
-        case .datasetChanged(_, let terms): context.configuration.stateVersion >= terms.stateVersion
-        case .contactsFiled: context.hasContacts
-        case .recovery: context.hasRecoveryEvents
-        case .account: context.hasAccounts
-        case .measured, .rootChanged, .review: context.hasRoots
+        case .graph, .compared, .trustChanged, .revert: context.version.includes(.relationsAndTrust)
+        case .datasetDropped: context.version.includes(.datasets)
+        case .datasetChanged(_, let terms): context.version.includes(number: terms.stateVersion)
+        case .contactsFiled: context.version.includes(.contacts)
+        case .recovery: context.version.includes(.recoveryEvents)
+        case .account: context.version.includes(.accounts)
+        case .measured, .rootChanged, .review: context.version.includes(.roots)
         }
     }
 }
@@ -201,7 +192,7 @@ extension ShardMachine {
             var statistics = try parts.statisticsReader.statistics()
             statistics.clients = try home.clientCounts()
             statistics.trust.add(try home.reputations.totals())
-            if home.context.hasReach {
+            if home.context.version.includes(.reach) {
                 statistics.restrictions =
                     try CoolDownReader(stores: parts.statisticsReader.stores).coolDowns()
                     + home.clients.throttles(at: home.context.now)

@@ -36,7 +36,7 @@ extension ShardContext {
 extension ShardContext {
     /// The services' limits that the terms of datasets depend on; `nil` while there are no terms.
     var listLimits: [Int]? {
-        guard hasJobs else { return nil }
+        guard version.includes(.jobs) else { return nil }
         return configuration.services.filter { $0.schema == .users && Question(answeredBy: $0) != nil }
             .map(\.settings.maxConnections)
     }

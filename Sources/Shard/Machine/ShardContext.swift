@@ -23,6 +23,8 @@ final class ShardContext {
     /// The random seed of the current entry.
     private(set) var seed = RandomSeed(rawValue: 0)
     private(set) var configuration = DomainConfiguration(version: 0, services: [], settings: ClusterSettings())
+    /// The state version of `configuration`.
+    private(set) var version: VersionInForce = VersionInForce(number: 1)
     private var services: [ServiceName: Service] = [:]
     private var downtime = Downtime()
     private var timeChanged = false
@@ -45,6 +47,7 @@ final class ShardContext {
     }
 
     private func index() {
+        version = VersionInForce(number: configuration.stateVersion)
         services = Dictionary(uniqueKeysWithValues: configuration.services.map { ($0.name, $0) })
     }
 
@@ -95,8 +98,7 @@ final class ShardContext {
         guard newer.version > configuration.version else { return }
         configuration = newer
         index()
-        let steps: Int = [hasVersion3, hasDatasets, hasLongHistories, hasAccounts, hasJobs, hasReach, hasContacts]
-            .count { $0 }
+        let steps: Int = VersionInForce.Feature.withNewTables.count(where: version.includes)
         try ShardSchema.migrations.runDeferredSteps(steps, on: connection)
         try store("configuration", newer)
     }
@@ -107,34 +109,6 @@ final class ShardContext {
     /// Programs of state version 1 keep no history. A service for Bluesky arrives with version 2, at the same log entry on
     /// every replica, so the replicas stay equal during an upgrade.
     var keepsResultHistory: Bool { configuration.services.contains { $0.platform != .first } }
-
-    /// Whether state version 3 is in force. It arrives at the same log entry on every replica.
-    var hasVersion3: Bool { configuration.stateVersion >= StateVersion.relationsAndTrust }
-
-    /// Whether state version 5 is in force.
-    var hasDatasets: Bool { configuration.stateVersion >= StateVersion.datasets }
-
-    /// Whether state version 6 is in force.
-    var hasLongHistories: Bool { configuration.stateVersion >= StateVersion.longHistories }
-
-    /// Whether state version 7 is in force.
-    var hasAccounts: Bool { configuration.stateVersion >= StateVersion.accounts }
-    var hasRoots: Bool { configuration.stateVersion >= StateVersion.roots }
-
-    /// Whether state version 8 is in force.
-    var notesDowntime: Bool { configuration.stateVersion >= StateVersion.downtime }
-    var hasJobs: Bool { configuration.stateVersion >= StateVersion.jobs }
-    var hasTypedCauses: Bool { configuration.stateVersion >= StateVersion.typedCauses }
-    var countsKeptAccounts: Bool { configuration.stateVersion >= StateVersion.keptAccounts }
-
-    /// Whether state version 9 is in force.
-    var hasReach: Bool { configuration.stateVersion >= StateVersion.reach }
-
-    /// Whether state version 10 is in force.
-    var hasContacts: Bool { configuration.stateVersion >= StateVersion.contacts }
-
-    /// Whether state version 11 is in force.
-    var hasEras: Bool { configuration.stateVersion >= StateVersion.eras }
 
     /// All shards of the cluster; none before state version 3.
     var shards: [ShardID] { ShardID.all(count: configuration.shardCount) }

@@ -50,6 +50,23 @@ final class ShardParts: ShardPart {
             || acceptance.hasWork || datasetPasses.hasWork
     }
 
+    /// Takes over the registry's configuration, and starts the work that its changes cause.
+    func configure(_ configuration: DomainConfiguration) throws {
+        let oldVersion: VersionInForce = context.version
+        let oldLimits: [Int]? = context.listLimits
+        let oldSampled: [ServiceName] = context.sampledServices
+        try context.configure(configuration)
+
+        func versionBrings(_ feature: VersionInForce.Feature) -> Bool {
+            context.version.includes(feature) && !oldVersion.includes(feature)
+        }
+        if versionBrings(.contacts) { try datasets.catalog.countEarlierNotes() }
+        if context.listLimits != oldLimits { datasetPasses.beginAll() }
+        if versionBrings(.downtime) { try restartWaits() }
+        try trust.review(oldSampled.filter { !context.sampledServices.contains($0) })
+        leases.noteAllLive()
+    }
+
     /// Does the work that follows every log entry.
     func finishEntry() throws {
         try withdrawals.leasesEnded(graph.takeEndedLeases())
@@ -72,7 +89,7 @@ final class ShardParts: ShardPart {
 
     /// Notes the silence before an entry with this stamp, if it shows that the shard was off.
     func noteSilence(until stamp: Timestamp) throws {
-        guard stamp > context.now.adding(seconds: Downtime.silenceSeconds), context.notesDowntime,
+        guard stamp > context.now.adding(seconds: Downtime.silenceSeconds), context.version.includes(.downtime),
             buckets.nextGivingUp != nil || stamp.era > context.now.era
         else { return }
         try context.noteDowntime(from: context.now, to: stamp)
@@ -84,7 +101,7 @@ final class ShardParts: ShardPart {
         let silenceEnd: Timestamp = stamp.adding(seconds: -Limits.latePurgeSeconds)
         guard silenceEnd > context.now.adding(seconds: Limits.refusalSeconds) else { return }
         // The entry that brings state version 11 can also be the first of an era.
-        guard context.hasEras || stamp.era > 0 else { return }
+        guard context.version.includes(.eras) || stamp.era > 0 else { return }
         // An order from a node whose time has leapt first can still be valid.
         try refusals.keepAll(from: stamp)
         if silenceEnd > context.now.adding(seconds: Limits.uploadSeconds) {
@@ -94,7 +111,7 @@ final class ShardParts: ShardPart {
     }
 
     /// Lets all waits begin again. Before state version 8, nobody has noted how much of them was downtime.
-    func restartWaits() throws {
+    private func restartWaits() throws {
         if buckets.nextGivingUp != nil { try context.noteDowntime(from: Timestamp(milliseconds: 0), to: context.now) }
     }
 
@@ -102,7 +119,8 @@ final class ShardParts: ShardPart {
     func nextPurge() throws -> Timestamp? {
         let givingUp: Timestamp? = buckets.nextGivingUp
         let pulse: Timestamp? =
-            givingUp != nil && context.notesDowntime ? context.now.adding(seconds: Downtime.pulseSeconds) : nil
+            givingUp != nil && context.version.includes(.downtime)
+            ? context.now.adding(seconds: Downtime.pulseSeconds) : nil
         return [
             try refusals.oldest()?.adding(seconds: Limits.refusalSeconds),
             buckets.exclusions.nextEnd.map(Timestamp.init(milliseconds:)), givingUp, pulse,

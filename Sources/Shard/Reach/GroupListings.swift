@@ -45,7 +45,7 @@ struct GroupListings {
     }
 
     func copy(of uid: Int64, from old: DatasetID, to new: DatasetID) throws {
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         try sql.run(
             """
             INSERT OR IGNORE INTO group_listings SELECT uid, ?3, source, seen, client, reported FROM group_listings
@@ -54,13 +54,13 @@ struct GroupListings {
     }
 
     func erase(_ uid: Int64, in id: DatasetID) throws {
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         try sql.run("DELETE FROM group_listings WHERE uid = ? AND dataset = ?", uid, id)
     }
 
     /// Erases some of the listings that only this client has reported. Returns `false` if none were left.
     func eraseSome(of work: ClientWork) throws -> Bool {
-        guard context.hasContacts else { return false }
+        guard context.version.includes(.contacts) else { return false }
         let rows: [(uid: Int64, dataset: DatasetID, key: Int)] = try sql.all(
             """
             SELECT uid, dataset, source FROM group_listings WHERE client = ? AND reported >= ? AND reported < ?

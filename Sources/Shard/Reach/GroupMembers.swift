@@ -30,7 +30,7 @@ struct GroupMembers: ShardPart {
         var membership = try tables.membership(of: uid, in: id) ?? ReachTables.Membership()
         if membership.hasLeft {
             // A delayed page of an earlier reading must not bring back a member that has left since.
-            guard reading >= membership.seen || !context.hasContacts else { return }
+            guard reading >= membership.seen || !context.version.includes(.contacts) else { return }
             try tables.add(RowEvent(at: context.now, kind: .joined), of: uid, in: id, source: source)
         }
         membership.seen = max(membership.seen, reading)
@@ -162,7 +162,7 @@ struct GroupMembers: ShardPart {
         let flag: AnswerFlag? = GroupMembership(isNew: isNew, hasLeft: membership.hasLeft, isAdded: membership.isAdded)
             .flag(showsProfile: row.answer?.showsProfile == true)
         if let flag { row.answer?.flags.insert(flag) }
-        guard context.hasContacts else { return }
+        guard context.version.includes(.contacts) else { return }
         row.facts.groups = try tables.listings.keys(of: uid, in: part)
         row.facts.joinedAt = membership.joined
         row.facts.leftAt = flag == .left ? membership.seen : nil

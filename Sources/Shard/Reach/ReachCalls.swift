@@ -16,7 +16,7 @@ struct ReachCalls: ShardPart {
     private var keeping: TieKeeping { TieKeeping(stores: stores) }
     private var contacts: ContactCalls { ContactCalls(stores: stores) }
     private var catalog: DatasetCatalog { datasets.catalog }
-    private var isCatalog: Bool { context.hasReach && context.shard == DatasetID.catalog }
+    private var isCatalog: Bool { context.version.includes(.reach) && context.shard == DatasetID.catalog }
 
     /// - Throws: a ``CheckRefusal``, before anything is written.
     func apply(_ command: ReachCommand) throws -> ReachAnswer {
@@ -72,7 +72,7 @@ struct ReachCalls: ShardPart {
         row.facts.fingerprint = part.terms?.senders?.fingerprint
         let senders: Int64? = keeping.fingerprintOfChanges(in: part)
         row.facts.events = try datasets.reach.events(of: user.uid, in: part.id, fingerprint: senders)
-        if context.hasContacts, row.facts.events.count > 1 {
+        if context.version.includes(.contacts), row.facts.events.count > 1 {
             row.facts.eventsOfTies = try datasets.reach.eventsOfTies(of: user.uid, in: part.id)
         }
     }
@@ -85,12 +85,13 @@ struct ReachCalls: ShardPart {
         guard isCatalog else { return }
         let key: NameKey = deletion.account.key
         // Before state version 10, only the id counts.
-        let names: [NameKey] = context.hasContacts ? ([deletion.account] + deletion.names).map(\.key) : []
+        let names: [NameKey] =
+            context.version.includes(.contacts) ? ([deletion.account] + deletion.names).map(\.key) : []
         func isDeleted(_ actor: String) -> Bool {
             if let id = AccountID(actor) { return graph.key(id) == key }
             return ScreenName(actor).map { $0.platform == .bluesky && names.contains(graph.key($0)) } == true
         }
-        if context.hasContacts { try eraseFromTitles(isDeleted) }
+        if context.version.includes(.contacts) { try eraseFromTitles(isDeleted) }
         for name in try catalog.contacts.erase(about: key) { try catalog.noteChangeOfNotes(in: name) }
         try reviseAllTerms { terms in
             terms.senders?.erase { graph.key($0) == key }
@@ -131,7 +132,7 @@ struct ReachCalls: ShardPart {
 
     /// Takes back some of a client's private work. Returns `false` if nothing was left to take back.
     func revertSome(of work: ClientWork) throws -> Bool {
-        guard context.hasReach, work.lease == nil, datasets.hasPrivateData else { return false }
+        guard context.version.includes(.reach), work.lease == nil, datasets.hasPrivateData else { return false }
         if isCatalog {
             try reviseAllTerms { terms in
                 terms.senders?.revert(work)

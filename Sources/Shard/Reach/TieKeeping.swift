@@ -42,7 +42,7 @@ struct TieKeeping: ShardPart {
     /// The senders whose changes of `canWrite` the dataset keeps. From state version 10 on, one of them may be away.
     func fingerprintOfChanges(in part: DatasetPart) -> Int64? {
         let senders: Senders? = part.terms?.senders
-        return senders?.fingerprint ?? (context.hasContacts ? senders?.fingerprintOnReturn : nil)
+        return senders?.fingerprint ?? (context.version.includes(.contacts) ? senders?.fingerprintOnReturn : nil)
     }
 
     /// The ties of a row's account, and the flag that says why they are missing.

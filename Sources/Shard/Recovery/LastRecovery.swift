@@ -25,9 +25,6 @@ struct LastRecovery: PackedRecord {
 }
 
 extension ShardContext {
-    /// Whether state version 11 is in force.
-    var hasRecoveryEvents: Bool { configuration.stateVersion >= StateVersion.recoveryEvents }
-
     /// Whether the shard does not know yet which datasets have survived its recovery. Until then it changes none, so
     /// that the inventories stay true.
     var areDatasetsInDoubt: Bool {
@@ -52,7 +49,7 @@ extension ShardMachine {
     private func recover(asking others: [ShardID]) throws {
         try file.openTransaction()
         var firstRevision: Int = 0
-        if shard == DatasetID.catalog, context.hasDatasets {
+        if shard == DatasetID.catalog, context.version.includes(.datasets) {
             try DatasetRecovery(stores: parts.stores).skipIDs()
             firstRevision = try parts.datasets.catalog.contacts.skipNumbers()
         }

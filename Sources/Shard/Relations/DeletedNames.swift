@@ -71,7 +71,7 @@ final class DeletedNames {
     /// block holds for them too.
     func sparesIDs(_ name: NameKey) throws -> Bool {
         try sql.exists("SELECT 1 FROM deleted_accounts WHERE key = ? AND key != account", name)
-            && (context.hasJobs || !entry(name).isBlocked)
+            && (context.version.includes(.jobs) || !entry(name).isBlocked)
     }
 
     /// Whether this shard had the user before it learnt that the account is deleted.

@@ -74,7 +74,9 @@ struct DiscoveredUsers: ShardPart {
         // A list never changes the account id of an existing user.
         if try users.find(reference.screenName) == nil {
             _ = try adding.add([reference], mark: nil, replacingAccounts: false)
-            if context.hasRoots, reference.accountID != nil, let user = try users.find(reference.screenName) {
+            if context.version.includes(.roots), reference.accountID != nil,
+                let user = try users.find(reference.screenName)
+            {
                 try users.mark(user.uid, .listedID)
             }
         }

@@ -66,7 +66,7 @@ struct Discovery: ShardPart {
         guard var list = try graph.lists.list(job.list), let owner = try graph.lists.owner(job.list.owner),
             let history = try ListHistory(owner, in: lists)
         else { return nil }
-        if context.hasRoots, try !history.counts(list.id.number) {
+        if context.version.includes(.roots), try !history.counts(list.id.number) {
             list.state = .interrupted
             try graph.lists.save(list)
             return nil
@@ -168,7 +168,7 @@ struct Discovery: ShardPart {
 
     /// The services whose discovery resumes each day with the users that exceeded the previous day's budget.
     private var resumingServices: [ServiceName] {
-        guard graph.isInUse, context.hasAccounts else { return [] }
+        guard graph.isInUse, context.version.includes(.accounts) else { return [] }
         return graph.listServices.filter { context.settings($0).resumeDaily }
     }
 

@@ -133,7 +133,8 @@ struct Erasure: ShardPart {
     private func isNewer(_ state: NameState) throws -> Bool {
         let known: NameState = try graph.deleted.entry(state.key).state
         return state.version > known.version
-            || context.hasAccounts && state.version == known.version && state.isDeleted && !known.isDeleted
+            || context.version.includes(.accounts) && state.version == known.version && state.isDeleted
+                && !known.isDeleted
     }
 
     /// Erases a name or an id from the lists of some owners. Returns whether none is left.

@@ -117,7 +117,7 @@ final class Graph {
     func leaseEnded(_ lease: Lease) throws {
         guard isInUse else { return }
         ended.append(lease)
-        if context.hasJobs { try limits.forget(lease) }
+        if context.version.includes(.jobs) { try limits.forget(lease) }
         for var list in try lists.open(under: lease.number) {
             list.state = .dropped
             list.overlaps = []
@@ -148,7 +148,7 @@ final class Graph {
 
     func noteChange(of owner: OwnerID) { changed.append(owner) }
 
-    func noteSkipping(of owner: OwnerID) { if context.hasAccounts { skipping.append(owner) } }
+    func noteSkipping(of owner: OwnerID) { if context.version.includes(.accounts) { skipping.append(owner) } }
 
     /// Returns the owners that were noted since the last call.
     func takeChanged() -> (lists: [OwnerID], skipping: [OwnerID]) {

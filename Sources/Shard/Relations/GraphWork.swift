@@ -20,7 +20,7 @@ struct GraphWork: ShardPart {
     }
 
     func apply(_ command: GraphCommand) throws -> Outcome {
-        guard context.hasVersion3 else { return .refused(.notConfigured) }
+        guard context.version.includes(.relationsAndTrust) else { return .refused(.notConfigured) }
         switch command {
         case .block(let name, let isBlocked): try erasure.setBlocked(isBlocked, for: name)
         case .remove(let name):

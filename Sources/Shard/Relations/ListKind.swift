@@ -52,7 +52,11 @@ final class ListKind: ResultKind {
         let id = graph.ownerID(uid, service)
         if !isPreview { try graph.recordResult(for: id, isSkipped: result.verdict == .skipped) }
         let limit: Int = try graph.limits.limit(for: uid, under: lease) ?? settings.maxConnections
-        defer { if observation.verdict == .skipped, context.hasJobs { observation.details.maxConnections = limit } }
+        defer {
+            if observation.verdict == .skipped, context.version.includes(.jobs) {
+                observation.details.maxConnections = limit
+            }
+        }
         guard result.verdict == .listed, let part = result.list else { return .whole }
         var owner = try graph.lists.owner(id) ?? ListOwner(id: id)
         var list = try list(of: uid) ?? beginList(of: &owner)
@@ -127,13 +131,13 @@ final class ListKind: ResultKind {
     {
         guard !list.isTooLong else { return }
         let editor: ListEditor = try ListEditor(list, of: owner, in: graph)
-        let keepsIDsApart: Bool = !context.hasAccounts && owner.depth < settings.maxDepth
-        let ownID: AccountID? = context.hasAccounts ? result.accountID ?? result.screenName.id : nil
+        let keepsIDsApart: Bool = !context.version.includes(.accounts) && owner.depth < settings.maxDepth
+        let ownID: AccountID? = context.version.includes(.accounts) ? result.accountID ?? result.screenName.id : nil
         var hasAccounts: Bool = list.hasAccounts
         var isTooLong: Bool = false
         for user in result.list?.related ?? [] where !isTooLong {
             let name: ScreenName? = user.screenName.isID ? nil : user.screenName
-            let account: AccountID? = context.hasAccounts ? user.screenName.id ?? user.accountID : nil
+            let account: AccountID? = context.version.includes(.accounts) ? user.screenName.id ?? user.accountID : nil
             let isOwner: Bool = account != nil && ownID != nil ? account == ownID : name == result.screenName
             guard !isOwner, name != nil || account != nil, try !graph.hides(name, account),
                 try editor.add(name, account)
@@ -159,7 +163,7 @@ final class ListKind: ResultKind {
             // In a short list, one new follow exceeds the allowed percentage. So allow one difference, or up to three
             // if twice as many entries are shared.
             let isOrdinaryChange: Bool =
-                context.hasJobs && union - common <= max(1, min(Limits.ordinaryChanges, common / 2))
+                context.version.includes(.jobs) && union - common <= max(1, min(Limits.ordinaryChanges, common / 2))
             if isNearlyEqual || isOrdinaryChange { similar.append(id.number) }
         }
         return similar

@@ -102,7 +102,7 @@ final class RelationsTable {
         var added: [(key: Int64, chunk: Int)] = []
         for case (let chunk, var stored) in changes {
             if let stored { try named.forgetAccounts(in: stored, keeping: chunk) }
-            guard context.hasAccounts else {
+            guard context.version.includes(.accounts) else {
                 try named.save(chunk, replacing: stored)
                 continue
             }

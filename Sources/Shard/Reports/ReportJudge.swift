@@ -73,7 +73,7 @@ struct ReportJudge: ShardPart {
         if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
         for row in rows.indices {
             var result = rows[row]
-            if let profile = result.details.profile, context.hasJobs {
+            if let profile = result.details.profile, context.version.includes(.profiles) {
                 report.profiles[row] = profile
                 result.details.profile = nil
             }
@@ -132,12 +132,14 @@ struct ReportJudge: ShardPart {
             report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
         }
         var observation = ObservationRow(result, at: position)
-        if let found = result.accountID, report.users.entries[position].user?.accountID == nil, context.hasDatasets {
+        if let found = result.accountID, report.users.entries[position].user?.accountID == nil,
+            context.version.includes(.datasets)
+        {
             observation.account = found
             // The account was looked up by name, so it has that name.
-            if context.hasAccounts, observation.foundName == nil { observation.foundName = .own }
+            if context.version.includes(.accounts), observation.foundName == nil { observation.foundName = .own }
         }
-        if observation.foundName != nil, !context.hasAccounts { observation.foundName = nil }
+        if observation.foundName != nil, !context.version.includes(.accounts) { observation.foundName = nil }
         switch try report.kind.take(result, uid: uid, observation: &observation) {
         case .whole:
             report.changes[position] = row
@@ -186,7 +188,7 @@ struct ReportJudge: ShardPart {
     private func respectOptingOut(
         _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
     ) throws {
-        guard context.hasAccounts, !row.details.isOptedOut else { return }
+        guard context.version.includes(.accounts), !row.details.isOptedOut else { return }
         let isOptedOut: Bool =
             if let newer = votes.last(where: \.isByID) {
                 newer.row.details.isOptedOut
@@ -248,7 +250,9 @@ struct ReportJudge: ShardPart {
 
     /// The position at which to look first for a row's user. A position outside the lease can hold an older, moved task
     /// of the same user; programs before state version 3 look there too.
-    private func hint(_ row: Int, in lease: Lease) -> Int { lease.holds(row) || !context.hasVersion3 ? row : .max }
+    private func hint(_ row: Int, in lease: Lease) -> Int {
+        lease.holds(row) || !context.version.includes(.relationsAndTrust) ? row : .max
+    }
 
     /// Whether `name` belongs to a user of this lease that has been deleted.
     private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {

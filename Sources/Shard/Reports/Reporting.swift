@@ -76,7 +76,7 @@ struct Reporting: ShardPart {
                         of: report.users.entries[row.position].uid, from: lease)
                 }
             }
-            for index in report.rechecks where context.hasLongHistories {
+            for index in report.rechecks where context.version.includes(.longHistories) {
                 let row: ObservationRow = report.rows[index]
                 try observations.streaks.note(
                     row, on: lease.first.advanced(by: row.position), of: report.users.entries[row.position].uid,

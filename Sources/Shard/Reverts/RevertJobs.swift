@@ -121,7 +121,9 @@ final class RevertJobs: ShardPart {
             case let order?: try restore(lease, order.id, job.work)
             case nil: return try requeueUnconfirmed(lease, job.work)
             }
-            if context.hasRoots, lease.reported, context.schema(of: tasks.service(of: lease.first)) == .users {
+            if context.version.includes(.roots), lease.reported,
+                context.schema(of: tasks.service(of: lease.first)) == .users
+            {
                 job.hasLists = true
             }
         }
@@ -156,7 +158,8 @@ final class RevertJobs: ShardPart {
         let marking = Marking(service: tasks.service(of: lease.first), lane: tasks.lane(of: lease.first))
         guard lease.reported, context.refusal(for: marking) == nil else { return }
         let crew: Crew = trust.statuses.crew(of: marking.service, at: context.now)
-        let isCrewSmall: Bool = context.hasRoots && trust.statuses.crewSize(at: context.now) < TrustLimits.countedCrew
+        let isCrewSmall: Bool =
+            context.version.includes(.roots) && trust.statuses.crewSize(at: context.now) < TrustLimits.countedCrew
         for user in try reader.users(of: lease, in: work)
         where user.observation != nil && user.current.rests(on: lease.id) {
             let others: [Observation] = try user.current.sources.filter { source in

@@ -62,7 +62,7 @@ final class RevertOrders {
 
     /// Starts a revert. A repeated call names the same revert, unless that is undone or has missed newer results.
     func start(_ work: ClientWork, of client: HomeClient) throws -> Outcome {
-        guard context.hasVersion3 else { return .refused(.notConfigured) }
+        guard context.version.includes(.relationsAndTrust) else { return .refused(.notConfigured) }
         let results = client.counters.verdicts.reduce(0, +)
         if let same = try all(of: work.client).last(where: { $0.order.work == work }), same.order.undoneAt == nil {
             let isPast = work.to.map { $0 <= same.order.startedAt } ?? false

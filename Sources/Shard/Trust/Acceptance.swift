@@ -34,7 +34,7 @@ struct Acceptance: ShardPart {
     /// Accepts or fails a batch of unconfirmed results that have waited for `maxWaitSeconds`.
     func endOverdue() throws {
         var rows: Int = 0
-        for queue in queues.all where queue.role == .held && context.hasRoots {
+        for queue in queues.all where queue.role == .held && context.version.includes(.roots) {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             for entry in buckets.ready[queue.id]?.entries ?? [] {
                 let start = Timestamp(milliseconds: entry.epoch)
@@ -49,7 +49,7 @@ struct Acceptance: ShardPart {
 
     /// Accepts an idle volunteer's overdue results.
     func endLoneWait(for order: GrantOrder) throws {
-        guard context.hasRoots, let service = context.service(order.service), service.state == .active,
+        guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
             let queue = queues.find(Marking(service: order.service, lane: order.lane), role: .held),
             case let crew = trust.statuses.crew(of: order.service, at: context.now), crew.trusted.contains(order.client)
         else { return }

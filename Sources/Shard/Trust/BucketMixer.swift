@@ -104,7 +104,7 @@ struct BucketMixer: ShardPart {
     /// Whether a waiting user of the bucket is leased as a known answer now. The bucket then waits for that lease,
     /// and for no later one: a user with a waiting task is not chosen as a known answer.
     private func isBlocked(_ first: TaskKey) throws -> Bool {
-        guard context.configuration.stateVersion >= StateVersion.exclusiveKnownAnswers,
+        guard context.version.includes(.exclusiveKnownAnswers),
             trust.known.count(in: service.name) > 0, let bucket = try buckets.table.bucket(at: first)
         else { return false }
         return try buckets.bucketUsers(bucket).entries.enumerated().contains { position, entry in

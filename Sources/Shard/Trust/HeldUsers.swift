@@ -78,7 +78,8 @@ struct HeldUsers: ShardPart {
     /// The same at the end of a lease. If sampling was turned off meanwhile, the results are then accepted.
     func collect(from bucket: inout Bucket, after lease: Lease, for service: Service, lane: Lane) throws {
         let wasSampled: Bool =
-            try service.settings.trust == .off && context.hasRoots && bucket.observed && bucket.waiting > 0
+            try service.settings.trust == .off && context.version.includes(.roots) && bucket.observed
+            && bucket.waiting > 0
             && trust.confirmations.network(of: lease, in: service.name) != nil
         try collect(from: &bucket, for: service, lane: lane, wasSampled: wasSampled)
         if wasSampled { try trust.review([service.name]) }

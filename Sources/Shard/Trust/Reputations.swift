@@ -103,14 +103,14 @@ final class Reputations {
             let index = reputation.tracks.firstIndex { $0.service == evidence.service } ?? reputation.tracks.count
             if index == reputation.tracks.count { reputation.tracks.append(TrackRecord(service: evidence.service)) }
             // The accusers of a quarantined client are kept, in case they are found out.
-            if context.hasRoots, reputation.tracks[index].isUnreliable { return }
-            if context.hasRoots {
+            if context.version.includes(.roots), reputation.tracks[index].isUnreliable { return }
+            if context.version.includes(.roots) {
                 reputation.tracks[index].dismissAccusers(among: statuses.quarantined, settings: settings)
                 reputation.roots[credit: index] += (hasRoot ? evidence.total : evidence.withKnown).agreed
             }
             let regime = Regime(
                 rootCredit: hasRoot ? reputation.roots[credit: index] : nil,
-                crew: context.hasRoots ? smallCrew(rivalry(of: reputation)) : nil)
+                crew: context.version.includes(.roots) ? smallCrew(rivalry(of: reputation)) : nil)
             let background = TrackRecord.Background(
                 settings: settings, known: reputation.reliability.known, partners: reputation.reliability.partners,
                 trusted: statuses.trusted(for: evidence.service), quarantined: statuses.quarantined)
@@ -130,14 +130,14 @@ final class Reputations {
     }
 
     private func camp(of reputation: Reputation) -> Camp {
-        guard context.hasRoots else { return .none }
+        guard context.version.includes(.roots) else { return .none }
         let rivalry: Rivalry = rivalry(of: reputation)
         return smallCrew(rivalry)?.camp ?? Crowd().camp(of: rivalry)
     }
 
     /// Lets the shards count a client among the crew, unless enough others are counted.
     func noteWork(of client: ClientID, isAsking: Bool) throws {
-        guard context.hasRoots else { return }
+        guard context.version.includes(.roots) else { return }
         let status: RootStatus = try find(client)?.roots.status ?? RootStatus()
         let isFresh: Bool = status.seenAt.map { $0.adding(seconds: Limits.presenceSeconds / 4) > context.now } ?? false
         guard !isFresh || isAsking && !status.hasAskedForWork,
@@ -228,7 +228,8 @@ final class Reputations {
 
     /// When the record of a contested client begins; `nil` for any other.
     func startOfContest(of client: ClientID) throws -> Timestamp? {
-        context.hasRoots ? try find(client).flatMap { $0.roots.status.camp == .contested ? $0.clearedAt : nil } : nil
+        context.version.includes(.roots)
+            ? try find(client).flatMap { $0.roots.status.camp == .contested ? $0.clearedAt : nil } : nil
     }
 
     /// Looks at this shard's contested clients again, after one of their opponents may have been quarantined.
@@ -247,7 +248,7 @@ final class Reputations {
     }
 
     func setInvite(_ invite: InviteID, of client: ClientID) throws {
-        if context.hasVersion3 { try update(client) { $0.reliability.invite = invite } }
+        if context.version.includes(.relationsAndTrust) { try update(client) { $0.reliability.invite = invite } }
     }
 
     /// Stops the client's results from counting, where sampling or known answers are in use.
@@ -274,7 +275,9 @@ final class Reputations {
     /// Replaces a shard's copy of the client's status, which may differ after a restore or a recovery.
     func repeatStatus(of client: ClientID, to shard: ShardID) throws {
         let reputation: Reputation = try find(client) ?? Reputation()
-        if context.hasRoots { channels.emit(.rootChanged(client: client, reputation.roots.status), to: shard) }
+        if context.version.includes(.roots) {
+            channels.emit(.rootChanged(client: client, reputation.roots.status), to: shard)
+        }
         channels.emit(.trustChanged(client: client, reputation.status), to: shard)
     }
 

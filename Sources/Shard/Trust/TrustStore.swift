@@ -22,7 +22,7 @@ final class TrustStore {
     /// Has the held users of these services looked at again, because their results may count now.
     func review(_ services: [ServiceName]) throws {
         let held: [Int] = queues.all.filter { $0.role == .held && services.contains($0.service) }.map(\.id)
-        guard context.hasRoots, !held.isEmpty else { return }
+        guard context.version.includes(.roots), !held.isEmpty else { return }
         try setReviews(reviews.filter { !held.contains($0.queue) } + held.map { TaskKey(queue: $0, number: 0) })
     }
 

@@ -67,7 +67,7 @@ struct AddingUsers: ShardPart {
     /// Adds known answers, or corrects them. One without an account id takes that of the user on the list.
     func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
         if let refusal = context.refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
-        guard context.hasVersion3 else { return .refused(.unknownService) }
+        guard context.version.includes(.relationsAndTrust) else { return .refused(.unknownService) }
         try trust.known.noteUse(in: service)
         var tally = UserTally()
         for case (let row, var answer) in answers.enumerated() {
@@ -116,7 +116,7 @@ struct AddingUsers: ShardPart {
                 tally.unsuitable.append(name)
                 continue
             }
-            if graph.isInUse, context.hasRoots { try users.mark(user.uid, .rechecked) }
+            if graph.isInUse, context.version.includes(.roots) { try users.mark(user.uid, .rechecked) }
             try datasets.noteOrder(for: user, in: marking.service)
             if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }

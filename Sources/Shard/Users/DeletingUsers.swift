@@ -22,7 +22,7 @@ struct DeletingUsers: ShardPart {
             return wasKnown
                 ? try erasure.nameDeleted(name) : .refused(graph.isInUse ? .possiblyListed : .unknownUser)
         }
-        let id: AccountID? = context.hasAccounts ? user.account ?? account : nil
+        let id: AccountID? = context.version.includes(.accounts) ? user.account ?? account : nil
         let names: [ScreenName] = try id == nil ? [] : [name] + currentName.allNames(of: user)
         try identities.forgetAliases(of: user)
         let chain = try tasks.chain(from: user.last)

@@ -76,7 +76,7 @@ struct MismatchRules: ShardPart {
         if user.account != nil {
             try table.correct(user.uid, to: account, at: context.now)
             try checkAgain(user, isOtherAccount: user.marks.contains(.foundID) && user.account != account)
-        } else if context.hasAccounts {
+        } else if context.version.includes(.accounts) {
             try checkAgain(user, isOtherAccount: false)
         }
         return try users.find(uid: user.uid)
@@ -124,7 +124,7 @@ struct MismatchRules: ShardPart {
             try putBack(task.key)
             let marking = Marking(service: service, lane: tasks.lane(of: task.key))
             let status: TaskStatus = try tasks.status(of: task.key)
-            let wasMissing: Bool = context.hasAccounts && status.outcome.verdict == .nonexistent
+            let wasMissing: Bool = context.version.includes(.accounts) && status.outcome.verdict == .nonexistent
             guard status.state == .failed || wasMissing || isOtherAccount, context.refusal(for: marking) == nil,
                 let current = try users.find(uid: user.uid)
             else { continue }

@@ -110,7 +110,7 @@ struct UserReader: ShardPart {
                 validFrom: current?.validFrom, clients: current?.clients ?? [],
                 details: current?.details ?? ResultDetails())
             // A plain verdict of a finished task has no flags, so most users need no second reading.
-            if context.hasDatasets, state != .unmarked,
+            if context.version.includes(.datasets), state != .unmarked,
                 state != .done || row.details.hasFields || row.verdict == .skipped
                     || observations.statuses.areContested(row.clients)
             {

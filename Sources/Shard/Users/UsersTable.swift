@@ -189,7 +189,7 @@ final class UsersTable {
     /// Keeps the user's id for good, so that no revert takes it back, and clears `possiblyRenamed`.
     func keepAccount(of user: inout UserRow) throws {
         // Before state version 8 the count was not lowered here, and all replicas must agree.
-        if user.possiblyRenamed, context.countsKeptAccounts { totals.possiblyRenamed -= 1 }
+        if user.possiblyRenamed, context.version.includes(.keptAccounts) { totals.possiblyRenamed -= 1 }
         try writeAccount(&user, user.account, isFound: false)
     }
 
