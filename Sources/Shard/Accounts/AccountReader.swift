@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Answers the queries that resolve a name to an account.
-struct AccountReader: ShardPart {
+struct AccountReader: UsesUsers, UsesGraph, UsesIdentities {
     /// How many of a name's newest occurrences in lists are searched for its id.
     private static let searchedPlaces: Int = 250
 

@@ -6,7 +6,7 @@ import Values
 /// users that have the same id as aliases.
 ///
 /// Users are never merged, because one false id would then join two people for good.
-final class AccountWork: ShardPart {
+final class AccountWork: UsesUsers, UsesChannels, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
     /// A cursor: users with a lower uid have had their account id sent to that id's shard.
     private var announced: Int64
@@ -181,12 +181,12 @@ final class AccountWork: ShardPart {
         guard let user, let state = message.state, state.mention.account == user.account,
             known.contains(alias) || known.count < Limits.aliasesPerUser
         else {
-            try stores.removeAlias(alias, of: message.to, isStored: known.contains(alias))
+            try removeAlias(alias, of: message.to, isStored: known.contains(alias))
             // The sender may still store this user's state from before it lost the id. Tell it to forget that state.
             if message.state != nil { identities.send(nil, from: message.to, to: alias) }
             return
         }
-        try stores.saveAlias(alias, state: state, of: user.uid)
+        try saveAlias(alias, state: state, of: user.uid)
         if state.answers.contains(where: { $0.flags.contains(.optedOut) }), try datasets.profiles.isInUse(),
             try answers.hasOptedOut(user)
         {

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Chooses the name under which an account is shown: the last one that a check of the user, or of an alias, has found.
-struct CurrentName: ShardPart {
+struct CurrentName: UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }

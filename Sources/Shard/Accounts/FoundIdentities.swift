@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Updates a user's id and its `renamed` mark from what its checks have found.
-struct FoundIdentities: ShardPart {
+struct FoundIdentities: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservations, UsesDatasets, UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
@@ -15,7 +15,7 @@ struct FoundIdentities: ShardPart {
     func take(_ observed: NameObservation, of user: UserRow) throws {
         guard !user.past.doubtedLeases.contains(observed.lease) else { return try recheckDoubted(user) }
         var user: UserRow = user
-        if user.account == nil, let id = observed.account { try stores.setAccount(id, of: &user, isFound: true) }
+        if user.account == nil, let id = observed.account { try setAccount(id, of: &user, isFound: true) }
         try identities.recordCheck(of: user, foundAs: user.name(for: observed.name))
         if user.marks.contains(.unboundRows) {
             // An older client does not say under which name it has found an account.
@@ -43,7 +43,7 @@ struct FoundIdentities: ShardPart {
                 try withdrawID(of: &user, shownAfter: finder)
             }
             if user.account == nil, let id = try nameObservations.foundID(of: user) {
-                try stores.setAccount(id, of: &user, isFound: true)
+                try setAccount(id, of: &user, isFound: true)
             }
         }
         try identities.setName(currentName.lastName(of: user)?.found ?? user.ownName, of: user)
@@ -55,14 +55,14 @@ struct FoundIdentities: ShardPart {
         try mismatches.dismiss(of: listed)
         guard var user = try users.find(uid: listed.uid) else { return }
         guard try !nameObservations.isConfirmed(id, of: user, shownAfter: 0) else {
-            return try stores.setAccount(id, of: &user, isFound: true)
+            return try setAccount(id, of: &user, isFound: true)
         }
         user.past.withdrawnID = id
         try users.saveNameAndPast(of: &user)
         // Only leases that looked up by id are affected by a wrong id.
         let byID: [Int64] = try tasks.chain(from: user.last).flatMap { try leases.leases(covering: $0.key) }
             .filter(\.isByID).map(\.number)
-        guard let first = byID.min() else { return try stores.setAccount(nil, of: &user) }
+        guard let first = byID.min() else { return try setAccount(nil, of: &user) }
         try withdrawID(of: &user, shownAfter: first - 1)
     }
 
@@ -71,7 +71,7 @@ struct FoundIdentities: ShardPart {
         let id: AccountID? = exchange(&user.past.withdrawnID, with: nil)
         try users.saveNameAndPast(of: &user)
         guard user.account == nil else { return }
-        try stores.setAccount(id, of: &user, isFound: true)
+        try setAccount(id, of: &user, isFound: true)
         try users.mark(user.uid, .foundID, false)
         try users.mark(user.uid, .listedID)
     }
@@ -98,8 +98,8 @@ struct FoundIdentities: ShardPart {
             try users.saveNameAndPast(of: &user)
             try users.keepAccount(of: &user)
         } else {
-            if let former { try stores.setKey(former, of: &user) }
-            try stores.setAccount(nil, of: &user)
+            if let former { try setKey(former, of: &user) }
+            try setAccount(nil, of: &user)
         }
         try recheckDoubted(user)
     }

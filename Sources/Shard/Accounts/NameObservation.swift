@@ -30,7 +30,7 @@ extension UserRow {
 }
 
 /// Derives a user's id and name from its observations, so that a revert takes them back like a verdict.
-struct NameObservationReader: ShardPart {
+struct NameObservationReader: UsesTasks, UsesQueues, UsesObservations, UsesIdentities {
     let stores: Stores
 
     /// The newest verdict of any service for which `find` returns a value. Each service is read backward until one

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Answers a ``PastQuery``. The work for one answer is bounded.
-struct PastReader: ShardPart {
+struct PastReader: UsesUsers, UsesTasks, UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var lists: ListSource { ListSource(stores: stores) }

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Decides under which key an account is stored when its name is, or was, another user's.
-struct UserKeys: ShardPart {
+struct UserKeys: UsesUsers, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }
@@ -59,7 +59,7 @@ struct UserKeys: ShardPart {
         guard let name = user.name, let id = user.account else { return }
         try identities.beginUse()
         user.past.formerName = name
-        try stores.setKey(key(for: id) { try users.find($0) == nil }, of: &user)
+        try setKey(key(for: id) { try users.find($0) == nil }, of: &user)
         identities.point(.name, from: name, to: user.uid)
     }
 

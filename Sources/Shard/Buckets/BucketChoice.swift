@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Chooses the bucket for a grant. It forms or splits one if no ready bucket fits.
-struct BucketChoice: ShardPart {
+struct BucketChoice: UsesBuckets, UsesObservations {
     let stores: Stores
 
     private var forming: BucketForming { BucketForming(stores: stores) }

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Makes buckets of the tasks that wait in a queue.
-struct BucketForming: ShardPart {
+struct BucketForming: UsesTasks, UsesQueues, UsesBuckets {
     let stores: Stores
 
     /// Forms full buckets, and buckets of any size for urgent tasks. The work is bounded and continues after the next

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Carries out the commands, queries and events about ticks, notes and marks.
-struct ContactCalls: ShardPart {
+struct ContactCalls: UsesUsers, UsesDatasets, UsesGraph {
     let stores: Stores
 
     private var catalog: DatasetCatalog { datasets.catalog }

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Carries out the commands and queries about datasets.
-struct DatasetCalls: ShardPart {
+struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
     let stores: Stores
 
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }

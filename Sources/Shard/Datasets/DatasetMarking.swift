@@ -5,7 +5,7 @@ import Values
 /// bounded steps.
 ///
 /// A step throws ``CheckRefusal/unknownDataset`` if the dataset was dropped.
-struct DatasetMarking: ShardPart {
+struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
     /// What a step did for an account: it got a new task, had one running, or kept its answer. With several questions,
     /// the first case that applies wins.
     enum Effect: Comparable { case requeued, running, kept }

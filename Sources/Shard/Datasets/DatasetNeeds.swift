@@ -8,7 +8,7 @@ import Values
 ///
 /// One rule serves adding, rechecking, schedules and withdrawing: a dataset *wants* a question asked until the user has
 /// an answer that meets the dataset's terms.
-struct DatasetNeeds: ShardPart {
+struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }

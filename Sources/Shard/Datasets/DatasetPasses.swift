@@ -21,7 +21,7 @@ struct DatasetPass: NumberedRecord {
 
 /// Enforces the terms of a shard's datasets. New terms, a scheduled recheck or a changed limit start a ``DatasetPass``.
 /// That is a durable job, so it continues after a restart or an election.
-struct DatasetPasses: ShardPart {
+struct DatasetPasses: UsesDatasets {
     let stores: Stores
 
     private var marking: DatasetMarking { DatasetMarking(stores: stores) }

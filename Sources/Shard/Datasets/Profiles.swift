@@ -58,7 +58,7 @@ extension Datasets {
 }
 
 /// Stores or erases a user's profile when a result arrives.
-struct ProfileKeeping: ShardPart {
+struct ProfileKeeping: UsesUsers, UsesObservations, UsesDatasets, UsesIdentities {
     /// A result without a profile does not overwrite a profile younger than this. It probably only confirms the same
     /// check.
     private static let sameCheckSeconds: Int = 86_400

@@ -3,7 +3,7 @@ import Values
 /// Withdraws the waiting tasks that a dataset no longer needs, unless something else asks for them.
 ///
 /// A leased task cannot be taken back. It is marked, and looked at again if its lease ends without a result.
-struct UnwantedTasks: ShardPart {
+struct UnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets {
     let stores: Stores
 
     private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
@@ -12,7 +12,7 @@ struct UnwantedTasks: ShardPart {
         let (left, returned) = datasets.takeLeftBehind()
         for (uid, question) in left { try review(question, about: uid) }
         for key in returned {
-            guard let uid = try observations.tasks.table.task(key)?.uid, let user = try users.find(uid: uid) else {
+            guard let uid = try tasks.table.task(key)?.uid, let user = try users.find(uid: uid) else {
                 continue
             }
             for question in Question.allCases where user.marks.contains(.leftBehind(question)) {
@@ -23,9 +23,9 @@ struct UnwantedTasks: ShardPart {
 
     private func review(_ question: Question, about uid: Int64) throws {
         guard let user = try users.find(uid: uid), let service = needs.service(for: question, about: user),
-            let key = try observations.tasks.latest(of: user, service: service.name)
+            let key = try tasks.latest(of: user, service: service.name)
         else { return }
-        let task: TaskStatus = try observations.tasks.status(of: key)
+        let task: TaskStatus = try tasks.status(of: key)
         let isUnwanted: Bool = try task.outcome.isWaiting && !isWanted(question, about: user)
         let mustWait: Bool = isUnwanted && task.state == .leased
         if mustWait != user.marks.contains(.leftBehind(question)) {
@@ -34,7 +34,7 @@ struct UnwantedTasks: ShardPart {
         if mustWait {
             try datasets.watchEndingLeases()
         } else if isUnwanted {
-            try stores.withdrawDatasetTask(task, of: user)
+            try withdrawDatasetTask(task, of: user)
         }
     }
 

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Finds the cool-downs that leave a client nothing to take from a queue.
-struct CoolDownReader: ShardPart {
+struct CoolDownReader: UsesQueues, UsesBuckets, UsesTrust {
     let stores: Stores
 
     /// The newest first. Vouched clients are left out, because their next request ends their cool-downs.

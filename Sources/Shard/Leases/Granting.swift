@@ -4,7 +4,7 @@ import ShardMessages
 import Values
 
 /// Leases a bucket to a client.
-struct Granting: ShardPart {
+struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals, UsesDatasets, UsesGraph, UsesTrust {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Ends a lease, and decides what becomes of the users that it leaves without a verdict.
-struct LeaseEnding: ShardPart {
+struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesChannels, UsesDatasets, UsesGraph {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }

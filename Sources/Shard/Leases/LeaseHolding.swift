@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// What can happen to a live lease besides a report: it is renewed, given back or cancelled, or it expires.
-struct LeaseHolding: ShardPart {
+struct LeaseHolding: UsesTasks, UsesBuckets, UsesLeases, UsesRefusals, UsesChannels {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }

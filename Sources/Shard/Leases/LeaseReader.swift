@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Checks a client's access to a lease, and shows a lease as its holder sees it.
-struct LeaseReader: ShardPart {
+struct LeaseReader: UsesUsers, UsesTasks, UsesBuckets, UsesLeases, UsesDatasets, UsesGraph, UsesTrust {
     let stores: Stores
 
     /// The result of checking a client's access to a lease.

@@ -194,7 +194,7 @@ extension ShardMachine {
             statistics.trust.add(try home.reputations.totals())
             if home.context.version.includes(.reach) {
                 statistics.restrictions =
-                    try CoolDownReader(stores: parts.statisticsReader.stores).coolDowns()
+                    try CoolDownReader(stores: parts.stores).coolDowns()
                     + home.clients.throttles(at: home.context.now)
             }
             return .statistics(statistics)

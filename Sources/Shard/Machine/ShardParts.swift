@@ -2,7 +2,9 @@ import ShardMessages
 import Values
 
 /// The parts that ``ShardMachine`` hands commands and queries to, and the work that follows every log entry.
-final class ShardParts: ShardPart {
+final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals, UsesObservations, UsesDatasets,
+    UsesGraph, UsesTrust
+{
     let stores: Stores
     let jobs: UserJobs
     let revertJobs: RevertJobs

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Reads the counts of a service and the totals of a shard.
-struct StatisticsReader: ShardPart {
+struct StatisticsReader: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesTrust {
     let stores: Stores
 
     private var held: HeldUsers { HeldUsers(stores: stores) }

@@ -6,7 +6,7 @@ import Values
 ///
 /// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
 /// again, and ``GroupMembership`` then decides whether it has left.
-struct GroupMembers: ShardPart {
+struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
     let stores: Stores
 
     private var tables: ReachTables { datasets.reach }

@@ -24,7 +24,7 @@ struct CatalogLease: PackedRecord {
 ///
 /// A private lease is exclusive and has a deadline, like any lease. It has no bucket and no slot, and no trust is derived
 /// from it. Nothing happens at its deadline: the work can simply be leased again, and a late report is refused.
-struct PrivateLeasing: ShardPart {
+struct PrivateLeasing: UsesUsers, UsesDatasets, UsesGraph, UsesTrust {
     /// Rows of new members come after those of any file.
     static let firstAddedRow: Int = 1 << 31
 

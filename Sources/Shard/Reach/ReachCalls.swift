@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Carries out the commands and queries about senders, ties, groups and notes, and what deletions and reverts mean for them.
-struct ReachCalls: ShardPart {
+struct ReachCalls: UsesDatasets, UsesGraph {
     /// How the commands and the console begin a title that has the name of a group's owner.
     private static let titleStarts: [String] = [
         "followers of ", "follows of ", "likes of ", "reposts of ", "Followers of ", "Followed by ", "Likes of ",

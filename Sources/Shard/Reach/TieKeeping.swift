@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Decides which ties a dataset needs of an account, which stored ones count, and when the answer `canWrite` has changed.
-struct TieKeeping: ShardPart {
+struct TieKeeping: UsesObservations, UsesDatasets {
     let stores: Stores
 
     private var tables: ReachTables { datasets.reach }

@@ -4,7 +4,7 @@ import ShardMessages
 /// Makes the catalog and the other shards agree about datasets, when their copies are of different moments.
 ///
 /// A dataset survives if the catalog and every shard hold it whole. It gets the newest terms that any of them has.
-struct DatasetRecovery: ShardPart {
+struct DatasetRecovery: UsesChannels, UsesDatasets {
     let stores: Stores
 
     private var catalog: DatasetCatalog { datasets.catalog }

@@ -7,7 +7,7 @@ import Values
 /// The shard has forgotten events that it had acknowledged, and events that it had sent. Nobody has kept them. So both
 /// sides send again what follows from their present state, and then a ``ShardInventory``. All of it may be repeated, and
 /// both sides may have been recovered.
-struct InventoryExchange: ShardPart {
+struct InventoryExchange: UsesLeases, UsesChannels, UsesDatasets, UsesGraph {
     let parts: ShardParts
     let home: ClientStore
 

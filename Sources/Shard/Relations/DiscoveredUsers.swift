@@ -4,7 +4,7 @@ import Values
 
 /// The steps of ``Discovery`` in the shard of the users that a list names. It asks for budget, then adds and marks
 /// them.
-struct DiscoveredUsers: ShardPart {
+struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }

@@ -9,7 +9,7 @@ import Values
 /// 2. Those keep the new ones as candidates and ask for budget: ``DiscoveredUsers/receive(_:from:)``.
 /// 3. They add as many as the budget allows: ``DiscoveredUsers/admit(_:allowed:)``.
 /// 4. The list's shard records the outcome of each name: ``record(_:)``.
-struct Discovery: ShardPart {
+struct Discovery: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph {
     let stores: Stores
 
     private var lists: ListSource { ListSource(stores: stores) }

@@ -4,7 +4,7 @@ import Values
 /// Takes deleted users and dropped lists out of the relations.
 ///
 /// A deleted name is hidden as soon as a shard learns of it. Jobs then erase its rows.
-struct Erasure: ShardPart {
+struct Erasure: UsesUsers, UsesGraph {
     let stores: Stores
 
     // MARK: In the name's shard

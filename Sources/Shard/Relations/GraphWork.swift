@@ -2,7 +2,7 @@ import HashRing
 import ShardMessages
 
 /// Carries out the commands, events and jobs about lists.
-struct GraphWork: ShardPart {
+struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     let stores: Stores
 
     private var erasure: Erasure { Erasure(stores: stores) }

@@ -3,7 +3,7 @@ import Values
 
 /// The inputs from which relations are derived: the stored lists, their owners, and the verdicts that are based on the
 /// lists.
-struct ListSource: ShardPart {
+struct ListSource: UsesUsers, UsesTasks, UsesLeases, UsesObservations, UsesGraph {
     let stores: Stores
 
     var nameObservations: NameObservationReader { NameObservationReader(stores: stores) }

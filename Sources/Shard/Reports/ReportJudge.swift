@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Decides what each row of a report means. ``Reporting`` stores the result.
-struct ReportJudge: ShardPart {
+struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations, UsesGraph, UsesIdentities, UsesTrust {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
@@ -256,7 +256,7 @@ struct ReportJudge: ShardPart {
 
     /// Whether `name` belongs to a user of this lease that has been deleted.
     private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
-        let gone = try stores.users.tombstones.deleted(name)
+        let gone = try self.users.tombstones.deleted(name)
         guard !gone.isEmpty else { return false }
         return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
     }

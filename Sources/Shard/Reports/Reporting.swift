@@ -2,7 +2,9 @@ import ShardMessages
 import Values
 
 /// Takes the reports of clients: it stores the accepted rows, updates the counters and ends the lease.
-struct Reporting: ShardPart {
+struct Reporting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesMismatches, UsesChannels,
+    UsesDatasets, UsesIdentities
+{
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
@@ -61,14 +63,14 @@ struct Reporting: ShardPart {
 
     /// Writes the accepted rows as one record, updates the counters and emits events.
     private func store(_ report: ReportInProgress, _ lease: inout Lease) throws {
-        for found in report.accounts { try stores.addMismatch(found, by: lease) }
+        for found in report.accounts { try addMismatch(found, by: lease) }
         identities.note(report.nameObservations)
         queues.move(report.failed, from: .leased, to: .failed, in: report.service)
         if !report.partialRows.isEmpty { lease.reported = true }
         if !report.rows.isEmpty {
             lease.reported = true
             let rows = report.rowsByPosition
-            try stores.addObservations(rows, about: report.users, under: lease)
+            try addObservations(rows, about: report.users, under: lease)
             if datasets.asksForDetails {
                 for row in rows {
                     try ProfileKeeping(stores: stores).take(

@@ -7,7 +7,7 @@ import Values
 ///
 /// Nothing stores which lists have brought a user, because that would cost a write for each relation. So a revert of
 /// lists, and its undo, reads all lists once. O(relations). Discovery pauses meanwhile.
-struct ListReview: ShardPart {
+struct ListReview: UsesChannels, UsesGraph {
     /// How far a shard is.
     struct Progress: PackedRecord {
         let stage: ReviewStage

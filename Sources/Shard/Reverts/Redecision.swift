@@ -5,7 +5,7 @@ import Values
 ///
 /// A task that loses its verdict opens again in its old bucket. The other clients' observations are stored with that
 /// bucket, so they still count.
-struct Redecision: ShardPart {
+struct Redecision: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesIdentities {
     /// A bucket with changes that are not saved yet.
     private struct Edit {
         var bucket: Bucket
@@ -58,7 +58,7 @@ struct Redecision: ShardPart {
         if observed.contains(where: { $0.observations.contains(where: \.row.identifies) }) || !user.user.marks.isEmpty {
             identities.noteRedecision(of: user.user.uid)
         }
-        stores.replaceVerdict(user.current.verdict, by: current.verdict, of: user.user.uid, in: pass.service)
+        replaceVerdict(user.current.verdict, by: current.verdict, of: user.user.uid, in: pass.service)
         guard let task = observed.last, let first = task.bucket, var edit = try takeEdit(of: first, &pass) else {
             return
         }

@@ -31,7 +31,7 @@ private struct RevertJob: PackedRecord {
 /// any leader can continue them.
 ///
 /// Finished jobs stay. They make a repeated order harmless, and they say whose work is distrusted.
-final class RevertJobs: ShardPart {
+final class RevertJobs: UsesTasks, UsesQueues, UsesObservations, UsesChannels, UsesTrust {
     /// `turn` orders the unfinished jobs. `revert` is 0 for distrusted work.
     static let tables = """
         CREATE TABLE revert_jobs(

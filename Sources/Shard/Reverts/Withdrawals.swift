@@ -5,7 +5,9 @@ import Values
 /// if it is listed again.
 ///
 /// The user stays, as an unmarked one, and so do all results.
-struct Withdrawals: ShardPart {
+struct Withdrawals: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDoubts, UsesChannels, UsesDatasets,
+    UsesGraph
+{
     /// The value of `revert` for a task that is leased now. It is withdrawn only when the lease ends, so that it is
     /// never leased twice.
     private static let afterLease: Int64 = 0
@@ -28,7 +30,7 @@ struct Withdrawals: ShardPart {
             }
             let isOfID: Bool = user.marks.contains(.listedID) && user.account == entry.accountID
             for target in try (isOfID ? [""] : []) + services(of: user).map(\.text) {
-                try stores.doubts.add(user.uid, target, revert.rawValue, service)
+                try doubts.add(user.uid, target, revert.rawValue, service)
             }
         }
         if restored > 0 { channels.emit(.review(.budgetReturned(service, -restored)), to: DiscoveryLedger.budgetShard) }
@@ -37,7 +39,7 @@ struct Withdrawals: ShardPart {
     /// Notes that a valid list contains the user, so that it is not withdrawn.
     func claim(_ user: UserRow, as account: AccountID?) throws {
         if let account, account == user.past.withdrawnID { try found.restoreListedID(of: user) }
-        try stores.doubts.clear(user.uid, includingID: account == user.account)
+        try doubts.clear(user.uid, includingID: account == user.account)
     }
 
     /// The services for which the user may have been discovered. The settings may have changed since, to stop a flood.
@@ -60,26 +62,26 @@ struct Withdrawals: ShardPart {
 
     /// Withdraws one batch of the tasks and ids that only reverted lists support. Returns `true` when none are left.
     func step(of revert: RevertID) throws -> Bool {
-        let doubts: [Doubt] = try stores.doubts.first(Limits.rowsPerEntry / 2, of: revert.rawValue)
-        try withdraw(doubts, of: revert.rawValue)
-        return doubts.isEmpty
+        let due: [Doubt] = try doubts.first(Limits.rowsPerEntry / 2, of: revert.rawValue)
+        try withdraw(due, of: revert.rawValue)
+        return due.isEmpty
     }
 
     /// Withdraws the tasks that have waited for these leases to end.
     func leasesEnded(_ leases: [Lease]) throws {
-        for lease in leases where !stores.doubts.isKnownToBeEmpty {
+        for lease in leases where !doubts.isKnownToBeEmpty {
             for task in try tasks.table.tasks(from: lease.first, count: lease.count) {
-                let doubts: [Doubt] = try stores.doubts.all(
+                let due: [Doubt] = try doubts.all(
                     about: task.uid, in: tasks.service(of: lease.first), of: Self.afterLease)
-                if !doubts.isEmpty { try withdraw(doubts, of: Self.afterLease) }
+                if !due.isEmpty { try withdraw(due, of: Self.afterLease) }
             }
         }
     }
 
-    private func withdraw(_ doubts: [Doubt], of revert: Int64) throws {
+    private func withdraw(_ due: [Doubt], of revert: Int64) throws {
         var refunds: [ServiceName: Int64] = [:]
-        for doubt in doubts {
-            try stores.doubts.remove(doubt, of: revert)
+        for doubt in due {
+            try doubts.remove(doubt, of: revert)
             guard let user = try users.find(uid: doubt.uid), user.name != nil else { continue }
             guard let target = doubt.target else {
                 try found.withdrawListedID(of: user)
@@ -87,7 +89,7 @@ struct Withdrawals: ShardPart {
             }
             guard let task = try discoveredTask(of: user, in: target) else { continue }
             guard task.state != .leased else {
-                try stores.doubts.add(user.uid, target.text, Self.afterLease, doubt.source)
+                try doubts.add(user.uid, target.text, Self.afterLease, doubt.source)
                 continue
             }
             if !user.marks.contains(.withdrawn),
@@ -95,12 +97,12 @@ struct Withdrawals: ShardPart {
             {
                 refunds[doubt.source, default: 0] += 1
             }
-            try stores.withdraw(task, of: user)
+            try withdrawTask(task, of: user)
         }
         for (service, count) in refunds.sorted(by: { $0.key < $1.key }) {
             channels.emit(.review(.budgetReturned(service, count)), to: DiscoveryLedger.budgetShard)
         }
-        try stores.doubts.checkIfEmpty()
+        try doubts.checkIfEmpty()
     }
 
     /// The user's waiting or failed task, if only discovery has asked for it and it has no verdict.

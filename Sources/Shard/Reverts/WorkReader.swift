@@ -17,7 +17,7 @@ struct LeasedUser {
 }
 
 /// Reads a client's work in one shard, lease by lease. A revert and its dry run both use it, so they count alike.
-struct WorkReader: ShardPart {
+struct WorkReader: UsesUsers, UsesTasks, UsesBuckets, UsesLeases, UsesObservations {
     let stores: Stores
 
     /// Visits the leases after the number `cursor`, until they add up to about ``Limits/rowsPerEntry`` users.
@@ -116,7 +116,7 @@ struct WorkReader: ShardPart {
 }
 
 /// Shows which observations a user's verdict rests on.
-struct OriginReader: ShardPart {
+struct OriginReader: UsesUsers, UsesObservations {
     let stores: Stores
 
     /// The verdict that is valid now or was valid at `asOf`, with the user's observations. `nil` for an unknown user.

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Gives a user a task: its first one for a service, another one, or an urgent one in place of a normal one.
-struct TaskMarker: ShardPart {
+struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets {
     let stores: Stores
 
     /// Marks one user; an urgent mark raises a waiting task.

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Marks or rechecks all users of a shard, in steps of one log entry.
-final class UserJobs: ShardPart {
+final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDatasets {
     let reports: JobReports
     private let table: JobsTable
 

@@ -9,7 +9,7 @@ import Values
 /// - When a client is vouched for, its results are accepted.
 /// - A trusted client's undisputed result is accepted when nobody has taken it for two lease durations and the client finds no
 ///   other work. At the latest it is after `maxWaitSeconds`, when the other users fail.
-struct Acceptance: ShardPart {
+struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesIdentities, UsesTrust {
     /// One lease's report on one bucket.
     private struct Report: Hashable {
         let bucket: TaskKey
@@ -83,7 +83,7 @@ struct Acceptance: ShardPart {
             else { continue }
             let old: Verdict? = try observations.currentVerdict(upTo: key, service: service).verdict
             queues.move(1, from: check.state, to: .done, in: service)
-            stores.replaceVerdict(old, by: row.verdict, of: uid, in: service)
+            replaceVerdict(old, by: row.verdict, of: uid, in: service)
             bucket[position] = .verdict(row.verdict)
             changes[report, default: [:]][row.position] = row
             identities.note([(uid, NameObservation(agreeing.map(\.row), lease: report.lease))])

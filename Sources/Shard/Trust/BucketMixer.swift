@@ -3,7 +3,7 @@ import TrustRules
 import Values
 
 /// Mixes users that wait for confirmation, known answers and new users into one bucket for a grant.
-struct BucketMixer: ShardPart {
+struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesTrust {
     let order: GrantOrder
     let service: Service
     let queue: Int

@@ -6,7 +6,7 @@ import Values
 ///
 /// They wait in *held* buckets, one for each set of voters. A held bucket is never leased, because its size would
 /// reveal it. ``BucketMixer`` moves its users into ordinary leases.
-struct HeldUsers: ShardPart {
+struct HeldUsers: UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesTrust {
     /// Users of one held bucket that a client may get.
     struct Offer {
         var bucket: TaskKey

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Adds users and known answers, and marks or rechecks the users that an operator names.
-struct AddingUsers: ShardPart {
+struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, UsesTrust {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }

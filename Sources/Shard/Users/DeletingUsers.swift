@@ -2,7 +2,9 @@ import ShardMessages
 import Values
 
 /// Takes a user out of every table of its shard.
-struct DeletingUsers: ShardPart {
+struct DeletingUsers: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservations, UsesDatasets, UsesGraph,
+    UsesIdentities, UsesTrust
+{
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }

@@ -2,11 +2,11 @@ import ShardMessages
 import Values
 
 /// What happens when a client or an import names another account id than the one that is stored for a user.
-struct MismatchRules: ShardPart {
+struct MismatchRules: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesObservations, UsesMismatches {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }
-    var table: AccountMismatches { stores.mismatches }
+    var table: AccountMismatches { accountMismatches }
 
     /// Evaluates a row with a differing account id. The position counts as reported and waits for another client. When
     /// enough proven clients report the same id, the task fails until an operator corrects the id.
@@ -72,7 +72,7 @@ struct MismatchRules: ShardPart {
             }
         }
         var changed: UserRow = user
-        try stores.setAccount(account, of: &changed)
+        try setAccount(account, of: &changed)
         if user.account != nil {
             try table.correct(user.uid, to: account, at: context.now)
             try checkAgain(user, isOtherAccount: user.marks.contains(.foundID) && user.account != account)

@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Tells what has happened to a user.
-struct TraceReader: ShardPart {
+struct TraceReader: UsesUsers, UsesTasks, UsesQueues, UsesLeases, UsesObservations {
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }

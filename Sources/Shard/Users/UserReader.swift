@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Shows, lists and exports users.
-struct UserReader: ShardPart {
+struct UserReader: UsesUsers, UsesTasks, UsesObservations, UsesGraph {
     let stores: Stores
 
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }

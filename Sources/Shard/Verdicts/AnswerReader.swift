@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Answers questions about accounts from what clients have found.
-struct AnswerReader: ShardPart {
+struct AnswerReader: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesGraph, UsesIdentities {
     let stores: Stores
 
     private var currentName: CurrentName { CurrentName(stores: stores) }
