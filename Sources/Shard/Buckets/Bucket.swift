@@ -52,6 +52,9 @@ struct Bucket {
     /// The number of waiting positions that the live lease has not reported yet.
     var open: Int { outcomes.reduce(0) { $0 + (PositionOutcome(byte: $1).isOpen ? 1 : 0) } }
 
+    /// A byte for each position: 1 if it waits, or else 0.
+    var waitingMask: [UInt8] { outcomes.map { PositionOutcome(byte: $0).isWaiting ? 1 : 0 } }
+
     /// Whether its waiting users have no attempts or observations from earlier leases.
     var isFresh: Bool { attempts + unproven + returned == 0 && !observed }
 
@@ -197,6 +200,10 @@ struct PositionOutcome: Equatable {
 
     /// Whether the position is waiting and the live lease has not reported it yet.
     var isOpen: Bool { isWaiting && byte & Self.reportedBit == 0 }
+
+    /// Whether the live lease may report the position. It may after an account mismatch too, so that the client can
+    /// correct the id that it reported.
+    var acceptsRow: Bool { isOpen || isMismatched || isOutdated || isKnown }
 
     /// Why the task failed; `nil` if it did not.
     var failure: TaskFailure? { core < Self.failedCode ? nil : TaskFailure(rawValue: core - Self.failedCode) }

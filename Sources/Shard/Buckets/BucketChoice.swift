@@ -29,20 +29,14 @@ struct BucketChoice: UsesBuckets, UsesObservations {
     private func chooseReady(_ order: GrantOrder, from queue: Int, _ allowance: Int, _ skipped: Set<TaskKey>) throws
         -> Bucket?
     {
-        // Before state version 3, buckets that fit the client's allowance were preferred. That let a client choose its
-        // bucket: with a small usage window, it got the bucket that an accomplice had made small.
-        let preferredSize = context.version.includes(.relationsAndTrust) ? Int.max : allowance
-        let hasNoExclusions =
-            try context.version.includes(.relationsAndTrust) && skipped.isEmpty
-            && buckets.exclusions.byClient[order.client] == nil
-            && (order.isByID || !buckets.mayNeedIDs())
-        let entry =
-            hasNoExclusions
-            ? buckets.ready[queue]?.choose(seed: context.choice)
-            : buckets.ready[queue]?.choose(allowance: preferredSize, seed: context.choice) {
-                skipped.contains($0.first)
-                    || buckets.isBarred(order, from: $0)
-            }
+        let entry: ReadyBuckets.Entry?
+        if !oldLogPrefersFittingBuckets, skipped.isEmpty, try !buckets.mayBar(order) {
+            entry = buckets.ready[queue]?.choose(seed: context.choice)
+        } else {
+            entry = buckets.ready[queue]?.choose(
+                allowance: oldLogPrefersFittingBuckets ? allowance : .max, seed: context.choice,
+                excluded: { skipped.contains($0.first) || buckets.isBarred(order, from: $0) })
+        }
         guard let entry, let bucket = try buckets.table.bucket(at: entry.first) else { return nil }
         return entry.waiting <= allowance ? bucket : try split(bucket, keeping: allowance)
     }
@@ -50,16 +44,12 @@ struct BucketChoice: UsesBuckets, UsesObservations {
     /// Picks a single user that was set apart.
     private func chooseApart(_ order: GrantOrder, from queue: Int, _ skipped: Set<TaskKey>) throws -> Bucket? {
         let leaseSeconds = context.settings(order.service).leaseSeconds
-        guard
-            let entry = buckets.isolated[queue]?.choose(
-                allowance: 1, seed: context.choice,
-                excluded: {
-                    !order.isProven && isReserved($0, leaseSeconds: leaseSeconds)
-                        || skipped.contains($0.first)
-                        || buckets.isBarred(order, from: $0)
-                }),
-            let bucket = try buckets.table.bucket(at: entry.first)
-        else { return nil }
+        func isExcluded(_ entry: ReadyBuckets.Entry) -> Bool {
+            if !order.isProven, isReserved(entry, leaseSeconds: leaseSeconds) { return true }
+            return skipped.contains(entry.first) || buckets.isBarred(order, from: entry)
+        }
+        let entry = buckets.isolated[queue]?.choose(allowance: 1, seed: context.choice, excluded: isExcluded)
+        guard let entry, let bucket = try buckets.table.bucket(at: entry.first) else { return nil }
         return entry.waiting <= 1 ? bucket : try split(bucket, keeping: 1)
     }
 
@@ -95,4 +85,10 @@ struct BucketChoice: UsesBuckets, UsesObservations {
         }
         return front
     }
+
+    // MARK: Old logs
+
+    /// Buckets that fit the client's allowance were preferred. That let a client choose its bucket: with a small usage
+    /// window, it got the bucket that an accomplice had made small.
+    private var oldLogPrefersFittingBuckets: Bool { !context.version.includes(.relationsAndTrust) }
 }

@@ -91,9 +91,9 @@ struct BucketForming: UsesTasks, UsesQueues, UsesBuckets {
             let isMoved: Bool = try tasks.status(of: key).outcome == .moved
             if !isMoved { endedChecks += 1 }
             // The previous check has inherited from all before it.
-            if endedChecks > 1, context.version.includes(.longHistories) { break }
+            if endedChecks > 1, !oldLogInheritsFromEveryCheck { break }
             // A task that was moved during an earlier check has no votes that still count.
-            moved = (moved || !context.version.includes(.relationsAndTrust)) && isMoved
+            moved = (moved || oldLogCountsEarlierMoves) && isMoved
             found += buckets.exclusions.excluded(from: key, 1, at: context.now).filter {
                 moved || $0.until != Exclusions.forEver
             }
@@ -113,4 +113,9 @@ struct BucketForming: UsesTasks, UsesQueues, UsesBuckets {
             }
         }
     }
+
+    // MARK: Old logs
+
+    private var oldLogInheritsFromEveryCheck: Bool { !context.version.includes(.longHistories) }
+    private var oldLogCountsEarlierMoves: Bool { !context.version.includes(.relationsAndTrust) }
 }

@@ -174,7 +174,15 @@ final class BucketStore {
 
     /// Whether the client must not get the bucket.
     func isBarred(_ order: GrantOrder, from entry: ReadyBuckets.Entry) -> Bool {
-        entry.needsID && !order.isByID || exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
+        if entry.needsID, !order.isByID { return true }
+        return exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
+    }
+
+    /// Whether ``isBarred(_:from:)`` can be true for this order. If not, the choice does not ask it, so a new bar belongs
+    /// in both.
+    func mayBar(_ order: GrantOrder) throws -> Bool {
+        if exclusions.byClient[order.client] != nil { return true }
+        return try !order.isByID && mayNeedIDs()
     }
 
     /// Caches the users of a bucket that is about to be granted.

@@ -4,104 +4,91 @@ import ShardMessages
 import Values
 
 /// Leases a bucket to a client.
-struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals, UsesDatasets, UsesGraph, UsesTrust {
+///
+/// A lease begins here. ``LeaseHolding`` renews it, ``Reporting`` takes its results, and ``LeaseEnding`` ends it. The
+/// client's home shard has already checked the client's own limits (`Reserving.swift`).
+struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
-    private var choice: BucketChoice { BucketChoice(stores: stores) }
-    private var held: HeldUsers { HeldUsers(stores: stores) }
-    private var acceptance: Acceptance { Acceptance(stores: stores) }
-    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+    private var hooks: LeaseHooks { LeaseHooks(stores: stores) }
 
     /// Grants a bucket under the order's lease id. Idempotent: the same id always gives the same outcome.
     func grant(_ order: GrantOrder) throws -> Outcome {
-        if let lease = try leases.find(order.lease) {
-            return .granted(try leaseReader.record(lease, asGranted: lease.state != .live))
+        if let earlier = try leases.find(order.lease) {
+            return .granted(try leaseReader.record(earlier, asGranted: earlier.state != .live))
         }
         if try refusals.contains(order.lease) { return .nothingToGrant }
-        guard context.now <= order.notAfter, context.service(order.service)?.state == .active,
-            let queue = queues.find(Marking(service: order.service, lane: order.lane)),
-            var bucket = try suitableBucket(for: order, from: queue) ?? bucketGivenBack(by: order, from: queue)
-        else {
-            try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
-            try acceptance.endLoneWait(for: order)
-            return .nothingToGrant
-        }
-        let waiting: Int = try buckets.lease(&bucket)
-        users.countGrant()
-        context.note(.granted(order.lease, order.client, order.secret, users: waiting))
-        let settings = context.settings(order.service)
-        let positions = bucket.outcomes.map { PositionOutcome(byte: $0).isWaiting ? UInt8(1) : 0 }
-        let lease = try leases.add(
-            Lease(
-                number: 0, id: order.lease, first: bucket.first, count: bucket.count, client: order.client,
-                secret: order.secret, home: order.home, slot: order.slot, granted: context.now,
-                deadline: context.now.adding(
-                    seconds: min(settings.leaseSeconds, settings.maxLeaseSeconds, order.seconds ?? .max)),
-                state: .live,
-                attempt: bucket.attempts + 1, userCount: waiting, reported: false,
-                positions: waiting == bucket.count ? nil : positions, isProven: order.isProven,
-                isByID: order.isByID && context.version.includes(.accounts), seconds: order.seconds))
-        if settings.trust == .sampled {
-            try trust.confirmations.setNetwork(order.network, of: lease, in: order.service)
-        }
-        try fixListLimits(of: lease, bucket, in: order.service)
+
+        guard mayGrant(order), var bucket = try findBucket(for: order) else { return try refuse(order) }
+        let lease: Lease = try beginLease(of: &bucket, for: order)
+        try hooks.leaseGranted(lease, of: bucket, for: order)
         return .granted(try leaseReader.record(lease, bucket: bucket))
     }
 
-    private func fixListLimits(of lease: Lease, _ bucket: Bucket, in name: ServiceName) throws {
-        guard context.version.includes(.jobs), datasets.isInUse, let service = context.service(name),
-            service.schema == .users
-        else {
-            return
-        }
-        let uids: [Int64] = try buckets.bucketUsers(bucket).entries.enumerated().filter { lease.holds($0.offset) }
-            .map(\.element.uid)
-        let limits: [Int?] = try uids.map {
-            try users.find(uid: $0).flatMap { try needs.maxConnections(for: $0, in: service) }
-        }
-        guard limits.contains(where: { $0 != nil }) else { return }
-        for (uid, limit) in zip(uids, limits) {
-            try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
-        }
+    /// The conditions that do not depend on a bucket.
+    private func mayGrant(_ order: GrantOrder) -> Bool {
+        let isInTime: Bool = context.now <= order.notAfter
+        let isServiceActive: Bool = context.service(order.service)?.state == .active
+        return isInTime && isServiceActive
     }
 
-    /// No cool-down keeps work from a vouched client. What it has given back comes last, since it may fail at it again.
-    ///
-    /// The volunteer of release 0.1.0, which asks by id and names no seconds, would pay for such a user again and again.
-    private func bucketGivenBack(by order: GrantOrder, from queue: Int) throws -> Bucket? {
-        let isPaid: Bool = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0 > 0
-        guard context.version.includes(.shortLeases), trust.statuses.isVouched(order.client),
-            !(isPaid && order.isByID && order.seconds == nil),
-            try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
-        else { return nil }
-        return try suitableBucket(for: order, from: queue)
+    /// Finds a ready bucket, by the rules of ``BucketChoice``. The search can form and split buckets, so the one that it
+    /// returns must be granted.
+    private func findBucket(for order: GrantOrder) throws -> Bucket? {
+        guard let queue = queues.find(order.marking) else { return nil }
+        if let bucket = try hooks.chooseBucket(for: order, from: queue) { return bucket }
+
+        // What the client has given back comes last, since it may fail at it again.
+        guard hooks.waivesCoolDowns(for: order) else { return nil }
+        let hadCoolDowns: Bool = try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
+        return hadCoolDowns ? try hooks.chooseBucket(for: order, from: queue) : nil
     }
 
-    /// Only a client that asks by id gets renamed users, and those without a name. For another one they are set aside.
-    private func suitableBucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
-        guard !order.isByID, try buckets.mayNeedIDs() else { return try bucket(for: order, from: queue) }
-        for _ in 0..<Limits.formingAttempts {
-            guard var bucket = try bucket(for: order, from: queue) else { return nil }
-            let nameless: [Int] = try buckets.positionsThatNeedIDs(in: bucket).filter { bucket[$0].isWaiting }
-            if nameless.isEmpty { return bucket }
-            bucket.needsID = nameless.count == bucket.waiting
-            if !bucket.needsID {
-                var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
-                builder.bucket.inheritAttempts(of: bucket)
-                builder.bucket.needsID = true
-                try builder.move(nameless, from: &bucket)
-                _ = try builder.finish()
-            }
-            try buckets.readyChanged(&bucket)
-            if !bucket.needsID { return bucket }
-        }
-        return nil
+    /// The refusal is stored, because the home will ask another shard. A late copy of this order must not give the client
+    /// a second bucket.
+    private func refuse(_ order: GrantOrder) throws -> Outcome {
+        try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
+        try hooks.grantRefused(order)
+        return .nothingToGrant
     }
 
-    private func bucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
-        guard let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order)
-        else { return try choice.choose(order, from: queue) }
-        return try BucketMixer(order: order, service: service, queue: queue, stores: stores).bucket()
+    /// Marks the bucket as leased, and stores a lease of its waiting users.
+    private func beginLease(of bucket: inout Bucket, for order: GrantOrder) throws -> Lease {
+        let userCount: Int = try buckets.lease(&bucket)
+        users.countGrant()
+        context.note(.granted(order.lease, order.client, order.secret, users: userCount))
+
+        let settings: ServiceSettings = context.settings(order.service)
+        let seconds: Int = min(settings.leaseSeconds, settings.maxLeaseSeconds, order.seconds ?? .max)
+        let lease = Lease(
+            number: 0,  // The table assigns it.
+            id: order.lease,
+            first: bucket.first,
+            count: bucket.count,
+            client: order.client,
+            secret: order.secret,
+            home: order.home,
+            slot: order.slot,
+            granted: context.now,
+            deadline: context.now.adding(seconds: seconds),
+            state: .live,
+            attempt: bucket.attempts + 1,
+            userCount: userCount,
+            reported: false,
+            positions: userCount == bucket.count ? nil : bucket.waitingMask,
+            isProven: order.isProven,
+            isByID: order.isByID && !oldLogKnowsOnlyNames,
+            seconds: order.seconds)
+        return try leases.add(lease)
     }
+
+    // MARK: Old logs
+
+    private var oldLogKnowsOnlyNames: Bool { !context.version.includes(.accounts) }
+}
+
+extension GrantOrder {
+    /// The service and lane in which the client asks for work.
+    var marking: Marking { Marking(service: service, lane: lane) }
 }

@@ -3,59 +3,85 @@ import ShardMessages
 import Values
 
 /// Ends a lease, and decides what becomes of the users that it leaves without a verdict.
-struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesChannels, UsesDatasets, UsesGraph {
+struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, UsesChannels {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }
-    private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var hooks: LeaseHooks { LeaseHooks(stores: stores) }
 
     /// Ends a live lease. Its bucket is closed, or becomes ready again in its old epoch if tasks remain.
     func end(_ lease: inout Lease, _ bucket: inout Bucket, _ how: Lease.State) throws {
-        let service = tasks.service(of: lease.first)
-        let settings = context.settings(service)
-        for position in bucket.outcomes.indices where bucket[position].isKnown { bucket[position] = .deleted }
-        var observed = isObserved(bucket, how)
-        if observed { bucket.observed = true }
-        let left = bucket.waiting
-        queues.move(left, from: .leased, to: .bucketed, in: service)
+        let settings: ServiceSettings = context.settings(tasks.service(of: lease.first))
+        hooks.leaseWillEnd(of: &bucket)
+
+        let needsOtherClient: Bool = try takeBackTasks(of: lease, how, &bucket)
+        failOrSetApart(&bucket, settings)
+        if needsOtherClient {
+            try buckets.exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
+        }
+        try beginCoolDown(after: lease, how, settings)
+        try closeOrOffer(&bucket)
+
+        lease.state = how
+        lease.ended = context.now
+        try leases.save(lease)
+        context.note(.leaseEnded(lease.id))
+        try hooks.leaseEnded(lease, leaving: bucket)
+        tellHome(of: lease, how)
+    }
+
+    /// Lets the tasks without a verdict wait again.
+    ///
+    /// - Returns: whether the bucket keeps a user that this client has reported on. No client may confirm itself.
+    private func takeBackTasks(of lease: Lease, _ how: Lease.State, _ bucket: inout Bucket) throws -> Bool {
+        let name: ServiceName = tasks.service(of: lease.first)
+        let wasObserved: Bool = isObserved(bucket, how)
+        if wasObserved { bucket.observed = true }
+
+        let left: Int = bucket.waiting
+        queues.move(left, from: .leased, to: .bucketed, in: name)
         countAttempt(of: lease, how, left: left, &bucket)
         try raiseMarked(&bucket)
-        if bucket.observed, let sampled = context.service(service) {
-            try held.collect(from: &bucket, after: lease, for: sampled, lane: tasks.lane(of: bucket.first))
-            observed = isObserved(bucket, how)
-        }
+
+        guard bucket.observed, let service = context.service(name) else { return wasObserved }
+        try hooks.resultsLeftUndecided(in: &bucket, by: lease, for: service)
+        return isObserved(bucket, how)
+    }
+
+    /// Keeps a bucket that nobody finishes from being leased for ever.
+    private func failOrSetApart(_ bucket: inout Bucket, _ settings: ServiceSettings) {
         if bucket.attempts >= settings.maxAttempts {
             buckets.fail(&bucket, .attempts)
         } else if bucket.isolatedSince == nil, bucket.waiting > 0, shouldSetApart(bucket, settings) {
             bucket.isolatedSince = context.now
             bucket.unproven = 0
         }
-        for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
-        if observed {
-            try buckets.exclusions.add(lease.client, bucket.first, bucket.count, until: Exclusions.forEver)
-        }
+    }
+
+    /// A client that gives a bucket back must not get the same users again at once.
+    private func beginCoolDown(after lease: Lease, _ how: Lease.State, _ settings: ServiceSettings) throws {
         switch how {
         case .givenBack, .releasedByReport, .cancelled:
-            // A client that gives a bucket back must not get the same users again at once.
-            if settings.coolDownSeconds > 0 {
-                let until = context.now.adding(seconds: settings.coolDownSeconds).milliseconds
-                try buckets.exclusions.add(lease.client, lease.first, lease.count, until: until)
-            }
+            guard settings.coolDownSeconds > 0 else { return }
+            let end: Timestamp = context.now.adding(seconds: settings.coolDownSeconds)
+            try buckets.exclusions.add(lease.client, lease.first, lease.count, until: end.milliseconds)
         case .live, .done, .expired: break
         }
+    }
+
+    private func closeOrOffer(_ bucket: inout Bucket) throws {
+        for position in bucket.outcomes.indices where bucket[position].reported { bucket[position].endLease() }
         if context.rules.mayCloseBucket(waiting: bucket.waiting) {
             try buckets.close(&bucket)
         } else {
             bucket.state = .ready
             buckets.offer(bucket)
-            datasets.noteReturn(of: bucket)
         }
         try buckets.table.save(bucket)
-        lease.state = how
-        lease.ended = context.now
-        try leases.save(lease)
-        context.note(.leaseEnded(lease.id))
-        try graph.leaseEnded(lease)
+    }
+
+    /// The home then frees the client's slot.
+    private func tellHome(of lease: Lease, _ how: Lease.State) {
         let ending: OutboxEvent.Ending = how == .done ? .done : .released
         channels.emit(
             .leaseEnded(
@@ -70,8 +96,8 @@ struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, U
     private func isObserved(_ bucket: Bucket, _ how: Lease.State) -> Bool {
         bucket.outcomes.contains { byte in
             let outcome = PositionOutcome(byte: byte)
-            return outcome.reported && !outcome.isOutdated && !outcome.isReopened
-                && (how == .done || !outcome.isMismatched)
+            guard outcome.reported, !outcome.isOutdated, !outcome.isReopened else { return false }
+            return how == .done || !outcome.isMismatched
         }
     }
 
@@ -96,21 +122,23 @@ struct LeaseEnding: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesLeases, U
 
     /// A shard that is on ends a lease within seconds of its grace period. If it was off, the client could not report.
     private func expiredInDowntime(_ lease: Lease) -> Bool {
+        guard context.version.includes(.downtime) else { return false }
         let grace: Int = lease.terms(under: context.settings(tasks.service(of: lease.first))).grace
-        return context.version.includes(.downtime)
-            && context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
+        return context.now > lease.deadline.adding(seconds: grace + Downtime.silenceSeconds)
     }
 
-    /// Whether a bucket's users must be leased one by one. Any of these is enough:
-    /// - Only account mismatches remain.
-    /// - Unproven clients let the bucket expire too often.
-    /// - Repeated reports produced no verdict.
-    /// - Proven clients gave it back too often, and it is older than `maxWaitSeconds`.
+    /// Whether a bucket's users must be leased one by one.
     private func shouldSetApart(_ bucket: Bucket, _ settings: ServiceSettings) -> Bool {
-        bucket.outcomes.allSatisfy { !PositionOutcome(byte: $0).isWaiting || PositionOutcome(byte: $0).isMismatched }
-            || bucket.unproven >= settings.maxAttempts || bucket.rounds >= bucket.redundancy + settings.maxAttempts
-            || bucket.returned >= settings.maxAttempts
-                && bucket.formed.adding(seconds: settings.maxWaitSeconds) <= context.now
+        let hasOnlyMismatches: Bool = bucket.outcomes.allSatisfy { byte in
+            let outcome = PositionOutcome(byte: byte)
+            return !outcome.isWaiting || outcome.isMismatched
+        }
+        let expiredTooOften: Bool = bucket.unproven >= settings.maxAttempts
+        let reportsBringNoVerdict: Bool = bucket.rounds >= bucket.redundancy + settings.maxAttempts
+        if hasOnlyMismatches || expiredTooOften || reportsBringNoVerdict { return true }
+
+        let wasGivenBackTooOften: Bool = bucket.returned >= settings.maxAttempts
+        return wasGivenBackTooOften && bucket.formed.adding(seconds: settings.maxWaitSeconds) <= context.now
     }
 
     /// Users that were marked urgent while they were leased go to the urgent lane now.

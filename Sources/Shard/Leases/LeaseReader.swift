@@ -1,10 +1,11 @@
-import SeededRandom
 import ShardMessages
 import Values
 
 /// Checks a client's access to a lease, and shows a lease as its holder sees it.
-struct LeaseReader: UsesUsers, UsesTasks, UsesBuckets, UsesLeases, UsesDatasets, UsesGraph, UsesTrust {
+struct LeaseReader: UsesTasks, UsesBuckets, UsesLeases {
     let stores: Stores
+
+    private var hooks: LeaseHooks { LeaseHooks(stores: stores) }
 
     /// The result of checking a client's access to a lease.
     enum Holding {
@@ -53,27 +54,16 @@ struct LeaseReader: UsesUsers, UsesTasks, UsesBuckets, UsesLeases, UsesDatasets,
             : try buckets.readUsers(from: lease.first, count: lease.count, neighboursFrom: 0)
     }
 
-    /// The positions of a lease in the order in which its holder sees them. Where buckets are mixed, that is a shuffle
-    /// with a seed that no client can compute.
-    func shownOrder(of lease: Lease, count: Int) -> [Int] {
-        var order = Array(0..<count)
-        guard context.service(tasks.service(of: lease.first)).map(trust.measuresClients) == true else { return order }
-        let seed = UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes))
-        for index in order.indices {
-            order.swapAt(index, Int(SplitMix64.mix(seed &+ UInt64(index)) % UInt64(index + 1)))
-        }
-        return order
-    }
-
     /// A lease as its holder sees it now, or as it was granted.
     func record(_ lease: Lease, asGranted: Bool) throws -> LeaseRecord {
-        guard let bucket = try buckets.table.bucket(at: lease.first) else { return try record(lease, users: []) }
+        guard let bucket = try buckets.table.bucket(at: lease.first) else {
+            return try record(lease, users: [], uids: [], isResumed: false)
+        }
         if !asGranted { return try record(lease, bucket: bucket) }
         let all = try users(of: lease, bucket).entries
-        let granted = shownOrder(of: lease, count: all.count).filter(lease.holds)
-        var record: LeaseRecord = try record(lease, users: granted.compactMap { all[$0].user })
-        record.wantsProfiles = try wantsProfiles(of: granted.filter { all[$0].user != nil }.map { all[$0].uid })
-        return record
+        let positions: [Int] = hooks.shownOrder(of: lease, count: all.count).filter(lease.holds)
+        let granted: [BucketUsers.Entry] = positions.map { all[$0] }.filter { $0.user != nil }
+        return try record(lease, users: granted.compactMap(\.user), uids: granted.map(\.uid), isResumed: false)
     }
 
     /// The record of a live lease, with the users still to be reported.
@@ -82,37 +72,26 @@ struct LeaseReader: UsesUsers, UsesTasks, UsesBuckets, UsesLeases, UsesDatasets,
         var users: [UserReference] = []
         users.reserveCapacity(bucket.count)
         var uids: [Int64] = []
-        let needsUIDs: Bool = lease.reported || datasets.asksForDetails
-        for position in shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
+        uids.reserveCapacity(bucket.count)
+        for position in hooks.shownOrder(of: lease, count: bucket.count) where bucket[position].isOpen {
             guard var user = all[position].user else { continue }
             // The user has lost its name since the lease was granted. The lease's holder knows it only by that name.
             if !lease.isByID, user.screenName.isID, let name = try buckets.formerName(of: all[position]) {
                 user.screenName = name
             }
             users.append(user)
-            if needsUIDs { uids.append(all[position].uid) }
+            uids.append(all[position].uid)
         }
-        var record = try record(lease, users: users)
-        if lease.reported { record.lists?.nextParts = try graph.nextParts(of: uids, under: lease) }
-        record.wantsProfiles = try wantsProfiles(of: uids)
-        return record
+        return try record(lease, users: users, uids: uids, isResumed: lease.reported)
     }
 
-    /// For each user, whether the lease requests its profile. If any profile is requested, so are those of the known
-    /// answers, so that the client cannot recognise them.
-    private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
-        guard datasets.asksForDetails else { return [] }
-        let wanted: [Bool] = try uids.map { try datasets.detailsSince(of: $0) != nil }
-        return wanted.contains(true) ? zip(wanted, uids).map { $0 || $1 < 0 } : []
-    }
-
-    private func record(_ lease: Lease, users: [UserReference]) throws -> LeaseRecord {
+    private func record(_ lease: Lease, users: [UserReference], uids: [Int64], isResumed: Bool) throws -> LeaseRecord {
         let service = tasks.service(of: lease.first)
         var record = LeaseRecord(
             id: lease.id, service: service, grantedAt: lease.granted, deadline: lease.deadline,
             attempt: lease.attempt, reported: lease.reported, users: users)
         record.schema = context.schema(of: service)
-        record.lists = try graph.terms(of: lease, in: service, users: users.count)
+        try hooks.addTerms(to: &record, of: lease, uids: uids, isResumed: isResumed)
         return record
     }
 

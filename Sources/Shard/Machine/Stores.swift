@@ -141,15 +141,6 @@ extension UsesIdentities {
     }
 }
 
-extension UsesObservations {
-    /// Stores the accepted rows of a report.
-    func addObservations(_ rows: [ObservationRow], about leased: BucketUsers, under lease: Lease) throws {
-        try stores.observations.table.add(bucket: lease.first, lease: lease.number, at: context.now, rows: rows)
-        guard stores.datasets.isInUse else { return }
-        for row in rows { stores.datasets.noteChange(ofUser: leased.entries[row.position].uid) }
-    }
-}
-
 extension UsesMismatches {
     /// Stores that a client has found a different account id under a user's name.
     func addMismatch(_ found: ReportInProgress.FoundAccount, by lease: Lease) throws {

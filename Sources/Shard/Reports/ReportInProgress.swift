@@ -51,6 +51,7 @@ struct ReportInProgress {
     private var earlierRows: [Int: ObservationRow]?
     /// Reads the earlier observations. `nil` if there can be none.
     var reader: VoteReader?
+    /// Trust's view of the report. `nil` if the service does not measure its clients.
     var comparison: Comparison?
     /// Whether this client's results are final because it is vouched for, in a service where other clients' results
     /// need confirmation.
@@ -66,6 +67,11 @@ struct ReportInProgress {
         self.service = service
         changes = Array(repeating: nil, count: bucket.count)
     }
+
+    var changesAnything: Bool { changes.contains { $0 != nil } || !partialRows.isEmpty }
+
+    /// The indices of the report's rows that change something, in order.
+    var changingRows: [Int] { (partialRows + changes.compactMap(\.self)).sorted() }
 
     /// The accepted rows in the bucket's order. O(positions), also for a shuffled lease.
     var rowsByPosition: [ObservationRow] {
@@ -99,7 +105,11 @@ struct ReportInProgress {
     func answer(release: Bool) -> ReportReceipt {
         var answer = receipt
         answer.remaining = bucket.open
-        answer.state = answer.remaining == 0 ? .done : release ? .released : .open
+        if answer.remaining == 0 {
+            answer.state = .done
+        } else {
+            answer.state = release ? .released : .open
+        }
         return answer
     }
 

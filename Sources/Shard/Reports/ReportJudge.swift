@@ -2,17 +2,199 @@ import ShardMessages
 import Values
 
 /// Decides what each row of a report means. ``Reporting`` stores the result.
-struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations, UsesGraph, UsesIdentities, UsesTrust {
+struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations {
     let stores: Stores
 
     private var leaseReader: LeaseReader { LeaseReader(stores: stores) }
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
+    private var hooks: ReportHooks { ReportHooks(stores: stores) }
 
     /// Whether the report has rows, and all are of another schema than the lease's service.
     func isOfOtherSchema(_ rows: [ReportedResult], _ lease: Lease) -> Bool {
         let kind = context.schema(of: tasks.service(of: lease.first)).kind
         return !rows.isEmpty && rows.allSatisfy { !kind.accepts($0) }
     }
+
+    // MARK: From a row to an observation
+
+    /// Evaluates the rows one by one. Only the ``ResultKind`` writes, and not in a preview.
+    func evaluate(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket, isPreview: Bool) throws
+        -> ReportInProgress
+    {
+        let service = tasks.service(of: lease.first)
+        let kind = context.schema(of: service).kind
+        var report = ReportInProgress(
+            lease: lease, bucket: bucket, users: try buckets.bucketUsers(bucket), service: service,
+            kind: hooks.begin(kind, under: lease, for: service, isPreview: isPreview))
+        report.rows.reserveCapacity(min(rows.count, bucket.count))
+        hooks.reportBegins(&report)
+        if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
+        for row in rows.indices {
+            var result = rows[row]
+            hooks.rowArrives(&result, row: row, &report)
+            let unchanged = result.countsInReceipt ? nil : report.receipt
+            if kind.accepts(result) {
+                try evaluate(result, row: row, &report)
+            } else {
+                report.reject(row, .malformedRow)
+            }
+            if let unchanged { report.receipt = unchanged }
+        }
+        return report
+    }
+
+    private func evaluate(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
+        let hint = self.hint(row < report.order.count ? report.order[row] : row, in: report.lease)
+        guard let position = try position(of: result.screenName, among: report.users, hint: hint),
+            report.lease.holds(position)
+        else {
+            if try wasDeleted(result.screenName, from: report.lease, report.users) {
+                report.receipt.discarded += 1
+            } else {
+                report.reject(row, .notInBucket)
+            }
+            return
+        }
+        let uid = report.users.entries[position].uid
+        guard report.bucket[position].acceptsRow else {
+            return try judgeSecondRow(result, row: row, at: position, &report)
+        }
+        if result.details.size > Limits.noteLength {
+            report.reject(row, .malformedRow)
+            return
+        }
+        guard try checkAccount(of: result, row: row, at: position, &report) else {
+            return report.reject(row, .accountMismatch)
+        }
+
+        var observation = ObservationRow(result, at: position)
+        hooks.addIdentity(from: result, to: &observation, &report)
+        switch try report.kind.take(result, uid: uid, observation: &observation) {
+        case .whole:
+            report.changes[position] = row
+            report.bucket[position].dismissMismatch()
+            try take(&observation, &report)
+            report.rows.append(consume observation)
+        case .partial:
+            report.partialRows.append(row)
+            report.bucket[position].dismissMismatch()
+            report.receipt.accepted += 1
+        case .replayed: report.receipt.replayed += 1
+        case .conflicting: report.reject(row, .conflictsWithEarlier)
+        }
+    }
+
+    /// A row about a user that the lease has reported already may only repeat the first.
+    private func judgeSecondRow(
+        _ result: ReportedResult, row: Int, at position: Int, _ report: inout ReportInProgress
+    ) throws {
+        let uid: Int64 = report.users.entries[position].uid
+        let taken: ObservationRow? = try report.taken(position, by: observations)
+        if try report.kind.isRepeated(result, uid: uid, taken: taken) {
+            report.receipt.replayed += 1
+        } else {
+            let isMismatch: Bool = try mismatches.isMismatch(result, under: report.lease, uid: uid)
+            report.reject(row, isMismatch ? .accountMismatch : .conflictsWithEarlier)
+        }
+    }
+
+    /// Returns whether the row is about the account that the user stands for. An id that differs is noted in the report.
+    @inline(__always)
+    private func checkAccount(
+        of result: ReportedResult, row: Int, at position: Int, _ report: inout ReportInProgress
+    ) throws -> Bool {
+        guard let stated = result.accountID, let stored = report.users.entries[position].user?.accountID else {
+            return true
+        }
+        if stated == stored || stated.isRounded(from: stored) { return true }
+
+        let uid: Int64 = report.users.entries[position].uid
+        // A rounded stored id is an error of the imported list and still means this account.
+        if stored.isRounded(from: stated) {
+            report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
+            return true
+        }
+        let isNewMismatch: Bool =
+            try report.bucket[position].isOpen || !mismatches.isMismatch(result, under: report.lease, uid: uid)
+        if isNewMismatch {
+            report.changes[position] = row
+            try mismatches.judgeMismatch(stated, position, &report)
+        }
+        return false
+    }
+
+    // MARK: From an observation to a verdict
+
+    /// Accepts one row. It completes a verdict, or the position waits for another client.
+    private func take(_ row: inout ObservationRow, _ report: inout ReportInProgress) throws {
+        let position = row.position
+        report.receipt.accepted += 1
+        report.accepted[Int(row.verdict.rawValue)] += 1
+        if try hooks.takeAsKnownAnswer(&row, &report) { return }
+
+        let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
+        if ended != nil { report.rechecks.append(report.rows.count) }
+        if !report.lease.isByID, report.reader != nil {
+            try keepOptOutForOldVolunteer(&row, after: votes, ended, report)
+        }
+        guard decides(&row, after: votes, &report) else {
+            report.bucket[position].reported = true
+            if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
+            return
+        }
+        report.bucket[position] = .verdict(row.verdict)
+        report.verdicts[Int(row.verdict.rawValue)] += 1
+        // After an undo, a task can have a verdict of its own while it is leased.
+        let mayHaveOwnVerdict: Bool = report.bucket.observed && !observations.revertMarks.isEmpty
+        if report.bucket.hasEarlier || mayHaveOwnVerdict { try countReplacedVerdict(at: position, ended, &report) }
+    }
+
+    /// - Parameter ended: the last task of the user's previous check.
+    private func countReplacedVerdict(at position: Int, _ ended: TaskKey?, _ report: inout ReportInProgress) throws {
+        let start: TaskKey? = observations.revertMarks.isEmpty ? ended : report.bucket.first.advanced(by: position)
+        guard let old = try observations.verdict(from: start, service: report.service) else { return }
+        report.replaced[Int(old.rawValue)] += 1
+    }
+
+    /// Whether `row` completes a verdict: enough distinct clients agree. Also stores in the row how many had to agree.
+    private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
+        -> Bool
+    {
+        let client = report.lease.client
+        let redundancy = report.bucket.redundancy
+        let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
+        hooks.setTerms(of: &row, after: others, &report)
+        guard !others.isEmpty else {
+            if !row.isFinal {
+                let needsConfirmation: Bool = row.needsSecond || row.hasIgnored || row.isConditional
+                if redundancy > 1 || needsConfirmation { return false }
+            }
+            hooks.verdictReached(by: &row, agreeing: nil, &report)
+            return true
+        }
+
+        var quorum = Quorum(others)
+        let own = Observation(
+            client: client, lease: report.lease.id, home: report.lease.home, at: context.now, row: row,
+            isByID: report.lease.isByID)
+        let agreeing: [Observation]? = quorum.add(own, redundancy: redundancy)
+        let isDecided = agreeing != nil
+        if isDecided { hooks.verdictReached(by: &row, agreeing: agreeing, &report) }
+        let isCompared: Bool = hooks.compare(own, with: others, decides: isDecided, &report)
+        if isDecided, !isCompared { tallyAgreement(in: quorum, with: own, &report) }
+        return isDecided
+    }
+
+    /// Counts for each client whether it agreed with the deciding observation.
+    private func tallyAgreement(in quorum: Quorum, with own: Observation, _ report: inout ReportInProgress) {
+        for vote in quorum.votes {
+            report.judged[vote.client, default: AgreementTally()].judged += 1
+            if !vote.differs(from: own) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
+            report.homes[vote.client] = vote.home
+        }
+    }
+
+    // MARK: A report that is sent again
 
     /// The receipt for a repeated report on a lease that its holder's results ended. Rows accepted earlier count as
     /// `replayed`. Returns `nil`, meaning `leaseGone`, if the report has a new row or the lease ended in another way.
@@ -26,7 +208,7 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations, UsesGra
         receipt.state = lease.state == .done ? .done : .released
         let service = tasks.service(of: lease.first)
         let kind = context.schema(of: service).kind
-        let preview = kind.init(lease, for: service, context: context, graph: graph, isPreview: true)
+        let preview = hooks.begin(kind, under: lease, for: service, isPreview: true)
         for (row, result) in rows.enumerated() where result.countsInReceipt {
             if !kind.accepts(result) {
                 receipt.rejected.append(ReportReceipt.Rejected(row: row, reason: .malformedRow))
@@ -55,137 +237,32 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations, UsesGra
         return receipt
     }
 
-    /// Evaluates the rows one by one. Only the ``ResultKind`` writes, and not in a preview.
-    func evaluate(_ rows: [ReportedResult], under lease: Lease, _ bucket: Bucket, isPreview: Bool) throws
-        -> ReportInProgress
-    {
-        let service = tasks.service(of: lease.first)
-        let kind = context.schema(of: service).kind
-        var report = ReportInProgress(
-            lease: lease, bucket: bucket, users: try buckets.bucketUsers(bucket), service: service,
-            kind: kind.init(lease, for: service, context: context, graph: graph, isPreview: isPreview))
-        report.rows.reserveCapacity(min(rows.count, bucket.count))
-        report.observesAllNames = identities.isInUse
-        report.order = leaseReader.shownOrder(of: lease, count: bucket.count)
-        report.comparison = Comparison(lease, for: service, context: context, trust: trust)
-        report.isFinal =
-            (bucket.redundancy > 1 || report.comparison?.isSampled == true) && trust.statuses.isVouched(lease.client)
-        if bucket.observed || bucket.hasEarlier { report.reader = try VoteReader(bucket, in: observations) }
-        for row in rows.indices {
-            var result = rows[row]
-            if let profile = result.details.profile, context.version.includes(.profiles) {
-                report.profiles[row] = profile
-                result.details.profile = nil
-            }
-            let unchanged = result.countsInReceipt ? nil : report.receipt
-            if kind.accepts(result) {
-                try evaluate(result, row: row, &report)
-            } else {
-                report.reject(row, .malformedRow)
-            }
-            if let unchanged { report.receipt = unchanged }
-        }
-        return report
+    // MARK: Finding a row's user
+
+    /// The position of a name in the bucket. Former names match too, because a user's key may have changed since the
+    /// grant.
+    @inline(__always)
+    private func position(of name: ScreenName, among users: BucketUsers, hint: Int) throws -> Int? {
+        if let position = users.position(of: name, hint: hint) { return position }
+        return try buckets.formerNames(among: users)[name]
     }
 
-    private func evaluate(_ result: ReportedResult, row: Int, _ report: inout ReportInProgress) throws {
-        let hint = self.hint(row < report.order.count ? report.order[row] : row, in: report.lease)
-        guard let position = try position(of: result.screenName, among: report.users, hint: hint),
-            report.lease.holds(position)
-        else {
-            if try wasDeleted(result.screenName, from: report.lease, report.users) {
-                report.receipt.discarded += 1
-            } else {
-                report.reject(row, .notInBucket)
-            }
-            return
-        }
-        // A position with an account mismatch still accepts a row, so that the client can correct the id that it
-        // reported.
-        let outcome = report.bucket[position]
-        let uid = report.users.entries[position].uid
-        guard outcome.isOpen || outcome.isMismatched || outcome.isOutdated || outcome.isKnown else {
-            let taken = try report.taken(position, by: observations)
-            if try report.kind.isRepeated(result, uid: uid, taken: taken) {
-                report.receipt.replayed += 1
-            } else {
-                let isMismatch = try mismatches.isMismatch(result, under: report.lease, uid: uid)
-                report.reject(row, isMismatch ? .accountMismatch : .conflictsWithEarlier)
-            }
-            return
-        }
-        if result.details.size > Limits.noteLength {
-            report.reject(row, .malformedRow)
-            return
-        }
-        if let stated = result.accountID, let known = report.users.entries[position].user?.accountID, stated != known,
-            !stated.isRounded(from: known)
-        {
-            // A rounded stored id is an error of the imported list and still means this account.
-            guard known.isRounded(from: stated) else {
-                if try outcome.isOpen || !mismatches.isMismatch(result, under: report.lease, uid: uid) {
-                    report.changes[position] = row
-                    try mismatches.judgeMismatch(stated, position, &report)
-                }
-                return report.reject(row, .accountMismatch)
-            }
-            report.accounts.append(ReportInProgress.FoundAccount(uid: uid, account: stated, flagsUser: true))
-        }
-        var observation = ObservationRow(result, at: position)
-        if let found = result.accountID, report.users.entries[position].user?.accountID == nil,
-            context.version.includes(.datasets)
-        {
-            observation.account = found
-            // The account was looked up by name, so it has that name.
-            if context.version.includes(.accounts), observation.foundName == nil { observation.foundName = .own }
-        }
-        if observation.foundName != nil, !context.version.includes(.accounts) { observation.foundName = nil }
-        switch try report.kind.take(result, uid: uid, observation: &observation) {
-        case .whole:
-            report.changes[position] = row
-            report.bucket[position].dismissMismatch()
-            try take(&observation, &report)
-            report.rows.append(consume observation)
-        case .partial:
-            report.partialRows.append(row)
-            report.bucket[position].dismissMismatch()
-            report.receipt.accepted += 1
-        case .replayed: report.receipt.replayed += 1
-        case .conflicting: report.reject(row, .conflictsWithEarlier)
-        }
+    /// The position at which to look first for a row's user. A position outside the lease can hold an older, moved task
+    /// of the same user.
+    private func hint(_ row: Int, in lease: Lease) -> Int { lease.holds(row) || oldLogLooksOutsideLease ? row : .max }
+
+    /// Whether `name` belongs to a user of this lease that has been deleted.
+    private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
+        let gone = try self.users.tombstones.deleted(name)
+        guard !gone.isEmpty else { return false }
+        return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
     }
 
-    /// Accepts one row. It completes a verdict, or the position waits for another client.
-    private func take(_ row: inout ObservationRow, _ report: inout ReportInProgress) throws {
-        let position = row.position
-        report.receipt.accepted += 1
-        report.accepted[Int(row.verdict.rawValue)] += 1
-        try report.comparison?.compareWithKnown(row, of: report.users.entries[position])
-        guard report.bucket[position] != .known else { return report.bucket[position] = .deleted }
-        let (votes, ended) = try report.reader?.votes(at: position) ?? ([], nil)
-        if ended != nil { report.rechecks.append(report.rows.count) }
-        if !report.lease.isByID, report.reader != nil { try respectOptingOut(&row, after: votes, ended, report) }
-        guard decides(&row, after: votes, &report) else {
-            report.bucket[position].reported = true
-            if row.isConditional { report.bucket[position].makeConditional(row.verdict) }
-            return
-        }
-        report.bucket[position] = .verdict(row.verdict)
-        report.verdicts[Int(row.verdict.rawValue)] += 1
-        // After an undo, a task can have a verdict of its own while it is leased.
-        if report.bucket.hasEarlier || report.bucket.observed && !observations.revertMarks.isEmpty {
-            let key = report.bucket.first.advanced(by: position)
-            if let old = try observations.verdict(
-                from: observations.revertMarks.isEmpty ? ended : key, service: report.service)
-            {
-                report.replaced[Int(old.rawValue)] += 1
-            }
-        }
-    }
+    // MARK: Old volunteers and old logs
 
     /// Keeps the opt-out that a newer client found in this check or the previous one. A client that does not ask by id
     /// may be too old to detect opt-outs.
-    private func respectOptingOut(
+    private func keepOptOutForOldVolunteer(
         _ row: inout ObservationRow, after votes: [Observation], _ ended: TaskKey?, _ report: ReportInProgress
     ) throws {
         guard context.version.includes(.accounts), !row.details.isOptedOut else { return }
@@ -204,60 +281,5 @@ struct ReportJudge: UsesUsers, UsesTasks, UsesBuckets, UsesObservations, UsesGra
         row.list = nil
     }
 
-    /// Whether `row` completes a verdict: enough distinct clients agree. Also stores in the row how many had to agree.
-    private func decides(_ row: inout ObservationRow, after votes: [Observation], _ report: inout ReportInProgress)
-        -> Bool
-    {
-        let client = report.lease.client
-        let redundancy = report.bucket.redundancy
-        let others = votes.isEmpty ? votes : votes.filter { $0.client != client }
-        if report.isFinal { row.isFinal = !row.isConditional && row.verdict != .unknown }
-        report.comparison?.setTerms(of: &row, after: others)
-        guard !others.isEmpty else {
-            guard row.isFinal || redundancy <= 1 && !row.needsSecond && !row.hasIgnored && !row.isConditional else {
-                return false
-            }
-            if report.needsNameObservation(row) { report.observeName([row]) }
-            return true
-        }
-        var quorum = Quorum(others)
-        let own = Observation(
-            client: client, lease: report.lease.id, home: report.lease.home, at: context.now, row: row,
-            isByID: report.lease.isByID)
-        let agreeing: [Observation]? = quorum.add(own, redundancy: redundancy)
-        let isDecided = agreeing != nil
-        if let agreeing, report.needsNameObservation(row) { report.observeName(agreeing.dropLast().map(\.row) + [row]) }
-        if let comparison = report.comparison, comparison.isSampled {
-            comparison.compare(own, with: others, decides: isDecided)
-            return isDecided
-        }
-        guard isDecided else { return false }
-        for vote in quorum.votes {
-            report.judged[vote.client, default: AgreementTally()].judged += 1
-            if !vote.differs(from: own) { report.judged[vote.client, default: AgreementTally()].agreeing += 1 }
-            report.homes[vote.client] = vote.home
-        }
-        return true
-    }
-
-    /// The position of a name in the bucket. Former names match too, because a user's key may have changed since the
-    /// grant.
-    @inline(__always)
-    private func position(of name: ScreenName, among users: BucketUsers, hint: Int) throws -> Int? {
-        if let position = users.position(of: name, hint: hint) { return position }
-        return try buckets.formerNames(among: users)[name]
-    }
-
-    /// The position at which to look first for a row's user. A position outside the lease can hold an older, moved task
-    /// of the same user; programs before state version 3 look there too.
-    private func hint(_ row: Int, in lease: Lease) -> Int {
-        lease.holds(row) || !context.version.includes(.relationsAndTrust) ? row : .max
-    }
-
-    /// Whether `name` belongs to a user of this lease that has been deleted.
-    private func wasDeleted(_ name: ScreenName, from lease: Lease, _ users: BucketUsers) throws -> Bool {
-        let gone = try self.users.tombstones.deleted(name)
-        guard !gone.isEmpty else { return false }
-        return users.entries.enumerated().contains { lease.holds($0.offset) && gone.contains($0.element.uid) }
-    }
+    private var oldLogLooksOutsideLease: Bool { !context.version.includes(.relationsAndTrust) }
 }

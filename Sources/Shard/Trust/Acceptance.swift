@@ -50,7 +50,7 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     /// Accepts an idle volunteer's overdue results.
     func endLoneWait(for order: GrantOrder) throws {
         guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
-            let queue = queues.find(Marking(service: order.service, lane: order.lane), role: .held),
+            let queue = queues.find(order.marking, role: .held),
             case let crew = trust.statuses.crew(of: order.service, at: context.now), crew.trusted.contains(order.client)
         else { return }
         let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds

@@ -36,7 +36,7 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
             return base
         }
 
-        var builder = try BucketBuilder(.mixed, Marking(service: order.service, lane: order.lane), in: buckets)
+        var builder = try BucketBuilder(.mixed, order.marking, in: buckets)
         for answer in known { try builder.add(answer, for: order.client) }
         for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
         // A vouched client's spot checks are not mixed with new users: it need not be kept from recognising them, and

@@ -1,0 +1,151 @@
+import HashRing
+import SeededRandom
+import ShardMessages
+import Values
+
+/// The points at which datasets, lists, aliases and trust take part in a lease.
+///
+/// In a shard that uses none of them, the bucket is that of ``BucketChoice``, and the other hooks change nothing.
+struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, UsesTrust {
+    let stores: Stores
+
+    private var choice: BucketChoice { BucketChoice(stores: stores) }
+    private var held: HeldUsers { HeldUsers(stores: stores) }
+    private var acceptance: Acceptance { Acceptance(stores: stores) }
+    private var needs: DatasetNeeds { DatasetNeeds(stores: stores) }
+
+    // MARK: A bucket is chosen
+
+    /// The bucket to grant. Only a client that asks by id gets renamed users, and those without a name.
+    func chooseBucket(for order: GrantOrder, from queue: Int) throws -> Bucket? {
+        let takesEveryUser: Bool = try order.isByID || !buckets.mayNeedIDs()
+        if takesEveryUser { return try chooseOrMix(for: order, from: queue) }
+
+        for _ in 0..<Limits.formingAttempts {
+            guard var bucket = try chooseOrMix(for: order, from: queue) else { return nil }
+            if try keepNamedUsers(in: &bucket, of: order.marking) { return bucket }
+        }
+        return nil
+    }
+
+    /// Trust adds known answers to the plain choice, and users whose results wait for confirmation.
+    private func chooseOrMix(for order: GrantOrder, from queue: Int) throws -> Bucket? {
+        if let service = context.service(order.service), trust.measuresClients(service) || held.hasUsers(for: order) {
+            return try BucketMixer(order: order, service: service, queue: queue, stores: stores).bucket()
+        }
+        return try choice.choose(order, from: queue)
+    }
+
+    /// Sets aside the users that can only be looked up by id. Returns whether others remain.
+    private func keepNamedUsers(in bucket: inout Bucket, of marking: Marking) throws -> Bool {
+        let nameless: [Int] = try buckets.positionsThatNeedIDs(in: bucket).filter { bucket[$0].isWaiting }
+        if nameless.isEmpty { return true }
+
+        let hasNamedUsers: Bool = nameless.count < bucket.waiting
+        bucket.needsID = !hasNamedUsers
+        if hasNamedUsers {
+            var aside = try BucketBuilder(.mixed, marking, in: buckets)
+            aside.bucket.inheritAttempts(of: bucket)
+            aside.bucket.needsID = true
+            try aside.move(nameless, from: &bucket)
+            _ = try aside.finish()
+        }
+        try buckets.readyChanged(&bucket)
+        return hasNamedUsers
+    }
+
+    /// No cool-down keeps a vouched client idle.
+    func waivesCoolDowns(for order: GrantOrder) -> Bool {
+        guard context.version.includes(.shortLeases) else { return false }
+        return trust.statuses.isVouched(order.client) && !oldVolunteerWouldPayAgain(order)
+    }
+
+    // MARK: A grant is decided
+
+    func leaseGranted(_ lease: Lease, of bucket: Bucket, for order: GrantOrder) throws {
+        guard let service = context.service(order.service) else { return }
+        if service.settings.trust == .sampled {
+            try trust.confirmations.setNetwork(order.network, of: lease, in: service.name)
+        }
+        if service.schema == .users { try fixListLimits(of: lease, bucket, in: service) }
+    }
+
+    /// The client is idle, so its results that nobody confirms may be accepted.
+    func grantRefused(_ order: GrantOrder) throws { try acceptance.endLoneWait(for: order) }
+
+    /// Stores the ``ListLimits`` that the users' datasets ask for now.
+    private func fixListLimits(of lease: Lease, _ bucket: Bucket, in service: Service) throws {
+        guard context.version.includes(.jobs), datasets.isInUse else { return }
+        let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
+        let uids: [Int64] = entries.indices.filter(lease.holds).map { entries[$0].uid }
+        let limits: [Int?] = try uids.map { uid in
+            guard let user = try users.find(uid: uid) else { return nil }
+            return try needs.maxConnections(for: user, in: service)
+        }
+        guard limits.contains(where: { $0 != nil }) else { return }
+        for (uid, limit) in zip(uids, limits) {
+            try graph.limits.set(limit ?? service.settings.maxConnections, for: uid, under: lease)
+        }
+    }
+
+    // MARK: A lease is shown
+
+    /// The positions of a lease in the order in which its holder sees them. Where buckets are mixed, that is a shuffle
+    /// with a seed that no client can compute.
+    func shownOrder(of lease: Lease, count: Int) -> [Int] {
+        var order = Array(0..<count)
+        guard context.service(tasks.service(of: lease.first)).map(trust.measuresClients) == true else { return order }
+        let seed = UInt64(truncatingIfNeeded: users.tombstones.shortHash(lease.id.bytes))
+        for index in order.indices {
+            order.swapAt(index, Int(SplitMix64.mix(seed &+ UInt64(index)) % UInt64(index + 1)))
+        }
+        return order
+    }
+
+    /// Adds what lists and datasets ask of the holder.
+    ///
+    /// - Parameters:
+    ///   - uids: those of the record's users, in their order.
+    ///   - isResumed: whether the record goes on after earlier reports, which may have brought parts of lists.
+    func addTerms(to record: inout LeaseRecord, of lease: Lease, uids: [Int64], isResumed: Bool) throws {
+        record.lists = try graph.terms(of: lease, in: record.service, users: uids.count)
+        if isResumed { record.lists?.nextParts = try graph.nextParts(of: uids, under: lease) }
+        record.wantsProfiles = try wantsProfiles(of: uids)
+    }
+
+    /// For each user, whether the lease requests its profile. If any profile is requested, so are those of the known
+    /// answers, so that the client cannot recognise them.
+    private func wantsProfiles(of uids: [Int64]) throws -> [Bool] {
+        guard datasets.asksForDetails else { return [] }
+        let wanted: [Bool] = try uids.map { try datasets.detailsSince(of: $0) != nil }
+        return wanted.contains(true) ? zip(wanted, uids).map { $0 || $1 < 0 } : []
+    }
+
+    // MARK: A lease ends
+
+    /// Drops the known answers that got no result. They are no tasks, so they must not wait for another lease.
+    func leaseWillEnd(of bucket: inout Bucket) {
+        for position in bucket.outcomes.indices where bucket[position].isKnown { bucket[position] = .deleted }
+    }
+
+    /// Some users have a result, but no verdict. Trust may move them out of the bucket, to choose who confirms them.
+    func resultsLeftUndecided(in bucket: inout Bucket, by lease: Lease, for service: Service) throws {
+        try held.collect(from: &bucket, after: lease, for: service, lane: tasks.lane(of: bucket.first))
+    }
+
+    /// Datasets look again at the tasks that have come back, and incomplete lists are dropped.
+    func leaseEnded(_ lease: Lease, leaving bucket: Bucket) throws {
+        if bucket.state == .ready { datasets.noteReturn(of: bucket) }
+        try graph.leaseEnded(lease)
+    }
+
+    // MARK: Old volunteers
+
+    /// Without a cool-down, the volunteer of release 0.1.0 would pay again and again for a user that it gives back. It
+    /// asks by id and names no seconds.
+    private func oldVolunteerWouldPayAgain(_ order: GrantOrder) -> Bool {
+        let centsPerUser = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0
+        let isOldVolunteer: Bool = order.isByID && order.seconds == nil
+        return centsPerUser > 0 && isOldVolunteer
+    }
+}
