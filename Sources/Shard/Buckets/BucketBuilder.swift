@@ -40,11 +40,6 @@ struct BucketBuilder {
         try store.readyChanged(&source)
     }
 
-    mutating func add(_ known: KnownAnswers.Row, for client: ClientID) throws {
-        let key = try append(known.uid, known.answer.user, .known, previous: nil)
-        try store.trust.known.show(known.uid, to: client, as: key)
-    }
-
     /// Stores the bucket as a ready one.
     func finish() throws -> Bucket {
         store.tasks.queues[bucket.queue].formed = bucket.end.number
@@ -57,7 +52,8 @@ struct BucketBuilder {
         return bucket
     }
 
-    private mutating func append(
+    /// Adds a position, and returns the key of its task.
+    mutating func append(
         _ uid: Int64, _ user: UserReference?, _ outcome: PositionOutcome, previous: TaskKey?
     ) throws -> TaskKey {
         users.append(BucketUsers.Entry(uid: uid, user: user))

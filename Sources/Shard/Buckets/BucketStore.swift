@@ -16,23 +16,18 @@ final class BucketStore {
     let context: ShardContext
     let users: UsersTable
     let tasks: TaskStore
-    let trust: TrustStore
-    private let datasets: Datasets
-    private let identities: Identities
+    private let hooks: TaskHooks
 
     init(
         table: BucketsTable, cache: BucketCache, context: ShardContext, users: UsersTable, tasks: TaskStore,
-        trust: TrustStore,
-        datasets: Datasets, identities: Identities
+        hooks: TaskHooks
     ) throws {
         self.table = table
         self.cache = cache
         self.context = context
         self.users = users
         self.tasks = tasks
-        self.trust = trust
-        self.datasets = datasets
-        self.identities = identities
+        self.hooks = hooks
         exclusions = try Exclusions(context.sql)
         for bucket in try table.ready() { offer(bucket) }
     }
@@ -93,7 +88,7 @@ final class BucketStore {
         if bucket.waiting == 0 {
             withdraw(bucket)
             try close(&bucket)
-            try trust.confirmations.bucketClosed(bucket.first)
+            try hooks.bucketEmptied(bucket.first)
         } else {
             offer(bucket)
         }
@@ -137,7 +132,7 @@ final class BucketStore {
             : tasks.table.tasks(from: first, count: count).map { task in
                 let user =
                     try task.uid < 0
-                    ? trust.known.find(uid: task.uid)?.answer.user : users.find(uid: task.uid)?.reference
+                    ? hooks.userOutsideTable(task.uid) : users.find(uid: task.uid)?.reference
                 return BucketUsers.Entry(uid: task.uid, user: user)
             }
         return try users.hasNameless() ? BucketUsers(showing: entries) : BucketUsers(entries)
@@ -160,7 +155,7 @@ final class BucketStore {
     }
 
     /// Whether any user may be one that cannot be looked up by its key.
-    func mayNeedIDs() throws -> Bool { try identities.isInUse || users.hasNameless() }
+    func mayNeedIDs() throws -> Bool { try hooks.mayHaveRenamedUsers || users.hasNameless() }
 
     /// The positions of the users that have no name, or another one than their key.
     func positionsThatNeedIDs(in bucket: Bucket) throws -> [Int] {
@@ -168,7 +163,7 @@ final class BucketStore {
         let entries: [BucketUsers.Entry] = try bucketUsers(bucket).entries
         return try entries.indices.filter {
             try entries[$0].user?.screenName.isID == true
-                || identities.isInUse && users.find(uid: entries[$0].uid)?.marks.contains(.renamed) == true
+                || hooks.mayHaveRenamedUsers && users.find(uid: entries[$0].uid)?.marks.contains(.renamed) == true
         }
     }
 
@@ -195,7 +190,7 @@ final class BucketStore {
         var waiting = 0
         for position in positions ?? bucket.outcomes.indices where bucket[position].isWaiting {
             bucket[position] = .failed(bucket[position].isMismatched ? .accountMismatch : failure)
-            datasets.noteChange(ofTask: bucket.first.advanced(by: position))
+            hooks.taskFailed(bucket.first.advanced(by: position))
             waiting += 1
         }
         tasks.queues.move(waiting, from: .bucketed, to: .failed, in: tasks.service(of: bucket.first))

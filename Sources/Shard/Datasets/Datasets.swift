@@ -229,9 +229,9 @@ final class Datasets {
     }
 
     private func setFigures(_ new: AccountFigures, of uid: Int64, in id: DatasetID) throws {
-        guard context.version.includes(.jobs), case let old = try figures.replace(by: new, of: uid, in: id), old != new,
-            var part = unlessDropped(id)
-        else { return }
+        guard context.version.includes(.jobs) else { return }
+        let old = try figures.replace(by: new, of: uid, in: id)
+        guard old != new, var part = unlessDropped(id) else { return }
         var sum: AccountFigures = part.figures ?? AccountFigures()
         sum.count(old, times: -1)
         sum.count(new, times: 1)

@@ -39,7 +39,7 @@ extension ShardMachine {
             return .done
         case .addUsers(let references, let marking, let replacingAccounts):
             return try parts.adding.add(references, mark: marking, replacingAccounts: replacingAccounts)
-        case .addKnown(let answers, let service): return try parts.adding.addKnown(answers, to: service)
+        case .addKnown(let answers, let service): return try parts.knownAnswers.add(answers, to: service)
         case .mark(let names, let marking): return try parts.adding.mark(names, marking)
         case .markUnmarked(let marking): return try parts.jobs.start(.markUnmarked, marking)
         case .recheck(let names, let marking): return try parts.adding.recheck(names, marking)

@@ -21,6 +21,7 @@ final class ShardParts: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefu
     var forming: BucketForming { BucketForming(stores: stores) }
     var adding: AddingUsers { AddingUsers(stores: stores) }
     var deleting: DeletingUsers { DeletingUsers(stores: stores) }
+    var knownAnswers: KnownAnswerCalls { KnownAnswerCalls(stores: stores) }
     var granting: Granting { Granting(stores: stores) }
     var holding: LeaseHolding { LeaseHolding(stores: stores) }
     var reporting: Reporting { Reporting(stores: stores) }

@@ -4,7 +4,7 @@ import Values
 /// All that a shard stores about its users: the tables, and the counts, indexes and caches in memory.
 ///
 /// A store uses only those that are built before it. Each write updates the totals and invalidates the caches that
-/// depend on it, so only stores call `noteChange`. Writes that concern several stores are at the end of this file.
+/// depend on it, so only stores and hooks call `noteChange`. Writes that concern several stores are at the end of this file.
 ///
 /// The counts of tasks by state are the exception: the command updates them, because it knows the sum for a whole report.
 final class Stores {
@@ -38,12 +38,10 @@ final class Stores {
         datasets = try Datasets(context, channels: channels, users: users, identities: identities)
         trust = try TrustStore(context: context, queues: queues, cache: cache)
         let bucketsTable = BucketsTable(sql: context.sql, queues: queues)
-        tasks = TaskStore(
-            context: context, queues: queues, users: users, buckets: bucketsTable, graph: graph, datasets: datasets)
+        let hooks = TaskHooks(datasets: datasets, graph: graph, identities: identities, trust: trust)
+        tasks = TaskStore(context: context, queues: queues, users: users, buckets: bucketsTable, hooks: hooks)
         buckets = try BucketStore(
-            table: bucketsTable, cache: cache, context: context, users: users, tasks: tasks, trust: trust,
-            datasets: datasets,
-            identities: identities)
+            table: bucketsTable, cache: cache, context: context, users: users, tasks: tasks, hooks: hooks)
         observations = try ObservationStore(context: context, tasks: tasks, leases: leases, statuses: trust.statuses)
         doubts = try DoubtsTable(context.sql)
     }

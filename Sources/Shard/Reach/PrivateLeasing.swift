@@ -39,7 +39,8 @@ struct PrivateLeasing: UsesUsers, UsesDatasets, UsesGraph, UsesTrust {
     /// - Parameter allGroups: whether the client can read several groups, and a post's audience.
     func offer(to client: ClientID, allGroups: Bool) throws -> PrivateOffer {
         guard trust.statuses.isVouched(client) else { return .notVouched }
-        guard case let parts = parts, !parts.isEmpty else { return .neverAny }
+        let parts: [DatasetPart] = self.parts
+        guard !parts.isEmpty else { return .neverAny }
         let hasWork: Bool = try parts.contains {
             try dueAtCatalog(in: $0, allGroups: allGroups) != nil || !dueTies(in: $0).isEmpty
         }
@@ -47,7 +48,9 @@ struct PrivateLeasing: UsesUsers, UsesDatasets, UsesGraph, UsesTrust {
     }
 
     func grant(to client: ClientID, allGroups: Bool) throws -> PrivateLeaseRecord? {
-        guard trust.statuses.isVouched(client), case let parts = parts, !parts.isEmpty else { return nil }
+        guard trust.statuses.isVouched(client) else { return nil }
+        let parts: [DatasetPart] = self.parts
+        guard !parts.isEmpty else { return nil }
         // Each request begins at another dataset, so that a large one does not hold up the others.
         let first: Int = context.draw(0, below: parts.count)
         for var part in parts[first...] + parts[..<first] {
@@ -87,7 +90,8 @@ struct PrivateLeasing: UsesUsers, UsesDatasets, UsesGraph, UsesTrust {
     }
 
     private func grantTies(to client: ClientID, in part: DatasetPart) throws -> PrivateLeaseRecord? {
-        guard case let uids = try dueTies(in: part), !uids.isEmpty, let senders = part.terms?.senders,
+        let uids = try dueTies(in: part)
+        guard !uids.isEmpty, let senders = part.terms?.senders,
             let fingerprint = senders.fingerprint
         else { return nil }
         var lease: PrivateLeaseRecord = newLease(.ties, in: part)

@@ -9,19 +9,16 @@ final class TaskStore {
     let queues: TaskQueues
     private let users: UsersTable
     private let buckets: BucketsTable
-    private let graph: Graph
-    private let datasets: Datasets
+    private let hooks: TaskHooks
 
     init(
-        context: ShardContext, queues: TaskQueues, users: UsersTable, buckets: BucketsTable, graph: Graph,
-        datasets: Datasets
+        context: ShardContext, queues: TaskQueues, users: UsersTable, buckets: BucketsTable, hooks: TaskHooks
     ) {
         self.context = context
         self.queues = queues
         self.users = users
         self.buckets = buckets
-        self.graph = graph
-        self.datasets = datasets
+        self.hooks = hooks
         table = TasksTable(sql: context.sql, queues: queues)
     }
 
@@ -40,13 +37,13 @@ final class TaskStore {
     func append(uid: Int64, to id: Int, previous: TaskKey?) throws -> TaskKey {
         var queue = queues[id]
         let key = TaskKey(queue: id, number: queue.next)
-        if queue.next == 0 { try graph.noteFirstTask(of: queue.service) }
+        if queue.next == 0 { try hooks.queueGetsFirstTask(of: queue.service) }
         if queue.next == 0 || queue.lastArrival != context.now {
             try table.arrived(key, at: context.now)
             queue.lastArrival = context.now
         }
         try table.append(key, uid: uid, previous: previous)
-        datasets.noteChange(ofUser: uid)
+        hooks.taskAdded(for: uid)
         queue.next += 1
         queue.waiting += 1
         queues[id] = queue

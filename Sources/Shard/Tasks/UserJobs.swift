@@ -2,7 +2,7 @@ import ShardMessages
 import Values
 
 /// Marks or rechecks all users of a shard, in steps of one log entry.
-final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDatasets {
+final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations {
     let reports: JobReports
     private let table: JobsTable
 
@@ -15,6 +15,7 @@ final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDa
     }
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }
+    private var hooks: UserHooks { UserHooks(stores: stores) }
 
     var hasWork: Bool { table.count > 0 }
 
@@ -48,7 +49,7 @@ final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDa
             guard user.name?.platform == platform else { return false }
             switch work {
             case .markUnmarked:
-                try datasets.noteOrder(for: user, in: marking.service)
+                try hooks.taskOrdered(for: user, in: marking.service)
                 return try marker.mark(user, marking, queue)
             case .recheck(let moment):
                 guard let key = try tasks.latest(of: user, service: marking.service),
@@ -56,7 +57,7 @@ final class UserJobs: UsesUsers, UsesTasks, UsesQueues, UsesObservations, UsesDa
                     let deciding = try observations.currentVerdict(upTo: key, service: marking.service).sources.last,
                     deciding.at < moment
                 else { return false }
-                try datasets.noteOrder(for: user, in: marking.service)
+                try hooks.taskOrdered(for: user, in: marking.service)
                 return try marker.recheck(user, marking, queue)
             }
         }

@@ -50,9 +50,10 @@ struct Acceptance: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservatio
     /// Accepts an idle volunteer's overdue results.
     func endLoneWait(for order: GrantOrder) throws {
         guard context.version.includes(.roots), let service = context.service(order.service), service.state == .active,
-            let queue = queues.find(order.marking, role: .held),
-            case let crew = trust.statuses.crew(of: order.service, at: context.now), crew.trusted.contains(order.client)
+            let queue = queues.find(order.marking, role: .held)
         else { return }
+        let crew: Crew = trust.statuses.crew(of: order.service, at: context.now)
+        guard crew.trusted.contains(order.client) else { return }
         let due: Int64 = context.now.adding(seconds: -2 * service.settings.leaseSeconds).milliseconds
         var rows: Int = 0
         for entry in (buckets.ready[queue]?.entries ?? []).prefix(while: { $0.epoch <= due }) {

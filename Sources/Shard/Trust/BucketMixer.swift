@@ -23,7 +23,8 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
         if base?.isolatedSince != nil { return base }
         let isVouched: Bool = trust.statuses.isVouched(order.client)
         let portion: Int? = base.flatMap { self.portion(of: $0, isVouched: isVouched) }
-        let known = try isVouched ? [] : knownAnswers(among: plannedSize(withNew: base == nil ? 0 : portion ?? size))
+        let newUsers: Int = base == nil ? 0 : portion ?? size
+        let known = try isVouched ? [] : knownAnswers(among: plannedSize(withNew: newUsers))
         let cover: Int = isVouched ? 0 : min(portion ?? 0, size / 2)
         let offers = try held.offers(for: order, in: service, limit: max(1, size - known.count - cover)).filter {
             try !isBlocked($0.bucket)
@@ -32,12 +33,17 @@ struct BucketMixer: UsesUsers, UsesTasks, UsesQueues, UsesBuckets, UsesObservati
         // Moving a user costs a few rows. So on a busy shard, spot checks wait until they fill a lease.
         let isCheap = size <= Limits.smallLease || offers.reduce(0) { $0 + $1.count } >= size
         let isDue = !offers.isEmpty && isCheap || offers.contains(where: \.isDue)
-        if let base, portion == nil, known.isEmpty, !isDue, base.waiting >= size || offers.isEmpty && !canTopUp(base) {
-            return base
+        let mustMix: Bool = portion != nil || !known.isEmpty || isDue
+        if let base, !mustMix {
+            if base.waiting >= size { return base }
+            if offers.isEmpty, !canTopUp(base) { return base }
         }
 
         var builder = try BucketBuilder(.mixed, order.marking, in: buckets)
-        for answer in known { try builder.add(answer, for: order.client) }
+        for row in known {
+            let task: TaskKey = try builder.append(row.uid, row.answer.user, .known, previous: nil)
+            try trust.known.show(row.uid, to: order.client, as: task)
+        }
         for offer in offers where builder.bucket.count < size { try builder.take(offer.count, from: offer.bucket) }
         // A vouched client's spot checks are not mixed with new users: it need not be kept from recognising them, and
         // its look-ups are scarce.

@@ -2,15 +2,13 @@ import Coding
 import ShardMessages
 import Values
 
-/// Adds users and known answers, and marks or rechecks the users that an operator names.
-struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, UsesTrust {
+/// Adds users, and marks or rechecks the users that an operator names.
+struct AddingUsers: UsesUsers, UsesTasks, UsesQueues {
     let stores: Stores
 
     private var marker: TaskMarker { TaskMarker(stores: stores) }
     private var mismatches: MismatchRules { MismatchRules(stores: stores) }
-    private var erasure: Erasure { Erasure(stores: stores) }
-    private var discovery: Discovery { Discovery(stores: stores) }
-    private var keys: UserKeys { UserKeys(stores: stores) }
+    private var hooks: UserHooks { UserHooks(stores: stores) }
 
     /// Adds users, and marks them if asked; existing users are not duplicated. Users of another platform than the
     /// service's are added but not marked.
@@ -28,14 +26,14 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, U
             let queue = platform == markingPlatform ? markingQueue : nil
             let isUnsuitable = markingQueue != nil && queue == nil
             let generation = try users.tombstones.generation(of: reference.screenName) + 1
-            guard try erasure.allowsAdding(reference, hasTombstone: generation > 1, returned: &returned) else {
+            guard try hooks.allowsAdding(reference, hasTombstone: generation > 1, returned: &returned) else {
                 tally.blocked.append(row)
                 continue
             }
             let key = queue.map { TaskKey(queue: $0, number: queues[$0].next) }
             let uid = users.nextUID
             var isNew: Bool = try users.add(reference, last: key, generation: generation, wasDeleted: generation > 1)
-            let isPassedOn: Bool = try !isNew && !replacingAccounts && keys.freeFormerName(for: reference)
+            let isPassedOn: Bool = try !isNew && !replacingAccounts && hooks.freeFormerName(for: reference)
             if isPassedOn { isNew = try users.add(reference, last: key, generation: generation, wasDeleted: false) }
             if isNew {
                 tally.added += 1
@@ -57,27 +55,10 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, U
             }
             tally.existing += 1
             if isUnsuitable { tally.unsuitable += 1 }
-            if let marking, let queue, try markAsSeed(user, marking, queue) { tally.marked += 1 }
+            if let marking, let queue, try markNamed(user, marking, queue) { tally.marked += 1 }
         }
         if let marking { queues.move(fresh, from: .unmarked, to: .pending, in: marking.service) }
-        try erasure.announce(returned)
-        return .added(tally)
-    }
-
-    /// Adds known answers, or corrects them. One without an account id takes that of the user on the list.
-    func addKnown(_ answers: [KnownAnswer], to service: ServiceName) throws -> Outcome {
-        if let refusal = context.refusal(for: Marking(service: service, lane: .normal)) { return .refused(refusal) }
-        guard context.version.includes(.relationsAndTrust) else { return .refused(.unknownService) }
-        try trust.known.noteUse(in: service)
-        var tally = UserTally()
-        for case (let row, var answer) in answers.enumerated() {
-            guard try !graph.isBlocked(answer.user) else {
-                tally.blocked.append(row)
-                continue
-            }
-            answer.user.accountID = try answer.user.accountID ?? users.find(answer.user.screenName)?.account
-            if try trust.known.put(answer, in: service) { tally.added += 1 } else { tally.existing += 1 }
-        }
+        try hooks.usersAdded(returned: returned)
         return .added(tally)
     }
 
@@ -96,7 +77,7 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, U
                 tally.unsuitable.append(name)
                 continue
             }
-            if try markAsSeed(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
+            if try markNamed(user, marking, queue) { tally.marked += 1 } else { tally.already += 1 }
         }
         return .marked(tally)
     }
@@ -116,17 +97,15 @@ struct AddingUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGraph, U
                 tally.unsuitable.append(name)
                 continue
             }
-            if graph.isInUse, context.version.includes(.roots) { try users.mark(user.uid, .rechecked) }
-            try datasets.noteOrder(for: user, in: marking.service)
+            try hooks.recheckOrdered(for: user, in: marking.service)
             if try marker.recheck(user, marking, queue) { tally.requeued += 1 } else { tally.running += 1 }
         }
         return .rechecked(tally)
     }
 
-    /// Marks a user that an operator has named. Discovery starts from it at depth 0, even if it was discovered before.
-    private func markAsSeed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
-        try discovery.lowerDepth(of: user.uid, in: marking.service, to: 0)
-        try datasets.noteOrder(for: user, in: marking.service)
+    /// Marks a user that an operator has named.
+    private func markNamed(_ user: UserRow, _ marking: Marking, _ queue: Int) throws -> Bool {
+        try hooks.markOrdered(for: user, in: marking.service)
         return try marker.mark(user, marking, queue)
     }
 }
