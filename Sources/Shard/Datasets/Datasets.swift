@@ -1,3 +1,4 @@
+import AnswerRules
 import HashRing
 import ShardMessages
 import ShardStore
@@ -215,7 +216,7 @@ final class Datasets {
                 standing != .countedElsewhere
             {
                 // The node finds the other marked accounts in the catalog.
-                standing.canWrite = false
+                standing.canWrite = Reach.canWrite(byPlatform: standing.canWrite, isMarked: true)
             }
             try setFigures(figures, of: uid, in: part.id)
             guard standing != account.standing else { continue }

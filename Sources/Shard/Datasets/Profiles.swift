@@ -1,3 +1,4 @@
+import AnswerRules
 import ShardMessages
 import ShardStore
 import Values
@@ -94,5 +95,5 @@ struct ProfileKeeping: UsesUsers, UsesObservations, UsesDatasets, UsesIdentities
 
 extension ObservationRow {
     /// Whether this result found an account that exists and has not opted out, so that its profile may be shown.
-    var showsProfile: Bool { verdict != .nonexistent && verdict != .suspended && !details.isOptedOut }
+    var showsProfile: Bool { AccountAbsence(verdict: verdict, isOptedOut: details.isOptedOut) == nil }
 }

@@ -174,8 +174,7 @@ struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
         guard let group = part.terms?.group else { return tally }
         for move in try tables.moves(in: part.id, after: group.previousReading) where move.standing != .countedElsewhere
         {
-            // On Bluesky, `protected` is the verdict of an account that has opted out.
-            let isShown: Bool = ![.nonexistent, .suspended, .protected].contains(move.standing.verdict)
+            let isShown: Bool = AccountAbsence(verdict: move.standing.verdict, on: .bluesky) == nil
             if !move.hasLeft { tally.joined += move.accounts } else if isShown { tally.left += move.accounts }
         }
         return tally

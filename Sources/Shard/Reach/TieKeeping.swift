@@ -16,7 +16,7 @@ struct TieKeeping: UsesObservations, UsesDatasets {
         let keepsChanges: Bool = senders != nil && answer?.flags.contains(.optedOut) != true
         let fingerprint: Int64? = keepsChanges ? senders?.fingerprint : nil
         try tables.eraseAnswers(of: user.uid, in: part.id, keeping: keepsChanges ? fingerprintOfChanges(in: part) : nil)
-        let isAbsent: Bool = answer?.checkedAt != nil && answer?.showsProfile == false
+        let isAbsent: Bool = answer?.isAbsent == true
         let stored: ReachTables.StoredTies? = isAbsent || senders == nil ? nil : try validTies(of: user, in: part)
         if stored == nil { try tables.eraseTies(of: user.uid, in: part.id) }
         guard let senders, let answer else {
