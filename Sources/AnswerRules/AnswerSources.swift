@@ -25,7 +25,7 @@ package struct AnswerSources<Answer: CheckedAnswer> {
     package var lookUp: Answer?
     /// The page's answer, if it has everything that the check asks for.
     package var wholePage: Answer?
-    /// The page's entry, whole or not, if the row was made from it and so has no earlier answer.
+    /// The page's answer, even if incomplete. Set only when the rows come from pages and not from a file.
     package var pageEntry: Answer?
     package var earlier: Answer?
     /// Whether `earlier` answers every question.

@@ -1,5 +1,4 @@
 import API
-import AnswerRules
 import Coordinator
 import ShardMessages
 import Values
@@ -259,15 +258,10 @@ extension Dataset {
         contacted = tally.ticks
         notes = tally.texts
         if let marked, var counts = byCanWrite {
-            func correction(of answer: Bool) -> Int {
-                let withMarks: Int = marked.accounts {
-                    Reach.canWrite(byPlatform: $0.canWrite, isMarked: true) == answer
-                }
-                return withMarks - marked.accounts { $0.canWrite == answer }
-            }
+            // Marked accounts move to `no`, as in `Reach.canWrite(byPlatform:isMarked:)`.
             // The two were read a moment apart, so they may disagree while accounts are being checked.
-            counts.yes = max(0, counts.yes + correction(of: true))
-            counts.no += correction(of: false)
+            counts.yes = max(0, counts.yes - marked.accounts { $0.canWrite == true })
+            counts.no += marked.accounts { $0.canWrite != false }
             byCanWrite = counts
         }
         guard let group = record.terms?.group else { return }

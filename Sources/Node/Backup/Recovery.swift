@@ -112,7 +112,7 @@ package enum Recovery {
     static func refuseIfUnfinished(in folder: DataFolder) throws {
         guard try DamageMarker.read(in: folder)?.state == .unfinishedRecovery else { return }
         throw StoreError.corrupt(
-            file: folder.log + "-wal", detail: "it has lost transactions, and its recovery is not complete")
+            file: folder.log + "-wal", detail: DamageMarker.storedUnfinished)
     }
 
     /// Gives a member another key in the stored registry, of which `replica` must be the only voter.

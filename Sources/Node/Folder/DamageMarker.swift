@@ -12,7 +12,7 @@ package struct DamageMarker: Hashable, Sendable, CustomStringConvertible {
 
     /// The line is a stored format: never reword it.
     package static let unfinishedRecovery: DamageMarker = DamageMarker(file: "node.db-wal", detail: storedUnfinished)
-    private static let storedUnfinished: String = "it has lost transactions, and its recovery is not complete"
+    static let storedUnfinished: String = "it has lost transactions, and its recovery is not complete"
 
     package let state: State
     /// The line in the file.

@@ -53,9 +53,9 @@ struct CurrentName: UsesIdentities {
 
     /// The screen name that the account was most recently seen with; `nil` if the user is stored under that name.
     func newName(of user: UserRow) throws -> ScreenName? {
-        guard mayHaveNewName(user), case let mention = try mention(of: user), mention.at.milliseconds > 0 else {
-            return nil
-        }
+        guard mayHaveNewName(user) else { return nil }
+        let mention: Mention = try mention(of: user)
+        guard mention.at.milliseconds > 0 else { return nil }
         return mention.name == user.name ? nil : mention.name
     }
 

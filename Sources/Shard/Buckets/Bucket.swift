@@ -10,7 +10,7 @@ struct Bucket {
     /// The key of the first task. It also identifies the bucket.
     var first: TaskKey
     var state: State
-    /// Leases that expired under proven clients, which had finished a bucket before.
+    /// Leases that expired under proven clients.
     var attempts = 0
     /// Leases that expired under unproven clients. When the bucket is set apart, the count restarts at 0 and then also
     /// includes leases that such clients give back.

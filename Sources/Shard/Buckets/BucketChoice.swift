@@ -30,7 +30,8 @@ struct BucketChoice: UsesBuckets, UsesObservations {
         -> Bucket?
     {
         let entry: ReadyBuckets.Entry?
-        if !oldLogPrefersFittingBuckets, skipped.isEmpty, try !buckets.mayBar(order) {
+        let takesAnyBucket: Bool = try !oldLogPrefersFittingBuckets && skipped.isEmpty && !buckets.mayBar(order)
+        if takesAnyBucket {
             entry = buckets.ready[queue]?.choose(seed: context.choice)
         } else {
             entry = buckets.ready[queue]?.choose(

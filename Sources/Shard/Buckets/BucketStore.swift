@@ -173,8 +173,8 @@ final class BucketStore {
         return exclusions.excludes(order.client, entry.first, entry.count, at: context.now)
     }
 
-    /// Whether ``isBarred(_:from:)`` can be true for this order. If not, the choice does not ask it, so a new bar belongs
-    /// in both.
+    /// A quick test before ``isBarred(_:from:)``: `false` means that no bucket is barred for this order. Add a new
+    /// condition to both functions.
     func mayBar(_ order: GrantOrder) throws -> Bool {
         if exclusions.byClient[order.client] != nil { return true }
         return try !order.isByID && mayNeedIDs()
@@ -209,9 +209,9 @@ final class BucketStore {
     }
 
     /// Fails a bounded number of users that were set apart or held and got no verdict within `maxWaitSeconds`. Skips
-    /// services that are not active. From state version 7 on, ``Acceptance`` ends the wait of held users.
+    /// services that are not active.
     func giveUpApart() throws {
-        for queue in tasks.queues.all where queue.role != .held || !context.version.includes(.roots) {
+        for queue in tasks.queues.all where queue.role != .held || oldLogFailsHeldUsers {
             guard let service = context.service(queue.service), service.state == .active else { continue }
             func isOver(_ start: Timestamp) -> Bool {
                 context.endOfWait(for: service.name, since: start) <= context.now
@@ -227,4 +227,9 @@ final class BucketStore {
             }
         }
     }
+
+    // MARK: Old logs
+
+    /// From state version 7 on, ``Acceptance`` ends the wait of held users.
+    private var oldLogFailsHeldUsers: Bool { !context.version.includes(.roots) }
 }

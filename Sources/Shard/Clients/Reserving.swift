@@ -161,6 +161,7 @@ extension ClientStore {
 }
 
 /// Chooses the lane while both have work: three of four successive grants are urgent, starting with the first.
+/// All clients of a home share one turn.
 struct LaneTurn: Hashable {
     /// Grants since both lanes began to wait, modulo ``period``.
     private(set) var turn = 0

@@ -38,23 +38,23 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
 
     /// Sets aside the users that can only be looked up by id. Returns whether others remain.
     private func keepNamedUsers(in bucket: inout Bucket, of marking: Marking) throws -> Bool {
-        let nameless: [Int] = try buckets.positionsThatNeedIDs(in: bucket).filter { bucket[$0].isWaiting }
-        if nameless.isEmpty { return true }
+        let needingIDs: [Int] = try buckets.positionsThatNeedIDs(in: bucket).filter { bucket[$0].isWaiting }
+        if needingIDs.isEmpty { return true }
 
-        let hasNamedUsers: Bool = nameless.count < bucket.waiting
+        let hasNamedUsers: Bool = needingIDs.count < bucket.waiting
         bucket.needsID = !hasNamedUsers
         if hasNamedUsers {
             var aside = try BucketBuilder(.mixed, marking, in: buckets)
             aside.bucket.inheritAttempts(of: bucket)
             aside.bucket.needsID = true
-            try aside.move(nameless, from: &bucket)
+            try aside.move(needingIDs, from: &bucket)
             _ = try aside.finish()
         }
         try buckets.readyChanged(&bucket)
         return hasNamedUsers
     }
 
-    /// No cool-down keeps a vouched client idle.
+    /// Whether the client's cool-downs end when it finds no other work. Only those of a vouched client do.
     func waivesCoolDowns(for order: GrantOrder) -> Bool {
         guard context.version.includes(.shortLeases) else { return false }
         return trust.statuses.isVouched(order.client) && !oldVolunteerWouldPayAgain(order)
@@ -67,14 +67,14 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
         if service.settings.trust == .sampled {
             try trust.confirmations.setNetwork(order.network, of: lease, in: service.name)
         }
-        if service.schema == .users { try fixListLimits(of: lease, bucket, in: service) }
+        if service.schema == .users { try storeListLimits(of: lease, bucket, in: service) }
     }
 
-    /// The client is idle, so its results that nobody confirms may be accepted.
+    /// A refusal is taken to mean that the client has no work. Its overdue, unconfirmed results may then be accepted.
     func grantRefused(_ order: GrantOrder) throws { try acceptance.endLoneWait(for: order) }
 
     /// Stores the ``ListLimits`` that the users' datasets ask for now.
-    private func fixListLimits(of lease: Lease, _ bucket: Bucket, in service: Service) throws {
+    private func storeListLimits(of lease: Lease, _ bucket: Bucket, in service: Service) throws {
         guard context.version.includes(.jobs), datasets.isInUse else { return }
         let entries: [BucketUsers.Entry] = try buckets.bucketUsers(bucket).entries
         let uids: [Int64] = entries.indices.filter(lease.holds).map { entries[$0].uid }
@@ -142,7 +142,7 @@ struct LeaseHooks: UsesUsers, UsesTasks, UsesBuckets, UsesDatasets, UsesGraph, U
     // MARK: Old volunteers
 
     /// Without a cool-down, the volunteer of release 0.1.0 would pay again and again for a user that it gives back. It
-    /// asks by id and names no seconds.
+    /// is recognised by an order that asks by id and has no `seconds`.
     private func oldVolunteerWouldPayAgain(_ order: GrantOrder) -> Bool {
         let centsPerUser = context.service(order.service)?.platform.definition.terms.centsPerUser ?? 0
         let isOldVolunteer: Bool = order.isByID && order.seconds == nil

@@ -21,7 +21,7 @@ struct UserHooks: UsesUsers, UsesDatasets, UsesGraph, UsesIdentities {
     /// Takes the name from a user whose account no longer has it. Returns whether it did.
     func freeFormerName(for user: UserReference) throws -> Bool { try keys.freeFormerName(for: user) }
 
-    /// Lists in all shards may contain the returned names again.
+    /// Tells all shards that these names, which had been deleted, may stand in lists again.
     func usersAdded(returned: [NameState]) throws { try erasure.announce(returned) }
 
     // MARK: A check is ordered

@@ -39,13 +39,13 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
         guard let queue = queues.find(order.marking) else { return nil }
         if let bucket = try hooks.chooseBucket(for: order, from: queue) { return bucket }
 
-        // What the client has given back comes last, since it may fail at it again.
+        // Only if there is no other work may the client get users that it gave back, since it may fail at them again.
         guard hooks.waivesCoolDowns(for: order) else { return nil }
         let hadCoolDowns: Bool = try buckets.exclusions.endCoolDowns(of: order.client, in: queue)
         return hadCoolDowns ? try hooks.chooseBucket(for: order, from: queue) : nil
     }
 
-    /// The refusal is stored, because the home will ask another shard. A late copy of this order must not give the client
+    /// The refusal is stored, because the slot moves to another shard. A late copy of this order must not give the client
     /// a second bucket.
     private func refuse(_ order: GrantOrder) throws -> Outcome {
         try refusals.add(order.lease, .none, at: max(context.now, order.notAfter))
@@ -78,14 +78,10 @@ struct Granting: UsesUsers, UsesQueues, UsesBuckets, UsesLeases, UsesRefusals {
             reported: false,
             positions: userCount == bucket.count ? nil : bucket.waitingMask,
             isProven: order.isProven,
-            isByID: order.isByID && !oldLogKnowsOnlyNames,
+            isByID: order.isByID && context.version.includes(.accounts),
             seconds: order.seconds)
         return try leases.add(lease)
     }
-
-    // MARK: Old logs
-
-    private var oldLogKnowsOnlyNames: Bool { !context.version.includes(.accounts) }
 }
 
 extension GrantOrder {

@@ -39,7 +39,7 @@ struct Lease {
     var reported: Bool
     /// The positions that were granted, a byte each; `nil`: all.
     var positions: [UInt8]?
-    /// Its client had finished a bucket when it was granted.
+    /// Its client was proven when it was granted.
     var isProven: Bool
     /// Its client looks accounts up by their ids.
     var isByID: Bool = false

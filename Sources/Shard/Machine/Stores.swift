@@ -50,7 +50,8 @@ final class Stores {
 /// The code for one subject, such as granting or reporting.
 ///
 /// A part's head names the stores that it uses, as in `struct TaskMarker: UsesTasks, UsesQueues, UsesBuckets`. The
-/// others are not in its scope, because ``Stores`` shows them only to this file.
+/// others are not in its scope, because ``Stores`` shows them only to this file. It can still reach them through another
+/// part, through a store, or by the writes at the end of this file.
 ///
 /// A part holds only a reference to the stores, so it is created wherever it is needed. The three parts that run
 /// durable jobs also keep those jobs' state, and ``ShardParts`` owns them.

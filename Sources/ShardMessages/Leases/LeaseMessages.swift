@@ -19,7 +19,8 @@ package struct GrantOrder: Hashable, Sendable, NumberedRecord {
     package var slot: SlotID
     /// The order is void once the shard's time has passed this.
     package var notAfter: Timestamp
-    /// Whether the client has finished a bucket before. Only then does an expiry count as an attempt of the users.
+    /// Whether the client has finished a bucket and reported a conclusive result. Only then does an expiry count as an
+    /// attempt of the users.
     package var isProven: Bool
     /// The ``Source/network`` that the client asks from.
     package var network: Source

@@ -153,7 +153,8 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     package mutating func take(
         _ report: PrivateReport, isReading: Bool, begunAt time: Timestamp, from reader: WorkSource
     ) {
-        guard case let findings = report.findings, findings.count == sources.count else { return }
+        let findings = report.findings
+        guard findings.count == sources.count else { return }
         // A source without an ending would keep that of an earlier reading, and its members would seem to have left.
         let isComplete: Bool = findings.allSatisfy { $0.ending != nil }
         var endings: [Ending] = []

@@ -133,7 +133,8 @@ extension DatasetCommand {
         /// Makes the groups the dataset's sources. Warns if the cluster cannot store one, because it has nodes of an earlier
         /// release.
         private func describe(_ group: GroupReport, in upload: inout AddDataset, stateVersion version: Int) {
-            guard case let addresses = group.parts.compactMap(\.address), !addresses.isEmpty else { return }
+            let addresses = group.parts.compactMap(\.address)
+            guard !addresses.isEmpty else { return }
             guard version >= StateVersion.reach else {
                 return Terminal.printError(
                     "dmcheck: rechecks will not read the group again, because the cluster has nodes of an earlier release; "
