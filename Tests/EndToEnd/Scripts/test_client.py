@@ -18,7 +18,7 @@ from damage import ENVIRONMENT, PATIENCE_SECONDS, wait_until  # noqa: E402
 
 PORT = 9380
 SECRET = "s" * 43
-TUTORIAL = (ROOT / "Sources/Manual/API.md").read_text().split("\n## ")[1]
+TUTORIAL = (ROOT / "Sources/Manual/FirstClient.md").read_text()
 
 
 def blocks(language: str) -> list[str]:
@@ -83,13 +83,17 @@ class ClientTest(unittest.TestCase):
     def request_of(self, operation: str) -> dict[str, Any]:
         return self.operations[operation].get("requestBody", {}).get("content", {}).get("application/json", {})
 
-    def test_the_manual(self) -> None:
-        output = self.shell("echo\n".join(blocks("sh")).replace("7480", str(PORT))).stdout
+    def test_the_manuals_calls_through_three_nodes(self) -> None:
+        (self.folder / "Scripts").symlink_to(ROOT / "Scripts")
+        self.environment |= {"DMCHECK_BIN": built_program(), "DMCHECK_BASE_PORT": str(PORT)}
+        self.addCleanup(self.shell, "Scripts/cluster-down --wipe")
+        output = self.shell("echo\n".join(blocks("sh"))).stdout
         answers = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
-        self.assertEqual(len(answers), 3, output)
+        self.assertEqual(len(answers), 4, output)
         for example, answer in zip(blocks("json"), answers, strict=True):
             self.assertTrue(shows(json.loads(example), answer), answer)
 
+    def test_the_manuals_program(self) -> None:
         # The program finds a lease of its earlier run, and then takes a new one.
         self.call("PUT", "/v1/clients/7", {"screenName": "my_client", "secret": SECRET})
         self.shell("dmcheck users add --user bo.example --mark")
@@ -97,7 +101,7 @@ class ClientTest(unittest.TestCase):
         self.shell("dmcheck users add --user cy.example --mark")
         self.environment |= {"URL": f"https://127.0.0.1:{PORT}", "CA": str(self.authority), "ID": "7", "SECRET": SECRET}
         self.launch(sys.executable, "-c", blocks("python")[0])
-        wait_until(lambda: json.loads(self.shell("dmcheck counts --json").stdout)["done"] == 3, "the program has reported")
+        wait_until(lambda: json.loads(self.shell("dmcheck counts --json").stdout)["done"] == 2, "the program has reported")
 
     def test_the_examples(self) -> None:
         sent: set[tuple[str, str]] = set()
