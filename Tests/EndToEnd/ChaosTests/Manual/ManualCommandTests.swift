@@ -5,11 +5,13 @@ import Testing
 
 @Suite("The commands of the README and the manual give the right answers, as they are written", .needsRealNodes)
 struct ManualCommandTests {
-    @Test("from a spreadsheet to its answers, and then to three nodes")
+    @Test("one person's answers, and then a cluster whose nodes change")
     func readme() async throws {
         try await ManualReader.follow("README.md") { reader in
-            try await reader.next("Scripts/check")
-            try reader.expect("answers.csv", has: reader.world.rows())
+            let summary: String = try await reader.next("Scripts/check")
+            let shown: [String] = reader.page.blocks("text").filter { $0.hasPrefix("You can write") }
+            #expect(shown.count == 1)
+            #expect(summary.contains(shown.joined()))
 
             let picture = reader.page.prose.drop { !$0.hasPrefix("| account") }.prefix { !$0.isEmpty }.map {
                 $0.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
@@ -27,20 +29,65 @@ struct ManualCommandTests {
             }
             try reader.expect("alone.csv", has: reader.world.rows())
 
-            try await reader.nextUntilDone("cluster-up 3") { try await reader.isAnswered() }
-            try await reader.next("kill-node")
-            try reader.expect("people.csv", has: reader.world.rows())
+            // The comments of this block quote its output.
+            let output: String = try await reader.next("cluster-up 3")
+            let block: String = reader.page.blocks("sh").filter { $0.contains("cluster-up 3") }.joined()
+            for comment in block.components(separatedBy: "# ").dropFirst() {
+                let quotation: String = comment.components(separatedBy: "\n")[0]
+                #expect(output.contains(quotation))
+            }
+        }
+    }
+
+    @Test("the tutorial replaces a node and loses no answer, and its cluster can be monitored")
+    func tutorial() async throws {
+        try await ManualReader.follow("Tutorial.md") { reader in
+            try await reader.next("cluster-up 3", prints: "survives the failure of 1 node")
+            try await reader.next("dataset add", prints: "(leader)")
+            try await reader.next("--limit 400", prints: "400 users checked, 400 reported")
+            try await reader.next("kill-node n2", prints: "600 users checked")
+            try await eventually("gossip has declared n2 dead") {
+                try await reader.succeeds("dmcheck node list | grep 'degraded: n2 is down'")
+            }
+            try await reader.next("add-node n4", prints: "n4 is a member and has its share")
+            try await reader.next("remove-node n2", prints: "survives the failure of 1 node")
+            try await reader.next("dataset export", prints: "user1,,,dm,")
+            let rows: [[String: String]] = (1...1000).map { ["handle": "user\($0)", "flags": "demo"] }
+            try reader.expect("answers.csv", has: rows)
+
+            try reader.turn(to: "Monitoring.md")
+            try await reader.next("dmcheck stats", prints: "statements per user")
+            try await reader.next("--priority urgent")
+            #expect(try await reader.run("dmcheck users show newcomer").contains("urgent"))
+            try await reader.next("client list", prints: "ASSIGNED  DONE  DEAD  RELEASED  HELD  RELIABILITY")
+            let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
+            try await reader.run("export ID=\(client)")
+            try await reader.next("client show", prints: "users in window")
+            try await reader.next("client quarantine")
+            #expect(try await reader.run("dmcheck client activity $ID").contains("reinstated"))
         }
     }
 
     @Test("whom you can write to")
     func writing() async throws {
         try await ManualReader.follow("Writing.md") { reader in
-            try await reader.next("--only canWrite")
+            try await reader.next("-o followers.csv")
             try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
-            try reader.expect("today.csv", has: reader.world.rows().filter { $0["verdict"] == "dm" })
+            // The reader types a date for Ann into a new column, and a refusal for Cy into the flags.
+            let lines: [Substring] = try reader.text("followers.csv").split(whereSeparator: \.isNewline)
+            let additions: [String] = [",contactedAt", ",2025-01-15", ",", "doNotContact,"]
+            let typed: [String] = zip(lines, additions).map { "\($0)\($1)\n" }
+            try #require(typed.count == 4)
+            try reader.write(typed.joined(), to: "followers.csv")
+            try await reader.next("--not-contacted")
+            try reader.expect("next.csv", has: [["account": "bo.example"]])
             try await reader.next("--update")
-            try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
+            try reader.expect("followers.csv", has: ["followsYou", "open", "doNotContact"].map { ["why": $0] })
+            try reader.write(reader.page.blocks("csv").joined(), to: "guests.csv")
+            try reader.write([typed[0], typed[1], typed[3]].joined(), to: "asked.csv")
+            try await reader.next("--except")
+            try reader.expect("second.csv", has: [["handle": "bo.example"], ["handle": "reuters.com"]])
+
             try await reader.keepRunning("dmcheck start --work") { try await reader.succeeds("dmcheck counts") }
             try await reader.next("dataset add")
             try await eventually("the followers are checked") {
@@ -50,9 +97,13 @@ struct ManualCommandTests {
             try reader.expect(
                 "open.csv",
                 has: [["account": "ann.example", "note": "asked about May"], ["account": "bo.example", "note": ""]])
-            try await reader.next("--do-not-contact")
-            try reader.expect("next.csv", has: [["account": "bo.example"]])
-            try reader.expect("marked.csv", has: [["account": "cy.example"]])
+            try await reader.next("dataset add guests.csv")
+            try await eventually("the guests are checked") {
+                try await reader.json("dataset show guests")["waiting"] == 0
+            }
+            try await reader.next("--not-contacted")
+            try reader.expect("next.csv", has: [["handle": "bo.example"], ["handle": "reuters.com"]])
+            try reader.expect("refused.csv", has: [["account": "cy.example"]])
         }
     }
 
@@ -162,9 +213,36 @@ struct ManualCommandTests {
             }
         }
     }
+
+    /// `test_client.py` runs the page's calls with `curl`, and compares their answers with those that it shows.
+    @Test("the example client answers a whole dataset")
+    func exampleClient() async throws {
+        try await ManualReader.follow("FirstClient.md") { reader in
+            reader.skipShellBlocks()
+            try await reader.keepRunning("dmcheck start --shards 1") { try await reader.succeeds("dmcheck counts") }
+            try await reader.run(
+                """
+                dmcheck dataset add cluster/sample-list.csv --name people
+                export URL="https://$DMCHECK_HTTP" CA=dmcheck-data/certs/ca.pem ID=7 SECRET="$(printf %043d 7)"
+                """)
+            try reader.write(reader.page.blocks("python").joined(), to: "client.py")
+            try await reader.keepRunning("python3 client.py") { try await reader.isAnswered() }
+            try await reader.run("dmcheck dataset export people -o answers.csv")
+            let flags: [String] = SampleWorld.handles.map { $0 == nil ? "invalid" : "demo" }
+            try reader.expect("answers.csv", has: flags.map { ["flags": $0] })
+        }
+    }
 }
 
 extension ManualReader {
+    /// Runs the next block. Both its output and the output that the page shows must contain `excerpt`.
+    fileprivate func next(_ words: String, prints excerpt: String) async throws {
+        let output: String = try await next(words)
+        let shown: String = page.blocks("text").joined()
+        #expect(output.contains(excerpt))
+        #expect(shown.contains(excerpt))
+    }
+
     fileprivate func json(_ command: String) async throws -> JSON {
         try JSON(text: await run("dmcheck \(command) --json"))
     }

@@ -7,7 +7,7 @@ import Testing
 final class ManualReader {
     /// The blocks that cannot run in a test, by their beginning. Every other block must be run.
     private static let impossible = [
-        "Scripts/install ",  // goes on to run these tests; ScriptTests installs
+        "Scripts/run ",  // goes on to run these tests; Scripts/test runs the job as a step of its own
         "docker build ",  // needs an engine; the nightly workflow runs it
         "dmcheck login x ",  // needs a browser and an account at X
     ]
@@ -32,8 +32,12 @@ final class ManualReader {
         loadBlocks()
     }
 
+    /// For a page whose shell blocks another test runs.
+    func skipShellBlocks() { blocks = [] }
+
     private func loadBlocks() {
-        #expect(page.languages.isSubset(of: ["sh", "python", "json"]), "a shell block begins with ```sh")
+        let languages: Set<String> = ["sh", "python", "json", "csv", "text", "mermaid"]
+        #expect(page.languages.isSubset(of: languages), "a shell block begins with ```sh")
         blocks = page.blocks("sh").filter { !Self.impossible.contains(where: $0.hasPrefix) }
     }
 
@@ -56,9 +60,9 @@ final class ManualReader {
         try write("", to: "exported")
         try JSONEncoder().encode(world.accounts).write(to: file("accounts.json"))
 
-        // Three nodes take the first ports, and the stand-in those of a fourth.
-        let base = try Ports.freeBase(for: 4)
-        let standIn = "http://127.0.0.1:\(base + 40)"
+        // Four nodes take the first ports, and the stand-in those of a fifth.
+        let base = try Ports.freeBase(for: 5)
+        let standIn = "http://127.0.0.1:\(base + 50)"
         environment = [
             "PATH=\(file("bin").path):\(ProcessInfo.processInfo.environment["PATH"] ?? "")", "HOME=\(folder.path)",
             "DMCHECK_BIN=\(NodeProcess.program)", "DMCHECK_BASE_PORT=\(base)", "DMCHECK_HTTP=127.0.0.1:\(base + 10)",
@@ -66,8 +70,8 @@ final class ManualReader {
             "DMCHECK_BLUESKY_RATE=1000", "BROWSER=true",
         ]
         let script = ManualPage.root.appending(path: "Tests/Tools/StandIns/bluesky.py").path
-        running.append(try start("python3 '\(script)' accounts.json \(base + 40)").shell)
-        try await eventually("the stand-in listens; it needs python3") { Ports.inUse.contains(base + 40) }
+        running.append(try start("python3 '\(script)' accounts.json \(base + 50)").shell)
+        try await eventually("the stand-in listens; it needs python3") { Ports.inUse.contains(base + 50) }
     }
 
     private func cleanUp() {
