@@ -160,7 +160,8 @@ package struct DatasetUpload: Sendable {
         try? await access.erase(replaced)
         var notes: ReadingNotes = layout.notes
         if old?.hasFiledContacts == true {
-            notes.hints.append("rows that had no id yet keep only the ticks, notes and marks that this file has")
+            notes.hints.append(
+                "rows that had no id yet keep only the contacts, notes and \"do not contact\" of this file")
         }
         if let group = terms?.group,
             let other = group.filedTitles.first(where: { group.titles.position(of: $0) == nil })

@@ -93,9 +93,9 @@ package struct ContactColumns: Sendable {
     package func hint(about layout: TableLayout) -> String? {
         guard let pair else { return nil }
         let time: String = TableError.quoted(layout.headings[pair.time])
-        guard let note = pair.note else { return "the column \(time) becomes the dataset's ticks" }
+        guard let note = pair.note else { return "the column \(time) records who was contacted" }
         return
-            "the columns \(time) and \(TableError.quoted(layout.headings[note])) become the dataset's ticks and notes"
+            "the columns \(time) and \(TableError.quoted(layout.headings[note])) are imported as contacts and notes"
     }
 
     /// The text that a row shows in a column, which may come from a merged cell above.

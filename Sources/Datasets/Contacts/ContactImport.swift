@@ -129,7 +129,7 @@ final class ContactImport {
 
     private var hints: [String] {
         let counts: [(count: Int, noun: String, rest: String)] = [
-            (tally.ticks, "tick", ""), (tally.texts, "note", ""), (marks, "mark", " \"do not contact\""),
+            (tally.ticks, "contact", ""), (tally.texts, "note", ""), (marks, "row", " with \"do not contact\""),
         ]
         let taken: [String] = counts.filter { $0.count > 0 }.map { "\($0) \($1)\($0 == 1 ? "" : "s")\($2)" }
         var hints: [String] = taken.isEmpty ? [] : ["taken from the file: \(taken.joined(separator: ", "))"]
@@ -150,7 +150,7 @@ final class ContactImport {
         }
         if let unclearTime {
             hints.append(
-                "\(time) stays your own column too, because row \(unclearTime) has no certain date there; a new tick "
+                "\(time) stays your own column too, because row \(unclearTime) has no certain date there; a new contact "
                     + "without one gets the time of this upload")
         }
         return hints

@@ -33,16 +33,16 @@ package struct WaitingReasons {
         var sentences: [String] = totals.restrictions(on: [name]).map(Self.sentence)
         if others > 0, !totals.isAllInCoolDown([name]) {
             sentences.append(
-                "\(Self.accounts(others)) in \(name) for a volunteer, and none is checking them now. "
+                "\(Self.accounts(others)) for a volunteer (service \(name)), and none is checking them now. "
                     + remedy(for: service, accounts: others))
         }
         if trust.awaitingSecond > 0 {
             sentences.append(
-                "\(Self.accounts(trust.awaitingSecond)) in \(name) for a second volunteer to confirm a result.")
+                "\(Self.accounts(trust.awaitingSecond)) for a second volunteer to confirm a result (service \(name)).")
         }
         if trust.awaitingThird > 0 {
             sentences.append(
-                "\(Self.accounts(trust.awaitingThird)) in \(name) for a third volunteer, because two disagree.")
+                "\(Self.accounts(trust.awaitingThird)) for a third volunteer, because two disagree (service \(name)).")
         }
         if others < waiting { sentences.append(Self.howToConfirm(in: service)) }
         return sentences
@@ -85,13 +85,13 @@ package struct WaitingReasons {
             "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
             + ", or hand out the link of \"dmcheck invite create\"."
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
-        var bars: [String] = ["has given them back lately", "has reported on them", "has an older program"]
+        var bars: String =
+            " A client does not get accounts that it recently gave back or already reported. An outdated client may get none."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
-            bars.append("is quarantined (\"dmcheck client list\")")
+            bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }
         let agreeing: Int = service.settings.redundancy
-        return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "")
-            + " A volunteer that is running may not get them if it \(bars.joined(separator: ", or "))."
+        return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "") + bars
     }
 
     /// How the operator can get unconfirmed results confirmed or accepted.

@@ -74,7 +74,7 @@ struct CheckOutput: Sendable {
         } else if layout.shape.isMoreThanItsCells, isFormatOfInput(format) {
             let kept: String =
                 layout.shape.isWorkbook ? "sheets, titles, formulas and colours" : "separator, encoding and titles"
-            advice = "this is a new table; --like-input gives your own file back, with its \(kept)"
+            advice = "to keep your file's \(kept), add --like-input"
         }
     }
 

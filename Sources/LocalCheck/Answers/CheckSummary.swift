@@ -251,8 +251,10 @@ extension CheckSummary {
         }
         if let byCanWrite {
             guard byCanWrite.yes + byCanWrite.no > 0 else { return "It is not known whom you can write to" }
+            let known: Int = byCanWrite.yes + byCanWrite.no
+            let rest: String = rows > known ? "; no answer for \(Wording.count(rows - known, "more row"))" : ""
             return
-                "You can write to \(byCanWrite.yes) of \(Wording.count(byCanWrite.yes + byCanWrite.no, hasRepeats ? "row" : "account"))"
+                "You can write to \(byCanWrite.yes) of \(Wording.count(known, hasRepeats ? "row" : "account"))\(rest)"
         }
         let answered: Int = byVerdict.values.reduce(0, +)
         guard answered > 0 else { return "no account has a verdict" }
@@ -305,7 +307,7 @@ extension CheckSummary {
         let leftOut: [String] = [
             exceptLeftOut.map { "\(Wording.count($0, "row")) by --except" },
             contactedLeftOut.map { "\(Wording.count($0, "row")) already contacted" },
-            doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) marked doNotContact" : nil,
+            doNotContactLeftOut > 0 ? "\(Wording.count(doNotContactLeftOut, "row")) flagged doNotContact" : nil,
             doubtfulLeftOut > 0
                 ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,
         ].compactMap(\.self)

@@ -53,15 +53,15 @@ struct ReplacedTable {
         isCopyNeeded = true
         let people: String =
             offered == 1
-            ? "1 account that was marked doNotContact is" : "\(offered) accounts that were marked doNotContact are"
+            ? "1 account that was flagged doNotContact is" : "\(offered) accounts that were flagged doNotContact are"
         let reason: String =
-            typed.isUnreadable ? "could not be read" : "had marks, notes or columns that the new one lacks"
+            typed.isUnreadable ? "could not be read" : "had contacts, refusals, notes or columns that the new one lacks"
         let remedy: String =
             isGroupCheck
             ? "give --update \(copy.shellWord) instead of -o"
             : "give it both as the input and as -o, or for a group use --update"
         return (offered > 0 ? "\(people) offered again; " : "")
-            + "the old \(path) \(reason), so it is kept as \(copy). To renew that table and keep what you typed, \(remedy)"
+            + "the old \(path) \(reason), so it is kept as \(copy). To continue with your records, \(remedy)"
             + (leavesRowsOut ? ", without the options that leave rows out" : "")
     }
 

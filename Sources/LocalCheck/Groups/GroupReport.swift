@@ -81,7 +81,7 @@ package struct GroupReport: Encodable, Sendable {
     var omissions: [String] {
         let gone: Int = (expected ?? 0) - members - hidden
         let notes: [String?] = [
-            hidden > 0 ? "\(hidden) hidden because they have opted out" : nil,
+            hidden > 0 ? "\(hidden) not listed because they hide from logged-out viewers" : nil,
             gone > 0 && fault == nil ? "\(gone) more are counted but not listed, probably \(reasonsForGap)" : nil,
         ]
         return notes.compactMap(\.self)

@@ -45,8 +45,8 @@ const actions = {
   async delete(send, title, path) {
     const { contacted = 0, notes = 0 } = await call("GET", path);
     const ticks =
-      `${counted(contacted, "tick")} and ${counted(notes, "note")} will be forgotten.` +
-      (contacted > 0 ? " Other work lists will then offer those people again, unless they are ticked elsewhere." : "");
+      `${counted(contacted, "contact")} and ${counted(notes, "note")} will be forgotten.` +
+      (contacted > 0 ? " Other work lists will then offer those people again, unless they were contacted elsewhere." : "");
     const rows = `The rows and columns of “${title}” are erased for good, and its checking stops.`;
     const stays = element(
       "p",

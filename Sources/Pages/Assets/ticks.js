@@ -178,7 +178,7 @@ export class Ticks {
   async #save(click) {
     const { id, name, box, isOn } = click;
     const key = `${box} ${id}`;
-    const subject = `${box === "contacted" ? "The tick" : "“Do not contact”"} for ${name}`;
+    const subject = `${box === "contacted" ? "“Contacted”" : "“Do not contact”"} for ${name}`;
     await this.#contacts.save(id, subject, async () => {
       if (this.#clicks.get(key) !== click) return;
       try {

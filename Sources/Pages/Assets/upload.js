@@ -228,7 +228,7 @@ class UploadForm {
     }
     if (this.#contacted.value) {
       sentences.push(
-        `Rows get the tick “contacted” from the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
+        `Rows count as contacted according to the column “${this.#contacted.value}”, unless the cell is empty, no, false, 0 or -.`,
       );
     } else if (contactedColumn) {
       sentences.push(`If the column “${contactedColumn}” says whom you have contacted, choose it above.`);
@@ -301,7 +301,7 @@ class UploadForm {
     const questions = new FormData(find("upload-form", HTMLFormElement)).getAll("ask");
     const file = this.#source?.file;
     if (part("preview").hidden || !file) return;
-    if (questions.length === 0) return this.#say("Please tick at least one question.", "failed");
+    if (questions.length === 0) return this.#say("Please choose at least one question.", "failed");
     const { replaces } = this.#setting;
     const options = this.#options(this.#column.value);
     options.set("ask", questions.join(","));

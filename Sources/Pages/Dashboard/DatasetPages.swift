@@ -258,7 +258,7 @@ struct DatasetPages {
         let list: HTML = areSeveral ? "<ol id=\"sources\">\(items)</ol>" : ""
         return """
             <p id="group" class="none">Each check reads \(subject) again, \
-            and marks who is new and who has left.\(read)</p>\(list)<p>\(stop)</p>
+            and shows who is new and who has left.\(read)</p>\(list)<p>\(stop)</p>
             """
     }
 

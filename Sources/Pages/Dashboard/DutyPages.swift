@@ -32,7 +32,7 @@ struct DutyPages {
         guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
         let about: HTML = """
             <p class="lead">Nobody may write to these people. Every work list leaves them out, in later datasets too. \
-            To add somebody, tick “Do not contact” in their row of any dataset.</p>
+            To add somebody, select “Do not contact” in their row of any dataset.</p>
             """
         let list: HTML = try await visit.paged("People", .doNotContact, cursor: "people") { people in
             .table(["account", "since", "by", "actions"], people, id: { "person-\($0.accountID)" }) { person in

@@ -21,7 +21,7 @@ struct StartForm {
             ? "<h2>Which accounts do you want to check?</h2>"
             : """
             <h2>The corrected file</h2><p>It takes the place of all rows. Accounts that stay keep their answers, their \
-            history, their ticks and their notes, and new ones are checked.\(group)</p>
+            history, their contacts and their notes, and new ones are checked.\(group)</p>
             """
         let followers: HTML = #"<button id="followers" type="button">Check my followers</button>"#
         return """

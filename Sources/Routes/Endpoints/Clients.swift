@@ -116,7 +116,7 @@ extension Client {
         screenName = record.screenName
         displayName = record.displayName
         state = record.state.rawValue
-        reason = record.reason
+        reason = record.reason.map(SanctionWording.shown)
         firstRegisteredAt = record.firstRegisteredAt.date
         lastRegisteredAt = record.lastRegisteredAt.date
         lastAccessAt = record.lastAccessAt.date

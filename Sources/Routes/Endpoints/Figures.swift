@@ -73,70 +73,85 @@ extension Endpoints {
             ("users", 1_000_000, "users", "measured; limited by disk space"),
             (
                 "clients", HTTPLimits().connections, "clients a node at once",
-                "one connection each; an offline client needs only a row"
+                "each connected client needs one connection; offline clients do not count"
             ),
             ("nodes", 400, "members", "twice the largest size at which placement was measured"),
             ("replicas", CommonLimits.replicaCounts.upperBound, "replicas of a shard", "a write waits for a majority"),
-            ("bucketSize", service.bucketSize, "users", "platform: 180 look-ups in 15 minutes"),
-            ("maxOutstanding", service.maxOutstanding, "leases", "service default: two and a half hours of windows"),
+            ("bucketSize", service.bucketSize, "users", "a client checks 180 users in 15 minutes by default"),
+            (
+                "maxOutstanding", service.maxOutstanding, "leases",
+                "a service's default; ten buckets take two and a half hours at the default pace"
+            ),
             (
                 "shards", CommonLimits.shardCounts.upperBound, "shards",
-                "chosen at founding; more groups would add load to an idle node"
+                "chosen when the cluster is founded; each shard adds load even to an idle node"
             ),
-            ("screenName", XPlatform.longestName, "characters", "platform"),
-            ("handle", BlueskyPlatform.longestName, "characters", "a domain name"),
-            ("did", BlueskyPlatform.longestID, "characters", "four times a did:plc"),
-            ("usersPerRequest", CommonLimits.usersPerRequest, "rows", "100 buckets"),
-            ("rowsPerReport", HTTPLimits.rowsPerReport, "rows", "100 buckets"),
-            ("usersBody", HTTPLimits.usersBody, "bytes", "rows per request with the longest handles and DIDs"),
-            ("resultsBody", HTTPLimits.resultsBody, "bytes", "180 rows at 60 bytes, with notes"),
+            ("screenName", XPlatform.longestName, "characters", "the longest name that X allows"),
+            ("handle", BlueskyPlatform.longestName, "characters", "a Bluesky handle is a domain name"),
+            ("did", BlueskyPlatform.longestID, "characters", "four times the length of a usual Bluesky id"),
+            ("usersPerRequest", CommonLimits.usersPerRequest, "rows", "enough for 100 full buckets"),
+            ("rowsPerReport", HTTPLimits.rowsPerReport, "rows", "enough for 100 full buckets"),
+            (
+                "usersBody", HTTPLimits.usersBody, "bytes",
+                "enough for usersPerRequest rows with the longest handles and ids"
+            ),
+            ("resultsBody", HTTPLimits.resultsBody, "bytes", "enough for a bucket's results with their notes"),
             (
                 "partsPerList", Limits.partsPerList, "parts",
-                "a million names in pages of 100; a part may fill the body of a report"
+                "enough for a million names in parts of 100"
             ),
-            ("smallBody", HTTPLimits.smallBody, "bytes", "a few fields"),
-            ("importLine", TableLimits.lineBytes, "bytes", "a row is 80 bytes"),
-            ("fileCell", TableLimits.cellBytes, "bytes", "the longest cell of Excel"),
-            ("fileRow", TableLimits.rowBytes, "bytes", "a row of a dataset fits one entry of the log"),
-            ("fileHeadings", TableLimits.headingBytes, "bytes", "all headings fit one entry of the log"),
-            ("fileColumns", TableLimits.columns, "columns", "a wide survey has some hundred"),
-            ("fileRows", TableLimits.rows, "rows", "ten full sheets; a list of users has no limit"),
-            ("filePage", TableLimits.pageBytes, "bytes", "one JSON value; a page of 1,000 users has 1 MiB"),
-            ("fileUnpacked", TableLimits.unpackedBytes, "bytes", "gzip, or a sheet; a million rows have 200 MiB"),
+            ("smallBody", HTTPLimits.smallBody, "bytes", "other requests have only a few fields"),
+            ("importLine", TableLimits.lineBytes, "bytes", "a usual line has about 80 bytes"),
+            ("fileCell", TableLimits.cellBytes, "bytes", "enough for the longest cell that Excel allows"),
+            ("fileRow", TableLimits.rowBytes, "bytes", "a dataset's row must fit into one log entry"),
+            ("fileHeadings", TableLimits.headingBytes, "bytes", "all headings must fit into one log entry"),
+            ("fileColumns", TableLimits.columns, "columns", "even a wide survey has only a few hundred columns"),
+            ("fileRows", TableLimits.rows, "rows", "about ten full Excel sheets; an import of users has no limit"),
+            (
+                "filePage", TableLimits.pageBytes, "bytes",
+                "the largest JSON value in a file; a page of 1,000 users takes about 1 MiB"
+            ),
+            (
+                "fileUnpacked", TableLimits.unpackedBytes, "bytes",
+                "the unpacked size of a gzip file or a sheet; a million rows take about 200 MiB"
+            ),
             (
                 "fileUnpackedRatio", TableLimits.unpackedRatio, "times",
-                "of the packed size, past 64 MiB; tables have 30"
+                "how much a file may expand once it exceeds 64 MiB; real tables expand about 30 times"
             ),
-            ("jsonDepth", JSONLimits.depth, "levels", "bodies need 4; bounds a parser's stack"),
-            ("head", HTTPLimits.headBytes, "bytes", "request line and fields"),
-            ("connections", HTTPLimits().connections, "connections", "16 KiB each: 64 MiB"),
+            (
+                "jsonDepth", JSONLimits.depth, "levels",
+                "requests need only 4 levels; the limit protects the parser's stack"
+            ),
+            ("head", HTTPLimits.headBytes, "bytes", "the request line and all headers together"),
+            ("connections", HTTPLimits().connections, "connections", "each takes 16 KiB of memory, so all take 64 MiB"),
             (
                 "connectionsPerSource", HTTPLimits().connectionsPerSource, "connections",
-                "a quarter of them; beyond it the longest idle connection is closed"
+                "one network gets a quarter of all connections; then its longest idle one is closed"
             ),
             (
                 "connectionsPerClient", HTTPLimits().connectionsPerClient, "connections",
-                "processes that share an identity, a few each"
+                "enough for several processes that share one client's profile"
             ),
             (
                 "longPollsPerSource", HTTPLimits.longPollsPerSource, "waiting requests",
-                "a quarter of them; beyond it the longest wait is answered"
+                "one network may wait on a quarter of all connections; then its oldest request is answered"
             ),
             (
                 "longPollsPerClient", HTTPLimits.longPollsPerClient, "waiting requests",
-                "processes that share an identity, a few each"
+                "enough for several processes that share one client's profile"
             ),
-            ("requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s", "setting"),
+            ("requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s", "a cluster setting"),
             (
                 "registrationsPerMinutePerSource", settings.registrationsPerMinutePerSource, "registrations/min",
-                "setting"
+                "a cluster setting"
             ),
             (
                 "unreportedUsersPerSource", settings.unreportedUsersPerSource, "users/h",
-                "setting; besides, twice what the network reports"
+                "a cluster setting; each user that a network reports allows it two more"
             ),
-            ("longPoll", CommonLimits.longestWaitSeconds, "seconds", "half of what proxies commonly wait"),
-            ("pageItems", CommonLimits.pageItems, "items", "a page of users is some 100 KiB"),
+            ("longPoll", CommonLimits.longestWaitSeconds, "seconds", "half of the usual timeout of a proxy"),
+            ("pageItems", CommonLimits.pageItems, "items", "keeps a page of users at about 100 KiB"),
         ]
     }
 }

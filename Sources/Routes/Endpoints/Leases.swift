@@ -53,7 +53,7 @@ extension Endpoints {
         else { return Refusal.rateLimited(retryAfterSeconds: seconds) }
         let end: Timestamp = environment.now().adding(seconds: seconds)
         return HTTPProblem.rateLimited(
-            "This client is throttled until \(end.text): \(reason).", retryAfterSeconds: seconds)
+            "This client is throttled until \(end.text): \(SanctionWording.shown(reason)).", retryAfterSeconds: seconds)
     }
 
     /// Parses the lease id in the path. For a malformed id, the coordinator still authenticates the caller and counts

@@ -167,5 +167,8 @@ extension API.Event {
         fields["client"] = event.client.map { .string($0.description) }
         fields["lease"] = event.lease.map { .string($0.description) }
         for detail in event.details { fields[detail.name] = detail.value.json }
+        for detail in event.details where detail.name == "reason" {
+            if case .text(let stored) = detail.value { fields[detail.name] = .string(SanctionWording.shown(stored)) }
+        }
     }
 }

@@ -110,6 +110,7 @@ private enum MetricHelp {
         "dmcheck_store_rows_total": "Rows that this process has written, changed and deleted.",
         "dmcheck_store_statements_total": "Statements that this process has run.",
         "dmcheck_tasks": "Tasks of the cluster by state, and users that are not marked.",
+        "dmcheck_last_backup_timestamp_seconds": "When the latest backup was completed; 0 if there is none.",
         "dmcheck_trusted_clients": "Clients of which only a share of the results is checked.",
         "dmcheck_failures_survived": "How many more nodes may fail before a shard has no majority.",
         "dmcheck_replication_factor": "The voters that each shard should have.",

@@ -185,7 +185,7 @@ struct DatasetCommand: AsyncParsableCommand {
             guard let counts = try? await cluster.answer(to: call).value.leftOut else { return }
             let reasons: [(count: Int, text: String)] = [
                 (counts.contacted, "contacted"), (counts.contactedElsewhere, "contacted in another dataset"),
-                (counts.doNotContact, "marked doNotContact"),
+                (counts.doNotContact, "flagged doNotContact"),
             ]
             let parts: [String] = reasons.filter { $0.count > 0 }.map { "\(Wording.count($0.count, "row")) \($0.text)" }
             if !parts.isEmpty { Terminal.printError("left out: \(parts.joined(separator: ", "))") }
@@ -310,9 +310,9 @@ struct DatasetCommand: AsyncParsableCommand {
             let old: Dataset? = try? await cluster.answer(to: .dataset(name)).value
             if let ticks = old?.contacted, let notes = old?.notes, ticks + notes > 0 {
                 Terminal.printError(
-                    "dmcheck: \(Wording.count(ticks, "tick")) and \(Wording.count(notes, "note")) will be forgotten"
+                    "dmcheck: \(Wording.count(ticks, "contact")) and \(Wording.count(notes, "note")) will be forgotten"
                         + (ticks > 0 ? ", so other datasets may offer these people again" : "")
-                        + "; accounts with an id keep the mark \"do not contact\"")
+                        + "; \"do not contact\" stays for accounts with an id")
             }
             try await cluster.perform(.deleteDataset(name), "erased the dataset \(name)")
         }

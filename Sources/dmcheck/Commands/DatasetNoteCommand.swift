@@ -115,11 +115,12 @@ extension AccountContacts {
         var lines: [String] = []
         if !datasets.isEmpty {
             lines.append(
-                "what was ticked or noted in \(datasets.map(\.dataset).joined(separator: ", ")) \(verb) forgotten")
+                "the record of contacts and notes in \(datasets.map(\.dataset).joined(separator: ", ")) \(verb) forgotten"
+            )
         }
         if doNotContact {
             lines.append(
-                "its mark \"do not contact\" \(verb) forgotten, so \"dmcheck check\" \(isDone ? "will" : "would") offer the "
+                "its \"do not contact\" \(verb) forgotten, so \"dmcheck check\" \(isDone ? "will" : "would") offer the "
                     + "person again; keep doNotContact in the column flags of your own table")
         }
         return lines

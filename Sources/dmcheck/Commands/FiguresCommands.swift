@@ -73,7 +73,10 @@ struct StatsCommand: AsyncParsableCommand {
                 (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second"),
             ]
             for (name, value) in perUser {
-                if let value { facts.append((name, Wording.number(value))) }
+                guard let value else { continue }
+                let hasResults: Bool = stats.databaseStatementsPerUser != 0
+                let text: String = hasResults ? Wording.number(value) : "- (no results since this node started)"
+                facts.append((name, text))
             }
             if let oldest = stats.oldestWaitingSeconds {
                 facts.append(("longest wait", Wording.duration(seconds: oldest)))

@@ -215,7 +215,6 @@ struct WorkCommand: AsyncParsableCommand {
             let watcher: Task<Void, Never> = Task { await journal.watchJob(at: client) }
             let outcome = await run.run(stops: signals.sequence)
             watcher.cancel()
-            await journal.readJob(at: client)
             follower.cancel()
             return await follower.value.map { .failed("\($0)") } ?? outcome
         }

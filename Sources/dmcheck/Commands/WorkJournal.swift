@@ -13,7 +13,7 @@ final class WorkJournal: Sendable {
     private let latest = Mutex<VolunteerTotals?>(nil)
     /// The progress of all volunteers together.
     private let job: Mutex<PublicProgress?> = Mutex(nil)
-    /// Whether the volunteer waits for work or has ended. The time left is then not shown, because the estimate assumes
+    /// Whether the volunteer waits for work. The time left is then not shown, because the estimate assumes
     /// that work goes on at the earlier pace.
     private let isIdle = Mutex(false)
     private let began: ContinuousClock.Instant = .now
@@ -74,8 +74,8 @@ final class WorkJournal: Sendable {
         }
     }
 
-    /// Reads the job's progress. Gives up after a second, so that a slow node does not delay the exit.
-    func readJob(at client: ClusterClient) async {
+    /// Reads the job's progress. Gives up after a second.
+    private func readJob(at client: ClusterClient) async {
         guard !json, latest.withLock({ $0?.leases ?? 0 }) > 0 else { return }
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -117,12 +117,11 @@ final class WorkJournal: Sendable {
 
     /// Prints the summary of the run. Exits if a write to standard output has failed.
     func end() {
-        isIdle.withLock { $0 = true }
         Terminal.endProgress()
         if !json, let totals = latest.withLock({ $0 }), totals.accepted + totals.relations > 0 {
             let time: String = Wording.duration(seconds: (ContinuousClock.now - began) / .seconds(1))
-            Terminal.printError(
-                "dmcheck: thank you for \(time) of work" + (job.withLock { $0 }.map { "; \(summary(of: $0))" } ?? ""))
+            // The job's progress is left out: nodes cache it, so it would lack the last reports.
+            Terminal.printError("dmcheck: thank you for \(time) of work")
             Terminal.printError("dmcheck: \(ownWork(totals))")
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }

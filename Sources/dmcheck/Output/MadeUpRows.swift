@@ -73,7 +73,7 @@ struct MadeUpRows {
         lines += commands.map { "  " + cluster.advice($0).shown() }
         if !clients.isEmpty, view.matching > view.rows.count {
             lines.append(
-                "Only the volunteers of the first \(view.rows.count) such rows are named, so look again afterwards.")
+                "Other clients may have made up results too. Run this command again after the revert.")
         }
         return lines.joined(separator: "\n")
     }

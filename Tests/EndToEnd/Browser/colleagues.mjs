@@ -95,7 +95,7 @@ writeFileSync(`${folder}/press.csv`, `account,beat,Contacted?\n${lines.join("\n"
 await ben.go(base);
 await ben.fill("#senders", "me.example, friend.example");
 await ben.choose("#file", `${folder}/press.csv`);
-await ben.shows("#findings", /tick “contacted” from the column “Contacted\?”/);
+await ben.shows("#findings", /as contacted according to the column “Contacted\?”/);
 await ben.click("#agreed");
 await ben.click("#start");
 await ben.shows("#noVolunteer-x", /dmcheck work --checker x .*--data \//);
@@ -149,7 +149,7 @@ await showsOnly(ann, ids(offered).slice(0, 25));
 step("deleting says what is forgotten, and “do not contact” outlives the dataset");
 await ann.click("#tab-corrections");
 await ann.click("[data-action=delete]");
-await ann.shows("dialog", /^1 tick and 2 notes will be forgotten/);
+await ann.shows("dialog", /^1 contact and 2 notes will be forgotten/);
 await ann.click("dialog button");
 await ann.shows("h1", /^Datasets/);
 await ann.click("nav a[href$=do-not-contact]");

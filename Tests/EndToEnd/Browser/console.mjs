@@ -103,7 +103,7 @@ await untilDone(tab);
 assert.equal(await tab.evaluate("document.activeElement.id"), "search");
 await anna.shows("#totals", new RegExp(`about ${people.length} accounts`));
 terminal.kill();
-await until("the terminal sums up", () => /the whole job: \d+ %[\s\S]*users checked/.test(readFileSync(`${folder}/work.log`, "utf8")));
+await until("the terminal sums up", () => /thank you for .* of work[\s\S]*users checked/.test(readFileSync(`${folder}/work.log`, "utf8")));
 
 step("the downloads equal the truth");
 async function download(name) {

@@ -81,7 +81,7 @@ await tab.shows(row(failed), /Recording failed/);
 await tab.point(control("contacted", ticked));
 await tab.fill(control("note", ticked), "By mail");
 await tab.shows("#notice", /cannot be updated/);
-await tab.shows("#unsaved", /The tick for \S+ is not saved yet[\s\S]*The note about/);
+await tab.shows("#unsaved", /“Contacted” for \S+ is not saved yet[\s\S]*The note about/);
 await tab.shows(row(ticked), /Not saved yet/);
 await checkLayout(tab, "writing");
 await block();

@@ -17,13 +17,13 @@ struct VouchRouteTests {
             }
             _ = try await node.api.operate(.PUT, "/v1/services/dmcheck", ["trust": "sampled"])
             try await node.add(names(5))
-            #expect(try await reasons().hasPrefix("5 accounts wait in dmcheck for a volunteer"))
+            #expect(try await reasons().hasPrefix("5 accounts wait for a volunteer (service dmcheck)"))
             let volunteer = try await node.registered(1)
             let lease = try await volunteer.take()
             #expect(try await reasons() == "")
             _ = try await volunteer.report(lease.id, of: lease.names)
             for part in [
-                "5 accounts wait in dmcheck for a second", "client vouch", "distinctNetworks=false", "trust=off",
+                "5 accounts wait for a second", "client vouch", "distinctNetworks=false", "trust=off",
             ] {
                 #expect(try await reasons().contains(part))
             }

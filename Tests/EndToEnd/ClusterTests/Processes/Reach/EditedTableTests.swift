@@ -312,7 +312,7 @@ extension RealNodes {
                 table[3, "Bluesky_flags"] = "contactedElsewhere"
                 try table.save(to: world.path("two.csv"))
                 let only = try await world.run("\(both) --only dm -o ~/only.csv", status: 1).said
-                #expect(only.contains("2 rows marked doNotContact"))
+                #expect(only.contains("2 rows flagged doNotContact"))
                 #expect(try OwnersTable(world.path("only.csv"))["Bluesky_flags"] == ["contactedElsewhere"])
                 try await world.run("\(both) -o ~/two.csv", status: 1)
                 #expect(

@@ -115,7 +115,7 @@ extension RealNodes {
                 #expect(try await desk.dataset()["byCanWrite"]["no"].int == marked.count { $0["canWrite"] == "no" })
                 #expect(try await desk.changes("canWrite").count == flips)
                 let export = try await world.run("dataset export people --only canWrite --json")
-                #expect(export.said.contains("1 row marked doNotContact"))
+                #expect(export.said.contains("1 row flagged doNotContact"))
                 try await desk.cluster.checkReplicas()
 
                 try await world.run("users delete renamed.example")
