@@ -45,6 +45,8 @@ extension Timestamp {
     /// The nearest millisecond. A time that is not a number becomes the epoch.
     package init(_ date: Date) {
         let milliseconds: Double = (date.timeIntervalSince1970 * 1000).rounded()
-        self.init(milliseconds: Int64(exactly: min(max(milliseconds, -1e18), 1e18)) ?? 0)
+        // Beyond the years that can be written, but not so far that it would count as a later era.
+        let limit: Double = 3e14
+        self.init(milliseconds: Int64(exactly: min(max(milliseconds, -limit), limit)) ?? 0)
     }
 }

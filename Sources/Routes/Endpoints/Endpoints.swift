@@ -46,7 +46,7 @@ package struct Endpoints: Sendable {
 // MARK: Fields that several operations share
 
 extension MalformedCall {
-    static func invalidPath(_ format: String) -> Self { Self(.notFound("The name in the path is invalid: \(format).")) }
+    static func invalidPath(_ format: String) -> Self { Self(.notFound("That name or id is invalid: \(format).")) }
     static let tooManyUsers = Self(.tooLarge("One request may carry at most \(CommonLimits.usersPerRequest) users."))
 }
 

@@ -175,7 +175,10 @@ struct ViewTests {
                 let page: Answer = try await office.node.api.operate(.GET, path)
                 let found = page.text.replacing(/<[^>]*>/, with: " ").lowercased()
                     .matches(of: /\b(lease|bucket|(un)?marked|client|service|task)\w*/)
-                #expect(page.status == 200 && found.map(\.0) == [], "\(path)")
+                // Operators judge a volunteer by its buckets.
+                let allowed: Set<Substring> = path.hasPrefix("/dashboard/clients") ? ["bucket", "buckets"] : []
+                #expect(page.status == 200, "\(path)")
+                #expect(Set(found.map(\.0)).subtracting(allowed) == [], "\(path)")
                 #expect(!page.text.contains("\(volunteer)\">\(office.volunteer.id)<"), "\(path)")
             }
         }
