@@ -11,7 +11,7 @@ struct CheckOutput: Sendable {
     /// Gives the answer for the next row of one column of accounts. Columns count from 0, in the order of `--column`.
     typealias Answer = (_ column: Int, InputRow) async throws -> AnswerRow
 
-    /// What was left out of the table.
+    /// What was left out of the table, and how much remains.
     struct Omissions {
         /// Rows with a wanted answer that `--only` has dropped.
         var doubtful: Int = 0, marked: Int = 0
@@ -21,6 +21,8 @@ struct CheckOutput: Sendable {
         var excepted: Int = 0
         /// Newcomers whose name or bio the file's code page cannot represent.
         var texts: Int = 0
+        /// The rows of a new table; `nil` for any other output.
+        var remaining: Int?
     }
 
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
@@ -245,7 +247,7 @@ struct CheckOutput: Sendable {
         let writer = try TableWriter(
             format, headings: headings, accountColumns: accountColumns, scratchFolder: input.options.scratchFolder)
         let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
-        var omissions = Omissions()
+        var omissions = Omissions(remaining: 0)
         try await forEachBatch(answer: answer) { rows in
             var cells: [[Cell]] = []
             var looks: [RowLook?] = []
@@ -274,6 +276,7 @@ struct CheckOutput: Sendable {
                 }
                 looks.append(row.look)
             }
+            omissions.remaining? += cells.count
             try await write(writer.add(cells, looks: looks))
         }
         try await writer.finish(write)

@@ -52,6 +52,10 @@ struct CheckSummary: Encodable, Sendable {
     /// The lists that `--depth` asks for and that were not read.
     var unreadLists: Int = 0
     var output: String?
+    /// The length of the table, if an option may have left rows out.
+    var rowsWritten: Int?
+    /// The unmarked rows with a word of the owner's in `flags`, which may be meant as a refusal, and the first such words.
+    private var withOwnFlags: Int = 0, firstOwnFlags: String?
     let graph: String?
     /// Why answers are missing, and what to do.
     var remarks: [String] = []
@@ -140,6 +144,12 @@ struct CheckSummary: Encodable, Sendable {
         if isNew, keptAccounts.insert((answer.currentName ?? answer.user.screenName).hashValue).inserted {
             accounts += 1
         }
+    }
+
+    mutating func countOwnFlags(of row: TableRow) {
+        guard !row.lasting.words.isEmpty else { return }
+        withOwnFlags += 1
+        if firstOwnFlags == nil { firstOwnFlags = row.lasting.words.joined(separator: " ") }
     }
 
     mutating func countRoundedID(isNameTaken: Bool) {
@@ -311,7 +321,9 @@ extension CheckSummary {
             doubtfulLeftOut > 0
                 ? "\(Wording.count(doubtfulLeftOut, "doubtful row")); run it without --only to see them" : nil,
         ].compactMap(\.self)
-        return Self.line(of: [("answers", output ?? ""), ("graph", edges ?? ""), ("note", advice ?? "")])
+        let table: String = [output, rowsWritten.map { Wording.count($0, "row") }].compactMap(\.self).joined(
+            separator: ", with ")
+        return Self.line(of: [("answers", table), ("graph", edges ?? ""), ("note", advice ?? "")])
             + Self.line(of: [("left out", leftOut.joined(separator: ", "))]) + contactFacts + notes.map { ("note", $0) }
     }
 
@@ -336,6 +348,12 @@ extension CheckSummary {
         if keptWithoutID > 0 {
             let remedy: String = "if you have corrected such a name, clear its checkedAt to have it looked up"
             facts.append(("note", "an earlier check found no account for \(keptWithoutID) of the kept rows; \(remedy)"))
+        }
+        if let firstOwnFlags {
+            let note: String =
+                "your own words in flags, such as \(TableError.quoted(firstOwnFlags)), have no effect "
+                + "(\(Wording.count(withOwnFlags, "row"))); to record a refusal, type doNotContact"
+            facts.append(("note", note))
         }
         if roundedIDs > 0 {
             let remedy: String = "if the account was renamed, \(Self.roundedIDRemedy)"

@@ -60,8 +60,14 @@ struct ReplacedTable {
             isGroupCheck
             ? "give --update \(copy.shellWord) instead of -o"
             : "give it both as the input and as -o, or for a group use --update"
+        // A to-do list also differs if a cell that it took from the input was corrected there later.
+        let mayBeUnedited: Bool = doesInputStay && leavesRowsOut && offered == 0 && !typed.isUnreadable
+        let opening: String =
+            mayBeUnedited
+            ? "If you never typed into it, and have only corrected the input, ignore this. Otherwise"
+            : "To continue with your records"
         return (offered > 0 ? "\(people) offered again; " : "")
-            + "the old \(path) \(reason), so it is kept as \(copy). To continue with your records, \(remedy)"
+            + "the old \(path) \(reason), so it is kept as \(copy). \(opening), \(remedy)"
             + (leavesRowsOut ? ", without the options that leave rows out" : "")
     }
 

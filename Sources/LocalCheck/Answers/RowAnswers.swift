@@ -61,6 +61,7 @@ struct RowAnswers {
         if row.roundedID != nil, answered.answer?.user.accountID == nil {
             summary.countRoundedID(isNameTaken: isNameTaken)
         }
+        if !answered.flags.contains(.doNotContact) { summary.countOwnFlags(of: row.table) }
         let isByID: Bool = row.table.user.map { $0.accountID != nil && !$0.screenName.isID } ?? false
         summary.count(answered, isByID: isByID, isEarlier: isEarlier)
         return answered

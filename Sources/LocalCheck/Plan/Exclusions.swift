@@ -104,13 +104,18 @@ struct Exclusions: Sendable {
     func notes(afterLeavingOut leftOut: [AccountSet]) -> [String] {
         notes
             + given.compactMap { source, listed in
+                // A row with shifted columns is listed by its name and again with its id. Either may match.
+                var matched = AccountSet()
+                for account in listed where leftOut.contains(where: { $0.contains(account) }) {
+                    matched.insert(account)
+                }
                 var seen = AccountSet()
                 var count: Int = 0
                 var unmatched: [KnownAccount] = []
                 for account in listed where !seen.contains(account) {
                     seen.insert(account)
                     count += 1
-                    if !leftOut.contains(where: { $0.contains(account) }) { unmatched.append(account) }
+                    if !matched.contains(account) { unmatched.append(account) }
                 }
                 guard let first = unmatched.first?.names.first else { return nil }
                 return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody; "

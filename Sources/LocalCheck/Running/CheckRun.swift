@@ -255,6 +255,7 @@ struct CheckRun: Sendable {
         }
         var summary: CheckSummary = summaries[0]
         summary.otherColumns = summaries.count > 1 ? Array(summaries.dropFirst()) : nil
+        if plan.filter.leavesRowsOut || !source.exceptions.isEmpty { summary.rowsWritten = omissions.remaining }
         summary.doubtfulLeftOut = omissions.doubtful
         summary.doNotContactLeftOut = omissions.marked
         if plan.filter.notContacted {

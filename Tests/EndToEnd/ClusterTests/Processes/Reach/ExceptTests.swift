@@ -49,6 +49,9 @@ extension RealNodes {
                     let rows = try await world.run("check @me.example @friend.example --except ~/asked.csv --json").rows
                     #expect(rows.map { $0["account"] } == ["friend.example"], "\(text)")
                 }
+                try Self.write(headings + "old.example,\(answers)", in: world)
+                let shifted: String = try await world.run("check @me.example --except ~/asked.csv").said
+                #expect(shifted.contains("1 of 2 accounts matched nobody"))
                 try Self.write("old.example,Me,,\(answers) / ann", in: world)
                 let said = try await world.run("check @me.example --except ~/asked.csv", status: 1).said
                 #expect(said.contains("row of headings"))

@@ -31,6 +31,15 @@ extension RealNodes {
                 try "who,accountID,verdict,checkedAt,reply\n@friend.example,did:plc:friend,dm,,later\n"
                     .write(toFile: path, atomically: true, encoding: .utf8)
                 #expect(try await world.run(line).said.contains("mine-before-3.csv"))
+                for word in ["refused", "doNotContact"] {
+                    var table = try OwnersTable(path)
+                    table[0, "flags"] = word
+                    try table.save(to: path)
+                    let said: String = try await world.run("check ~/mine.csv --not-contacted -o ~/next.csv").said
+                    #expect(said.contains(#"such as "refused", have no effect (1 row)"#) == (word == "refused"))
+                    #expect(said.contains(word == "refused" ? "next.csv, with 1 row" : "next.csv, with 0 rows"))
+                    #expect(said.contains("If you never typed into it") == (word == "doNotContact"))
+                }
             }
         }
 
@@ -47,6 +56,7 @@ extension RealNodes {
                 #expect(run.said.contains(isMark ? #""doNotContactLeftOut":2"# : #""contactedLeftOut":2"#))
                 let said: String = try await world.run("check ~/a.csv --only dm,non_dm").said
                 #expect(said.contains("2 rows of the table were already contacted") == !isMark)
+                #expect(said.contains(isMark ? "  1 row\n" : "  3 rows\n"))
             }
         }
 
