@@ -228,7 +228,7 @@ extension Volunteer {
             let checker = configuration.platform.map { " with --checker \($0.name)" } ?? ""
             say(
                 waitingFor: .work,
-                "nothing to do: no users wait for this volunteer\(checker); continuing when there are some")
+                "nothing to do: the cluster has no users for this volunteer\(checker) at the moment; asking again")
         }
     }
 

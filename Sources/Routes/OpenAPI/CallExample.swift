@@ -76,7 +76,8 @@ struct CallExample: Sendable {
         "GET /v1/limits": [
             CallExample(
                 answer: page(
-                    #"{"name": "requestsPerSecondPerClient", "value": 100, "unit": "requests/s", "source": "setting"}"#)
+                    #"{"name": "requestsPerSecondPerClient", "value": 100, "unit": "requests/s", "source": "a cluster setting"}"#
+                )
             )
         ],
     ]
