@@ -1,6 +1,7 @@
 import Coordinator
 import Foundation
 import SeededRandom
+import TestConditions
 import Testing
 
 /// Nodes that follow ``RollCall`` as the program does, while they crash, lose their disks and are cut off. Each question
@@ -92,7 +93,7 @@ private struct Gathering {
 
 @Suite("Nodes that start together found one cluster")
 struct RollCallTests {
-    @Test("never two clusters, and one for all when the faults end", arguments: [2, 3, 5])
+    @Test("never two clusters, and one for all when the faults end", .longComputation, arguments: [2, 3, 5])
     func neverTwo(nodes: Int) {
         var again = 0
         for seed in 1...150 as ClosedRange<UInt64> {
@@ -108,7 +109,7 @@ struct RollCallTests {
         #expect(again > 0, "in some runs every disk is lost, and the nodes begin again")
     }
 
-    @Test("with one round of questions instead of two, the same faults do give two clusters")
+    @Test("with one round of questions instead of two, the same faults do give two clusters", .longComputation)
     func oneRoundIsWrong() {
         let seed = (1...20_000 as ClosedRange<UInt64>).first { seed in
             var gathering = Gathering(nodes: 3, seed: seed, foundsAtFirstSight: true)

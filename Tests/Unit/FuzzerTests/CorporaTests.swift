@@ -1,8 +1,9 @@
 import Foundation
 import FuzzedDecoders
+import TestConditions
 import Testing
 
-@Suite("The decoders handle the fuzzers' corpora", .timeLimit(.minutes(2)))
+@Suite("The decoders handle the fuzzers' corpora", .longComputation, .timeLimit(.minutes(2)))
 struct CorporaTests {
     private static let corpora = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().appendingPathComponent("../Tools/Fuzzers/Corpora")

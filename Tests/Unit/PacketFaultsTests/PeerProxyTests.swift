@@ -1,11 +1,12 @@
 import Foundation
 import NIOCore
 import PacketFaults
+import TestConditions
 import Testing
 
 /// These tests use real sockets on loopback. Packets reach the proxy in the order in which they were sent. So the
 /// arrival of a later one shows that a missing earlier one was blocked.
-@Suite("The proxy between nodes", .serialized, .timeLimit(.minutes(1)))
+@Suite("The proxy between nodes", .serialized, .needsRealNodes, .timeLimit(.minutes(1)))
 struct PeerProxyTests {
     let proxy = PeerProxy()
     let nodes: [LoneNode]

@@ -1,6 +1,7 @@
 import HashRing
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -22,7 +23,8 @@ struct BucketChoiceTests {
     /// Half of the grants go to new clients, the rest to clients whose cool-down has ended. An attacker would use both
     /// ways to take and give back leases until it gets a certain user.
     @Test(
-        "over 10^5 grants all buckets of an epoch are equally likely, even if clients give back or register again"
+        "over 10^5 grants all buckets of an epoch are equally likely, even if clients give back or register again",
+        .longComputation
     )
     func N12_grantsAreUniform() throws {
         var settings = ServiceSettings()
@@ -49,7 +51,7 @@ struct BucketChoiceTests {
         #expect(chiSquare < 43.8, "seed \(seed), chi-square \(chiSquare)")
     }
 
-    @Test("a small usage window does not select the bucket that an accomplice has made small")
+    @Test("a small usage window does not select the bucket that an accomplice has made small", .longComputation)
     func N12_windowSelectsNothing() throws {
         var settings = ServiceSettings()
         settings.bucketSize = 2

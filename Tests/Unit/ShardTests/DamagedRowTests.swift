@@ -2,6 +2,7 @@ import HashRing
 import Shard
 import ShardMessages
 import ShardStore
+import TestConditions
 import Testing
 import Values
 
@@ -198,7 +199,7 @@ struct DamagedRowTests {
         }
     }
 
-    @Test("is damage, in every table", arguments: work + users + clients + trust + lists)
+    @Test("is damage, in every table", .longComputation, arguments: work + users + clients + trust + lists)
     func isDamage(_ damage: Damage) throws { try Self.requireError(for: damage, in: Self.makeShard()) }
 
     @Test("is damage in the earlier layout of relations", arguments: namedRelations)

@@ -3,6 +3,7 @@ import HashRing
 import SeededRandom
 import Shard
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -155,7 +156,9 @@ struct DeterminismTests {
         try live(try Shards(3, seed: seed, settings: settings), steps: 250)
     }
 
-    @Test("two replicas of one log are equal, even if one restarts repeatedly", arguments: [7, 8, 9] as [UInt64])
+    @Test(
+        "two replicas of one log are equal, even if one restarts repeatedly", .longComputation,
+        arguments: [7, 8, 9] as [UInt64])
     func I8_replicasAreEqual(seed: UInt64) throws {
         var settings = ServiceSettings()
         settings.bucketSize = 8

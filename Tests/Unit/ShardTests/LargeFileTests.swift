@@ -4,6 +4,7 @@ import SeededRandom
 import Shard
 import ShardMessages
 import ShardStore
+import TestConditions
 import Testing
 import Values
 
@@ -46,7 +47,7 @@ final class LargeFileTests {
         #expect(try shards.query(.digest) != expected)
     }
 
-    @Test("a copy has no deleted name in the unused parts of its pages, and has everything else")
+    @Test("a copy has no deleted name in the unused parts of its pages, and has everything else", .longComputation)
     func copy() throws {
         let shards = try Shards(folder: folder)
         let names = try fill(shards, users: 20_000)

@@ -2,6 +2,7 @@ import HashRing
 import SeededRandom
 import Shard
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -37,7 +38,9 @@ struct LongHistoryTests {
         return costs
     }
 
-    @Test("after 200 checks it takes at most twice the statements of 2", arguments: [ServiceName.dmcheck, .followings])
+    @Test(
+        "after 200 checks it takes at most twice the statements of 2", .longComputation,
+        arguments: [ServiceName.dmcheck, .followings])
     func bounded(service: ServiceName) throws {
         let crawl = try Crawl(shards: 1)
         let shards = crawl.shards
@@ -79,7 +82,7 @@ struct LongHistoryTests {
         #expect(measured[1] <= measured[0] + 5)
     }
 
-    @Test("the last change is found behind any streak", arguments: 1...6 as ClosedRange<UInt64>)
+    @Test("the last change is found behind any streak", .longComputation, arguments: 1...6 as ClosedRange<UInt64>)
     func lastChange(seed: UInt64) throws {
         let crawl = try Crawl(shards: 1, seed: seed)
         let shards = crawl.shards

@@ -4,6 +4,7 @@ import HashRing
 import Shard
 import ShardMessages
 import ShardStore
+import TestConditions
 import Testing
 import Values
 
@@ -30,6 +31,7 @@ struct PreviousVersionTests {
 
     @Test(
         "a snapshot keeps the previous layout until the state version rises, so the previous version can open it",
+        .longComputation,
         arguments: RecordedVersion.all)
     func layoutWaitsForTheStateVersion(version: RecordedVersion) throws {
         func layout(_ image: [UInt8]) throws -> (version: Int64, tables: Int64) {

@@ -2,6 +2,7 @@ import Files
 import Packing
 import SeededRandom
 import Tables
+import TestConditions
 import Testing
 import Values
 
@@ -46,7 +47,9 @@ struct CopyTests {
         String(decoding: try await copy(Array(text.utf8), headings), as: UTF8.self)
     }
 
-    @Test("without the added columns a CSV has the input's bytes, also after a second check", arguments: 0..<200)
+    @Test(
+        "without the added columns a CSV has the input's bytes, also after a second check", .longComputation,
+        arguments: 0..<200)
     func bytes(seed: UInt64) async throws {
         var random = SplitMix64(seed: seed)
         func some<Item>(_ items: [Item]) -> Item { items[Int.random(in: items.indices, using: &random)] }

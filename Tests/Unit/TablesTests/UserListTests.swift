@@ -1,5 +1,6 @@
 import SeededRandom
 import Tables
+import TestConditions
 import Testing
 import Values
 
@@ -257,7 +258,8 @@ struct UserListTests {
     }
 
     @Test(
-        "random lists read the same in any chunks; no line gives two rows, and no unquoted name is lost"
+        "random lists read the same in any chunks; no line gives two rows, and no unquoted name is lost",
+        .longComputation
     )
     func noise() throws {
         let seed: UInt64 = 11

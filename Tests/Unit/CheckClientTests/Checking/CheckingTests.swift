@@ -1,8 +1,9 @@
 import CheckClient
 import Foundation
+import TestConditions
 import Testing
 
-@Suite("Checkers and identities")
+@Suite("Checkers and identities", .needsRealNodes)
 struct CheckingTests {
     @Test("the demo's verdict depends on the folded name alone, and the hash is the documented one")
     func demoVerdict() {

@@ -5,6 +5,9 @@ import Testing
 /// The pages' JavaScript is tested with the same samples.
 @Suite("The ties that Bluesky tells")
 struct BlueskyTiesTests {
+    /// On a real clock, a busy machine would use up the time for splitting a failed request.
+    private let stopped = PersistentChecker.Stopwatch(now: { .zero }, sleep: { _ in })
+
     private struct Samples: Decodable {
         struct List: Decodable {
             let status: Int
@@ -72,7 +75,8 @@ struct BlueskyTiesTests {
     @Test("each sample gives its ties, or fails alone")
     func samples() async throws {
         let samples = try Samples.read()
-        let (results, failure) = await BlueskyTies(BlueskyChecker(api: StandIn(samples))).read(lease(of: samples))
+        let (results, failure) = await BlueskyTies(BlueskyChecker(api: StandIn(samples)), clock: stopped).read(
+            lease(of: samples))
         #expect(failure == nil)
         for sample in samples.accounts {
             let words = results.ties?.first { $0.accountID == sample.account }.map { ties in
@@ -88,7 +92,7 @@ struct BlueskyTiesTests {
     func listsOnce() async throws {
         let samples = try Samples.read()
         let api = StandIn(samples)
-        let ties = BlueskyTies(BlueskyChecker(api: api))
+        let ties = BlueskyTies(BlueskyChecker(api: api), clock: stopped)
         for (freshSince, expected) in [(0.0, 1), (0, 1), (60, 2), (0, 2), (30, 3)] {
             _ = await ties.read(lease(of: samples, freshSince: freshSince))
             #expect(await api.listRequests.count { $0.hasSuffix("/blocking") } == expected)
@@ -98,7 +102,9 @@ struct BlueskyTiesTests {
     @Test("an outage or a rate limit is not the fault of any account", arguments: [200, 429, 500, 503])
     func outage(status: Int) async throws {
         let samples = try Samples.read()
-        let (results, failure) = await BlueskyTies(BlueskyChecker(api: StandIn(samples, outage: status))).read(
+        let (results, failure) = await BlueskyTies(
+            BlueskyChecker(api: StandIn(samples, outage: status)), clock: stopped
+        ).read(
             lease(of: samples))
         #expect(failure != nil)
         #expect(results.ties == [])

@@ -1,8 +1,9 @@
 import CheckClient
 import Foundation
+import TestConditions
 import Testing
 
-@Suite("The first contact with a platform")
+@Suite("The first contact with a platform", .needsRealNodes)
 struct FirstContactTests {
     private static let page = "<html><head><title>403 Forbidden</title></head></html>"
 

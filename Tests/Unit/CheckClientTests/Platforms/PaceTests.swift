@@ -1,5 +1,6 @@
 import CheckClient
 import Synchronization
+import TestConditions
 import Testing
 
 /// Time that passes only while somebody sleeps.
@@ -12,7 +13,7 @@ final class VirtualTime: Sendable {
     func pass(_ span: Duration) { time.withLock { $0 += span } }
 }
 
-@Suite("The pace of requests")
+@Suite("The pace of requests", .needsRealNodes)
 struct PaceTests {
     @Test("no five minutes have more than 3,000 requests, also after a long rest, and hardly fewer")
     func window() async throws {

@@ -1,8 +1,9 @@
 import CheckClient
 import Foundation
+import TestConditions
 import Testing
 
-@Suite("The checker for X")
+@Suite("The checker for X", .needsRealNodes)
 final class XCheckerTests: Sendable {
     private static let login =
         #"{"access_token":"access-0","refresh_token":"refresh-0","client_id":"my:app","expires_at":100}"#
@@ -237,7 +238,7 @@ final class XCheckerTests: Sendable {
     }
 }
 
-@Suite("Logging in at X")
+@Suite("Logging in at X", .needsRealNodes)
 struct XLoginTests {
     /// Logs in with a browser that first sends a forged redirect, and then X's with `outcome`.
     private func logIn(outcome: String) async throws -> XToken {

@@ -1,9 +1,10 @@
 import CheckClient
 import Foundation
 import NIOSSL
+import TestConditions
 import Testing
 
-@Suite("A client adopts the cluster's next authority automatically", .timeLimit(.minutes(1)))
+@Suite("A client adopts the cluster's next authority automatically", .needsRealNodes, .timeLimit(.minutes(1)))
 struct AuthorityUpdateTests {
     private typealias Member = MemberKey
 

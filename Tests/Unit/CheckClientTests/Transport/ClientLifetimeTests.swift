@@ -1,7 +1,8 @@
 import CheckClient
+import TestConditions
 import Testing
 
-@Suite("A client that nobody closes")
+@Suite("A client that nobody closes", .needsRealNodes)
 struct ClientLifetimeTests {
     @Test("dropping it after an error leaves that error to the caller")
     func dropped() async throws {

@@ -1,7 +1,8 @@
 import CheckClient
+import TestConditions
 import Testing
 
-@Suite("A proxy in front of a node")
+@Suite("A proxy in front of a node", .needsRealNodes)
 struct ProxyTests {
     /// Answers like a node whose stream a proxy has ended properly, with these bytes of it.
     private func export(_ body: @escaping @Sendable (_ mark: String) -> String, repeatsField: Bool = true) async throws

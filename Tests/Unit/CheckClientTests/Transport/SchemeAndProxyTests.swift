@@ -1,7 +1,8 @@
 import CheckClient
+import TestConditions
 import Testing
 
-@Suite("URL schemes and proxies")
+@Suite("URL schemes and proxies", .needsRealNodes)
 struct SchemeAndProxyTests {
     /// The error message of a call to `node`.
     private func complaint(

@@ -1,9 +1,10 @@
 import CheckClient
 import Foundation
 import NIOCore
+import TestConditions
 import Testing
 
-@Suite("Calls over the network")
+@Suite("Calls over the network", .needsRealNodes)
 struct TransportTests {
     private static let grant = """
         {"requested":1,"granted":0,"cap":10,"outstanding":0,"leases":[],"retryAfterSeconds":3,"newField":{"a":1}}

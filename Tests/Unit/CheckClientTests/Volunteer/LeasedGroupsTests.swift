@@ -1,5 +1,6 @@
 import CheckClient
 import Synchronization
+import TestConditions
 import Testing
 
 import struct Values.AccountGroup
@@ -35,7 +36,9 @@ struct LeasedGroupsTests {
         return (pages.withLock { $0 }, end)
     }
 
-    @Test("pages are reported in the order of the addresses, also past a missing group", .timeLimit(.minutes(1)))
+    @Test(
+        "pages are reported in the order of the addresses, also past a missing group", .needsRealNodes,
+        .timeLimit(.minutes(1)))
     func order() async throws {
         let (pages, end) = try await read(["slow", "missing", "quick"])
         #expect(pages.map(\.group) == [0, 2])

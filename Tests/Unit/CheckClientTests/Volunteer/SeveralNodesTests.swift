@@ -1,9 +1,10 @@
 import CheckClient
 import Foundation
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("A volunteer that knows several nodes")
+@Suite("A volunteer that knows several nodes", .needsRealNodes)
 struct SeveralNodesTests {
     private static let granted = StubAnswer.json(
         200,

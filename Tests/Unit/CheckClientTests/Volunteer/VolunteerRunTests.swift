@@ -1,8 +1,9 @@
 import CheckClient
 import Foundation
+import TestConditions
 import Testing
 
-@Suite("A volunteer over the network")
+@Suite("A volunteer over the network", .needsRealNodes)
 struct VolunteerRunTests {
     static let lease = """
         {"id":"L1","service":"dmcheck","grantedAt":"2026-01-01T00:00:00.000Z","deadline":"2126-01-01T00:00:00.000Z",\

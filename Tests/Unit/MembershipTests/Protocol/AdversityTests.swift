@@ -1,4 +1,5 @@
 import Membership
+import TestConditions
 import Testing
 
 @Suite("faulty links and members")
@@ -68,7 +69,7 @@ struct AdversityTests {
         #expect(cluster.agree())
     }
 
-    @Test("a large lossy cluster declares no responsive member dead")
+    @Test("a large lossy cluster declares no responsive member dead", .longComputation)
     func largeLossyCluster() throws {
         let cluster = try SimulatedCluster(members: 400, seed: 27)
         cluster.network.loss = 100_000

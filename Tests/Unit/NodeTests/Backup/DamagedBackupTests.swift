@@ -1,10 +1,11 @@
 import Foundation
 import Node
+import TestConditions
 import Testing
 
 import struct API.Backup
 
-@Suite("A backup is written atomically, and refused if it was altered", .timeLimit(.minutes(2)))
+@Suite("A backup is written atomically, and refused if it was altered", .needsRealNodes, .timeLimit(.minutes(2)))
 struct DamagedBackupTests {
     @Test("a changed, missing or extra byte is detected anywhere, and nothing is created")
     func damage() async throws {

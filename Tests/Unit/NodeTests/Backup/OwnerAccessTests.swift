@@ -3,9 +3,10 @@ import HTTPServer
 import NIOCore
 import NIOPosix
 import Node
+import TestConditions
 import Testing
 
-@Suite("The owner of a data folder creates operators without a token", .timeLimit(.minutes(2)))
+@Suite("The owner of a data folder creates operators without a token", .needsRealNodes, .timeLimit(.minutes(2)))
 struct OwnerAccessTests {
     /// A call through the socket in the folder, which may not exist yet.
     private func call(_ method: String, _ target: String, _ body: String? = nil, in folder: String) async throws

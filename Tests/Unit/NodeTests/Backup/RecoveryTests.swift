@@ -4,10 +4,11 @@ import HashRing
 import Node
 import ShardMessages
 import ShardStore
+import TestConditions
 import Testing
 import Values
 
-@Suite("A replica continues alone after a majority is permanently lost", .timeLimit(.minutes(2)))
+@Suite("A replica continues alone after a majority is permanently lost", .needsRealNodes, .timeLimit(.minutes(2)))
 struct RecoveryTests {
     private static let moment = "2026-01-31T00:00:00.000Z"
 

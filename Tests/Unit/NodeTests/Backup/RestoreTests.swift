@@ -1,10 +1,11 @@
 import Foundation
 import Node
+import TestConditions
 import Testing
 
 import struct API.Backup
 
-@Suite("A backup is restored as a new cluster", .timeLimit(.minutes(2)))
+@Suite("A backup is restored as a new cluster", .needsRealNodes, .timeLimit(.minutes(2)))
 struct RestoreTests {
     @Test("users, verdicts, clients and live leases are restored; authority, token and cluster are new")
     func roundTrip() async throws {

@@ -1,7 +1,8 @@
 import Node
+import TestConditions
 import Testing
 
-@Suite("The operator of a restored cluster", .timeLimit(.minutes(2)))
+@Suite("The operator of a restored cluster", .needsRealNodes, .timeLimit(.minutes(2)))
 struct RestoredOperatorTests {
     @Test("the token given at the first start works, and one given at a later start does not")
     func givenToken() async throws {

@@ -4,9 +4,10 @@ import Cryptography
 import Foundation
 import Node
 import ShardStore
+import TestConditions
 import Testing
 
-@Suite("A start makes again what can be derived", .timeLimit(.minutes(2)))
+@Suite("A start makes again what can be derived", .needsRealNodes, .timeLimit(.minutes(2)))
 struct DerivedFileTests {
     private func certificates(in folder: String) throws -> CertificateFolder.Contents {
         try #require(try CertificateFolder(path: folder + "/certs").load())

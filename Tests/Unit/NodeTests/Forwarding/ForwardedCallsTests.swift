@@ -1,5 +1,6 @@
 import Routes
 import Synchronization
+import TestConditions
 import Testing
 
 @Suite("Calls that wait for another node")
@@ -11,7 +12,7 @@ struct ForwardedCallsTests {
         await calls.forward(to: "n2", within: .seconds(seconds), send: send, onCancel: { _ in })
     }
 
-    @Test("a call without a link is not applied", .timeLimit(.minutes(1)))
+    @Test("a call without a link is not applied", .needsRealNodes, .timeLimit(.minutes(1)))
     func noLink() async {
         guard case .notExecuted = await forward(15, send: { _ in false }) else {
             Issue.record("the call had another result")
@@ -19,7 +20,8 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("a call is lost when its link breaks, and a later answer is ignored", .timeLimit(.minutes(1)))
+    @Test(
+        "a call is lost when its link breaks, and a later answer is ignored", .needsRealNodes, .timeLimit(.minutes(1)))
     func linkBreaks() async {
         let answer = await forward(15) { [calls] number in
             calls.lose(at: "n2")
@@ -32,7 +34,9 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("an answer from another node, or the loss of that node, does not affect the call", .timeLimit(.minutes(1)))
+    @Test(
+        "an answer from another node, or the loss of that node, does not affect the call", .needsRealNodes,
+        .timeLimit(.minutes(1)))
     func others() async {
         let answer = await forward(15) { [calls] number in
             calls.take(.notExecuted, to: number, from: "n3")
@@ -46,7 +50,7 @@ struct ForwardedCallsTests {
         }
     }
 
-    @Test("a call whose answer is lost ends at its timeout, not before", .timeLimit(.minutes(1)))
+    @Test("a call whose answer is lost ends at its timeout, not before", .needsRealNodes, .timeLimit(.minutes(1)))
     func answerLost() async {
         let answer = await forward(3) { [calls] _ in
             for _ in 0..<4 { calls.passRound() }
@@ -69,7 +73,7 @@ struct ForwardedCallsTests {
 
     @Test(
         "if the caller hangs up before the call is sent, a cancellation still follows the call",
-        .timeLimit(.minutes(1)))
+        .needsRealNodes, .timeLimit(.minutes(1)))
     func cancelledBefore() async {
         enum Sent { case call, cancel }
         let sent = Log<Sent>()

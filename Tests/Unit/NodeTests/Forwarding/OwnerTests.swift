@@ -2,9 +2,10 @@ import Coordinator
 import Routes
 import ShardMessages
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("Finding a call's owner from its head", .timeLimit(.minutes(1)))
+@Suite("Finding a call's owner from its head", .needsRealNodes, .timeLimit(.minutes(1)))
 struct OwnerTests {
     private static let lease = "/v1/leases/AAEAAAAAAAAAAAAAAAAAAAAA"
     private static let token = StandInCoordinator.clientToken

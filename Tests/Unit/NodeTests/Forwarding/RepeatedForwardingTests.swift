@@ -1,9 +1,10 @@
 import Coordinator
 import Routes
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("A call that is forwarded again after its link broke", .timeLimit(.minutes(1)))
+@Suite("A call that is forwarded again after its link broke", .needsRealNodes, .timeLimit(.minutes(1)))
 struct RepeatedForwardingTests {
     /// Reports one result. The other node gives these answers to successive attempts.
     private func report(_ answers: [ForwardedAnswer]) async throws -> RawAnswer? {

@@ -6,10 +6,11 @@ import NIOCore
 import Node
 import PeerNetwork
 import Routes
+import TestConditions
 import Testing
 import Values
 
-@Suite("Joining by address and token", .timeLimit(.minutes(1)))
+@Suite("Joining by address and token", .needsRealNodes, .timeLimit(.minutes(1)))
 struct JoiningTests {
     @Test("a token survives a round trip through text, and other text is refused")
     func token() throws {

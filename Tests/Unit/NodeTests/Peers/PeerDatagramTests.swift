@@ -2,10 +2,11 @@ import HashRing
 import NIOCore
 import NIOPosix
 import PeerNetwork
+import TestConditions
 import Testing
 import Values
 
-@Suite("Datagrams between peers", .timeLimit(.minutes(1)))
+@Suite("Datagrams between peers", .needsRealNodes, .timeLimit(.minutes(1)))
 struct PeerDatagramTests {
     @Test("datagrams go both ways, by address and by name, up to the largest")
     func bothWays() async throws {

@@ -3,9 +3,10 @@ import HashRing
 import NIOCore
 import PeerNetwork
 import SeededRandom
+import TestConditions
 import Testing
 
-@Suite("Files between peers", .timeLimit(.minutes(1)))
+@Suite("Files between peers", .needsRealNodes, .timeLimit(.minutes(1)))
 struct PeerFileTests {
     @Test("a file of 20 MiB arrives whole with its header, and the inbox holds nothing else")
     func whole() async throws {

@@ -4,9 +4,10 @@ import NIOCore
 import NIOPosix
 import Node
 import PeerNetwork
+import TestConditions
 import Testing
 
-@Suite("Links between peers", .timeLimit(.minutes(1)))
+@Suite("Links between peers", .needsRealNodes, .timeLimit(.minutes(1)))
 struct PeerLinkTests {
     @Test("ten thousand frames arrive in order, both ways")
     func inOrder() async throws {

@@ -4,9 +4,10 @@ import HashRing
 import NIOCore
 import Node
 import PeerNetwork
+import TestConditions
 import Testing
 
-@Suite("A link requires a member's key", .timeLimit(.minutes(1)))
+@Suite("A link requires a member's key", .needsRealNodes, .timeLimit(.minutes(1)))
 struct PeerRefusalTests {
     /// A stranger's certificate, and the reason for its refusal.
     enum Stranger: String, CaseIterable {

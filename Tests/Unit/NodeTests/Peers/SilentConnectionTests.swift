@@ -3,9 +3,10 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import PeerNetwork
+import TestConditions
 import Testing
 
-@Suite("Silent connections do not keep members out", .timeLimit(.minutes(1)))
+@Suite("Silent connections do not keep members out", .needsRealNodes, .timeLimit(.minutes(1)))
 struct SilentConnectionTests {
     /// Opens connections that send nothing or stall in the handshake. The last one is still open on return.
     private static func hold(_ count: Int, at port: Int, greeting: Bool = false) async throws -> [any Channel] {

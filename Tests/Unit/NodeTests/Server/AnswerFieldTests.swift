@@ -1,6 +1,7 @@
+import TestConditions
 import Testing
 
-@Suite("The headers of every answer", .timeLimit(.minutes(1)))
+@Suite("The headers of every answer", .needsRealNodes, .timeLimit(.minutes(1)))
 struct AnswerFieldTests {
     @Test("the answer continues the caller's trace, or starts one if that is missing or invalid")
     func trace() async throws {

@@ -3,9 +3,10 @@ import HTTPServer
 import NIOCore
 import Routes
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("A connection goes no faster than its peer", .timeLimit(.minutes(1)))
+@Suite("A connection goes no faster than its peer", .needsRealNodes, .timeLimit(.minutes(1)))
 struct BackPressureTests {
     /// A request with a large answer, and one that the coordinator records.
     private static let pair = TestServer.request("GET", "/openapi.json") + TestServer.request("GET", "/readyz")

@@ -3,9 +3,10 @@ import HTTPServer
 import Routes
 import ShardMessages
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("The calls of the interface", .timeLimit(.minutes(1)))
+@Suite("The calls of the interface", .needsRealNodes, .timeLimit(.minutes(1)))
 struct CallTests {
     @Test("a listing is cut into pages with an opaque cursor")
     func paging() async throws {

@@ -2,11 +2,12 @@ import Coordinator
 import HTTPServer
 import NIOCore
 import SeededRandom
+import TestConditions
 import Testing
 
 @Suite(
     "Bad input: no 5xx, the right problem, nothing changes, the connection is in the right state",
-    .timeLimit(.minutes(2)))
+    .needsRealNodes, .timeLimit(.minutes(2)))
 struct CorpusTests {
     /// Every call that takes a body, with the token that it needs.
     static let bodied: [(method: String, target: String, token: String)] = [

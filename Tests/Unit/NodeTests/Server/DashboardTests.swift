@@ -1,6 +1,7 @@
+import TestConditions
 import Testing
 
-@Suite("The dashboard's pages for users and clients, on a whole node", .timeLimit(.minutes(5)))
+@Suite("The dashboard's pages for users and clients, on a whole node", .needsRealNodes, .timeLimit(.minutes(5)))
 struct DashboardTests {
     private let volunteer = FolderVolunteer(id: "7")
     private let hostile = "<script>'&"

@@ -1,7 +1,8 @@
 import Logging
+import TestConditions
 import Testing
 
-@Suite("The log of a failed call", .timeLimit(.minutes(1)))
+@Suite("The log of a failed call", .needsRealNodes, .timeLimit(.minutes(1)))
 struct FailureLogTests {
     private struct Recorder: LogHandler {
         let lines = Mutable<[String]>([])

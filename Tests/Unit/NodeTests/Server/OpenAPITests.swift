@@ -1,10 +1,11 @@
 import HTTPServer
 import Routes
+import TestConditions
 import Testing
 
 import enum API.ProblemKind
 
-@Suite("The OpenAPI document matches the API", .timeLimit(.minutes(1)))
+@Suite("The OpenAPI document matches the API", .needsRealNodes, .timeLimit(.minutes(1)))
 struct OpenAPITests {
     private static func document(of server: TestServer) async throws -> DocumentedAnswers {
         let answer = try #require(try await server.send("GET", "/openapi.json"))

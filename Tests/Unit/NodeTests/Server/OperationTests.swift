@@ -2,9 +2,10 @@ import API
 import Foundation
 import HTTPServer
 import Routes
+import TestConditions
 import Testing
 
-@Suite("The node follows the descriptions of its operations", .timeLimit(.minutes(1)))
+@Suite("The node follows the descriptions of its operations", .needsRealNodes, .timeLimit(.minutes(1)))
 struct OperationTests {
     /// Reads the sources, so that there is no list of operations that one could forget too.
     @Test("every operation has exactly one handler")

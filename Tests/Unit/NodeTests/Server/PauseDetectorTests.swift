@@ -1,8 +1,9 @@
 import Coordinator
 import Routes
+import TestConditions
 import Testing
 
-@Suite("After a pause, a node does not apply the calls that waited during it", .timeLimit(.minutes(1)))
+@Suite("After a pause, a node does not apply the calls that waited during it", .needsRealNodes, .timeLimit(.minutes(1)))
 struct PauseDetectorTests {
     private let clock = Mutable(ContinuousClock.now)
 

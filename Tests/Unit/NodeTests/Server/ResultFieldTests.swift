@@ -3,9 +3,10 @@ import HTTPServer
 import Routes
 import ShardMessages
 import Synchronization
+import TestConditions
 import Testing
 
-@Suite("Further fields of a result", .timeLimit(.minutes(1)))
+@Suite("Further fields of a result", .needsRealNodes, .timeLimit(.minutes(1)))
 struct ResultFieldTests {
     @Test("a value is stored only if it has the declared type and follows the rule")
     func reading() throws {

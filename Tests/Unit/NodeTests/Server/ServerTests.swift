@@ -3,10 +3,11 @@ import HTTPServer
 import ServiceLifecycle
 import ShardMessages
 import Synchronization
+import TestConditions
 import Testing
 import Values
 
-@Suite("The HTTP server", .timeLimit(.minutes(1)))
+@Suite("The HTTP server", .needsRealNodes, .timeLimit(.minutes(1)))
 struct ServerTests {
     @Test("every answer names the node and forbids caching; many requests go over one connection")
     func keepAlive() async throws {

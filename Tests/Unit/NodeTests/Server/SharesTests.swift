@@ -2,10 +2,11 @@ import HTTPServer
 import NIOCore
 import NIOPosix
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
-@Suite("No source can take all connections or claim another's address", .timeLimit(.minutes(1)))
+@Suite("No source can take all connections or claim another's address", .needsRealNodes, .timeLimit(.minutes(1)))
 struct SharesTests {
     private static func limits(connections: Int) -> HTTPLimits {
         var limits = HTTPLimits()

@@ -4,9 +4,10 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Node
+import TestConditions
 import Testing
 
-@Suite("HTTPS with the cluster's own certificates", .timeLimit(.minutes(1)))
+@Suite("HTTPS with the cluster's own certificates", .needsRealNodes, .timeLimit(.minutes(1)))
 struct TLSTests {
     @Test(
         "a client that trusts the authority is answered, by name and by address", arguments: ["localhost", "127.0.0.1"])

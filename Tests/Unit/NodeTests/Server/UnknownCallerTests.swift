@@ -1,10 +1,11 @@
 import HTTPServer
 import NIOHTTP1
 import Routes
+import TestConditions
 import Testing
 
 /// Invariant I11 over HTTP, against a whole node.
-@Suite("Nothing that is answered 401 is written to the log", .timeLimit(.minutes(2)))
+@Suite("Nothing that is answered 401 is written to the log", .needsRealNodes, .timeLimit(.minutes(2)))
 struct UnknownCallerTests {
     /// Entries that the node writes by itself meanwhile: last accesses and events about ended leases.
     private static let ownEntries = 20

@@ -2,10 +2,13 @@ import Coordinator
 import HTTPServer
 import Routes
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
-@Suite("A body is read only for callers that the node knows, and while there is room for it", .timeLimit(.minutes(1)))
+@Suite(
+    "A body is read only for callers that the node knows, and while there is room for it", .needsRealNodes,
+    .timeLimit(.minutes(1)))
 struct UnreadBodyTests {
     private static let stranger = "op-root.\(String(repeating: "x", count: 43))"
     /// Larger than the body size that a source may always send.

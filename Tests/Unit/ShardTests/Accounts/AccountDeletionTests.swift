@@ -1,5 +1,6 @@
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -17,7 +18,9 @@ struct AccountDeletionTests {
         return (world, id)
     }
 
-    @Test("every row, user and entry goes, whichever name is deleted", arguments: ["victim_old", "victim_new", "id:2"])
+    @Test(
+        "every row, user and entry goes, whichever name is deleted", .longComputation,
+        arguments: ["victim_old", "victim_new", "id:2"])
     func allNames(key: String) throws {
         let (world, id) = try world()
         #expect(try world.stores("victim"))

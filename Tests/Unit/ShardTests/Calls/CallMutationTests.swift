@@ -1,6 +1,7 @@
 import Coding
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 
 /// Decodes slightly damaged messages. Each must give a typed error or a value that survives a round trip. A trap would
@@ -21,7 +22,7 @@ struct CallMutationTests {
         }
     }
 
-    @Test("commands", arguments: seeds)
+    @Test("commands", .longComputation, arguments: seeds)
     func commands(seed: UInt64) {
         mutate(seed, CommandCase.allSamples)
     }

@@ -1,5 +1,6 @@
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -72,7 +73,9 @@ struct ProfileTests {
         #expect(try world.leased == ["amy", "amy"] && world.stores("bio of amy"))
     }
 
-    @Test("none outlasts its dataset, and a replica that restarts stores the same", arguments: UInt64(1)...12)
+    @Test(
+        "none outlasts its dataset, and a replica that restarts stores the same", .longComputation,
+        arguments: UInt64(1)...12)
     func randomLives(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         let names = (1...6).map { "user\($0)" }

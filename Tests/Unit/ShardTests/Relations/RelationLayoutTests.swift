@@ -1,4 +1,5 @@
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -30,7 +31,7 @@ struct RelationLayoutTests {
             read.map(\.shown) == entries.map(\.screenName.folded) && read.map(\.account) == entries.map(\.accountID))
     }
 
-    @Test("followers are found, paged and erased in every segment of the index")
+    @Test("followers are found, paged and erased in every segment of the index", .longComputation)
     func segments() throws {
         let crawl = try Crawl(shards: 1) { $0.maxConnections = 100_000 }
         let owners = Crawl.names(0..<9)

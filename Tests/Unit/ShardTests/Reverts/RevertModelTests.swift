@@ -1,13 +1,14 @@
 import HashRing
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
 @Suite("Reverts against a model")
 struct RevertModelTests {
     @Test(
-        "after any mix of work, reverts and undos, the verdicts are those of the results that count",
+        "after any mix of work, reverts and undos, the verdicts are those of the results that count", .longComputation,
         arguments: Array(1...9) + Array(19...24))
     func F11_model(seed: Int) throws {
         let run = try RevertRun(seed: UInt64(seed), redundancy: 1 + seed % 3, trust: seed > 18 ? .sampled : .off)

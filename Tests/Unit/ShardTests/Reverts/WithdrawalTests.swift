@@ -1,4 +1,5 @@
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -144,7 +145,9 @@ struct WithdrawalTests {
         #expect(try waiting() == ["friend", "liar", "user7"])
     }
 
-    @Test("a revert that overtakes discovery leaves nothing, and its undo discovers all", arguments: 0..<6)
+    @Test(
+        "a revert that overtakes discovery leaves nothing, and its undo discovers all", .longComputation,
+        arguments: 0..<6)
     func N15_overtaking(steps: Int) throws {
         try crawl.list("seed", Crawl.names(0..<3000), by: crawl.eve)
         for _ in 0..<steps {

@@ -2,6 +2,7 @@ import HashRing
 import SeededRandom
 import Shard
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -114,6 +115,7 @@ struct SamplingTests {
 
     @Test(
         "under any mix of calls the counts are right, the list ends, and a restarting replica is equal",
+        .longComputation,
         arguments: 1...8)
     func I8_anything(seed: Int) throws {
         let campaign = try Campaign(shards: 1, seed: UInt64(seed)) {

@@ -1,6 +1,7 @@
 import Foundation
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -188,7 +189,9 @@ private struct SmallCrewTests {
         return cells
     }
 
-    @Test("every job ends, no honest volunteer is quarantined, and liars cause few wrong verdicts", arguments: cells)
+    @Test(
+        "every job ends, no honest volunteer is quarantined, and liars cause few wrong verdicts", .longComputation,
+        arguments: cells)
     func N14_smallCrews(_ cell: SmallCrew.Cell) throws {
         var (wrong, lookUps, ofRoot) = (0, 0, 0)
         for seed in 1...Self.seeds {
@@ -204,7 +207,7 @@ private struct SmallCrewTests {
     }
 
     @Test(
-        "without a root, no honest volunteer is quarantined, and few wrong verdicts lack a flag",
+        "without a root, no honest volunteer is quarantined, and few wrong verdicts lack a flag", .longComputation,
         arguments: cells.filter { $0.liars > 0 && (isFull || $0.lying != .rarely) })
     func N14_withoutRoot(_ rooted: SmallCrew.Cell) throws {
         var cell = rooted
@@ -230,6 +233,7 @@ private struct SmallCrewTests {
     /// Among 40, the vouched one settles the disputes about the victim's old errors just after liars have outvoted it.
     @Test(
         "rare differences from the vouched volunteer do not keep a victim of late liars in quarantine",
+        .longComputation,
         arguments: [5, 40])
     func N14_victimWithErrors(volunteers: Int) throws {
         var crew = try SmallCrew(

@@ -1,6 +1,7 @@
 import Foundation
 import SeededRandom
 import ShardMessages
+import TestConditions
 import Testing
 import Values
 
@@ -148,13 +149,13 @@ struct TrustSimulationTests {
         return figures
     }
 
-    @Test("a colluding tenth and faulty checkers cause few wrong verdicts, at a small cost")
+    @Test("a colluding tenth and faulty checkers cause few wrong verdicts, at a small cost", .longComputation)
     func N14_colluders() throws {
         let figures = try run(.init())
         #expect(figures.wrong < 0.1 && figures.extraLookUps <= 20 && figures.honestQuarantined == 0)
     }
 
-    @Test("liars who behave until they are trusted are found, and their work is done again")
+    @Test("liars who behave until they are trusted are found, and their work is done again", .longComputation)
     func N14_patientLiars() throws {
         let figures = try run(.init(liarsWait: true))
         #expect(figures.wrong < 0.1 && figures.honestQuarantined <= (Self.isFull ? 1 : 0))

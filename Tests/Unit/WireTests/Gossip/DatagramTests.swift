@@ -1,12 +1,15 @@
 import Coding
 import Membership
 import SeededRandom
+import TestConditions
 import Testing
 import Wire
 
 @Suite("the bytes of datagrams")
 struct DatagramTests {
-    @Test("datagrams survive a round trip, and every part stays within its size model", arguments: 1...8)
+    @Test(
+        "datagrams survive a round trip, and every part stays within its size model", .longComputation, arguments: 1...8
+    )
     func roundTrip(seed: UInt64) throws {
         var random = Chance(seed: seed)
         for _ in 0..<2_000 {
@@ -73,7 +76,7 @@ struct DatagramTests {
         #expect(throws: CodingError.malformed("source")) { try Datagram(encoded: bytes, sealedBy: 8) }
     }
 
-    @Test("arbitrary bytes give a datagram or an error")
+    @Test("arbitrary bytes give a datagram or an error", .longComputation)
     func fuzz() throws {
         try DamagedInput.fuzz(Datagram.self, seed: 0xDA7A) { try Samples.datagram(&$0) }
     }

@@ -1,6 +1,7 @@
 import Coding
 import Membership
 import SeededRandom
+import TestConditions
 import Testing
 import Wire
 
@@ -30,7 +31,7 @@ struct PushPullTests {
         }
     }
 
-    @Test("arbitrary bytes give a part of a comparison or an error")
+    @Test("arbitrary bytes give a part of a comparison or an error", .longComputation)
     func fuzz() throws {
         try DamagedInput.fuzz(PushPull.self, seed: 0x5717) { try Samples.pushPull(rows: 3, &$0) }
     }

@@ -1,6 +1,7 @@
 import Coding
 import Consensus
 import SeededRandom
+import TestConditions
 import Testing
 import Wire
 
@@ -62,7 +63,7 @@ struct RaftMessageTests {
         #expect(try Message.Append(encoded: append.encoded()) == append)
     }
 
-    @Test("arbitrary bytes give messages or an error")
+    @Test("arbitrary bytes give messages or an error", .longComputation)
     func fuzz() throws {
         try DamagedInput.fuzz(Message.self, seed: 0x4AF7) { RaftSamples.message(&$0).message }
         try DamagedInput.fuzz(Batch.self, seed: 0xBA7C) { random in
