@@ -50,4 +50,6 @@ package enum StateVersion {
     package static let eras: UInt32 = 11
     /// Added the events with which a recovered shard comes to agree with the others, and gaps in the events' numbers.
     package static let recoveryEvents: UInt32 = 11
+    /// From this version on, an account can leave a sender's own followers or follows even if their reading was cut short.
+    package static let departuresByTies: UInt32 = 11
 }

@@ -56,7 +56,14 @@ struct PrivateProgress {
             let subject: String = terms.group?.areSeveral == true ? "The group \(name)" : "The group"
             let isRefused: Bool = group.ending == PrivateResults.Ending.refused.rawValue
             let outcome: String = isRefused ? "could not be read" : "was cut short"
-            let effect: String = isRefused && terms.group?.areSeveral != true ? "" : ", so nobody counts as having left"
+            let effect: String =
+                if terms.doTiesShowMembership {
+                    ", so new members may be missing"
+                } else if isRefused, terms.group?.areSeveral != true {
+                    ""
+                } else {
+                    ", so nobody counts as having left"
+                }
             note(.source, "\(subject) \(outcome)\(effect): \(fault.shown()). The next recheck reads it again.")
         }
         var work: [String] = []

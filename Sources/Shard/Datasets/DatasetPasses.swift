@@ -47,6 +47,11 @@ struct DatasetPasses: UsesDatasets {
     /// Starts a pass for every dataset, after a change of the configuration that may affect their tasks or counts.
     func beginAll() { for part in datasets.wholeParts { begin(in: part) } }
 
+    /// Starts a pass for the datasets of a sender's own followers or follows. It stores the members that their ties show.
+    func beginWhereTiesShowMembership() {
+        for part in datasets.wholeParts where part.terms?.doTiesShowMembership == true { begin(in: part) }
+    }
+
     private func begin(in part: DatasetPart, adding added: [Question] = []) {
         var part: DatasetPart = part
         let unfinished: [Question] = part.pass?.nextRow == nil ? [] : part.pass?.newQuestions ?? []

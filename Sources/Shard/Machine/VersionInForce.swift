@@ -25,6 +25,7 @@ struct VersionInForce {
         static var contacts: Feature { Feature(since: StateVersion.contacts) }
         static var eras: Feature { Feature(since: StateVersion.eras) }
         static var recoveryEvents: Feature { Feature(since: StateVersion.recoveryEvents) }
+        static var departuresByTies: Feature { Feature(since: StateVersion.departuresByTies) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

@@ -4,7 +4,7 @@ import Values
 
 /// Keeps a dataset's rows in line with its groups: it adds the members that are new, and finds those that have left.
 ///
-/// A reading marks each account that it shows. An account without the mark of the last complete reading is checked
+/// A reading marks each account that it shows. An account without the mark of the last reading is checked
 /// again, and ``GroupMembership`` then decides whether it has left.
 struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
     let stores: Stores
@@ -72,11 +72,19 @@ struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
                 && !graph.deleted.sparesIDs(graph.key(name))
     }
 
-    /// Whether the account was missing from the last complete reading, and it is not yet decided whether it has left.
+    /// Whether the account was missing from the last reading, and it is not yet decided whether it has left.
+    ///
+    /// A reading that was cut short counts only where ties decide, and only for an account that was known as a member.
     private func isMissing(_ uid: Int64, from part: DatasetPart) throws -> Bool {
-        guard let group = part.terms?.group, group.ending == .whole else { return false }
-        let membership = try tables.membership(of: uid, in: part.id) ?? ReachTables.Membership()
+        guard let group = part.terms?.group else { return false }
+        let isWhole: Bool = group.ending == .whole
+        guard isWhole || group.ending == .cutShort && tiesDecide(in: part) else { return false }
+        guard let membership = try tables.membership(of: uid, in: part.id) else { return isWhole }
         return !membership.hasLeft && membership.seen < group.reading
+    }
+
+    private func tiesDecide(in part: DatasetPart) -> Bool {
+        context.version.includes(.departuresByTies) && part.terms?.doTiesShowMembership == true
     }
 
     /// Whether only a new check can tell if the account has left the group or is gone.
@@ -96,14 +104,14 @@ struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
             senders?.position(ofOwnerOf: $0.kind, on: .bluesky) != nil
         }
         let isMissing: Bool = try isMissing(user.uid, from: part)
-        guard try isMissing || isOwnedBySender && tables.membership(of: user.uid, in: part.id)?.hasLeft == true else {
-            return
-        }
+        guard isMissing || isOwnedBySender else { return }
+        let stored: ReachTables.Membership? = try tables.membership(of: user.uid, in: part.id)
+        // Ties can show that an account has returned, or that one is a member which no reading has shown yet.
+        let awaitsTies: Bool = stored?.hasLeft ?? tiesDecide(in: part)
+        guard isMissing || awaitsTies else { return }
         let keeping = TieKeeping(stores: stores)
         let ties: ReachTables.StoredTies? = try isOwnedBySender ? keeping.freshTies(of: user, in: part) : nil
-        var membership =
-            try tables.membership(of: user.uid, in: part.id)
-            ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
+        var membership = try stored ?? ReachTables.Membership(isAdded: isTypedIn(user.uid, in: part.id))
         let standings: [GroupMembership.Standing] = group.kinds.map { kind in
             .init(listing: isMissing ? .missing : .notReached, ownerTies: .init(ties?.ties, of: kind, senders: senders))
         }
@@ -120,7 +128,8 @@ struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
         membership.hasLeft = decided.hasLeft
         try tables.save(membership, of: user.uid, in: part.id)
         guard membership.hasLeft else { return }
-        try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id, source: group.readBy)
+        let proof: WorkSource? = group.ending == .whole ? group.readBy : ties?.source
+        try tables.add(RowEvent(at: context.now, kind: .left), of: user.uid, in: part.id, source: proof)
     }
 
     private func presence(of user: UserRow, in part: DatasetPart) throws -> GroupMembership.Presence {
@@ -150,6 +159,8 @@ struct GroupMembers: UsesUsers, UsesObservations, UsesDatasets, UsesGraph {
         }
         guard let group = part.terms?.group, group.ending != nil, try tables.membership(of: uid, in: part.id) == nil
         else { return }
+        // That reading has judged no strangers. The account's ties will show whether it is a member.
+        if group.ending == .cutShort, tiesDecide(in: part) { return }
         try tables.save(ReachTables.Membership(seen: group.reading), of: uid, in: part.id)
     }
 

@@ -9,7 +9,7 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// How a reading has ended. The raw values are stored: never renumber them.
     package enum Ending: UInt8, Sendable, CodedByProxy {
         case whole = 1
-        /// The platform has not given all members, so nobody counts as having left.
+        /// The platform has not given all members, so only ties can show that an account has left.
         case cutShort = 2
         /// The group cannot be read.
         case refused = 3

@@ -63,3 +63,13 @@ extension GroupMembership.OwnerTies {
             senders?.position(ofOwnerOf: group, on: .bluesky).map { Self(ties, of: group, ownerAt: $0) } ?? .unavailable
     }
 }
+
+extension DatasetTerms {
+    /// Whether each group is the followers or the follows of a sender, and none was refused. An account's ties then show
+    /// whether it is a member, even if the reading did not reach it.
+    package var doTiesShowMembership: Bool {
+        group?.sources.allSatisfy {
+            $0.ending != .refused && senders?.position(ofOwnerOf: $0.kind, on: .bluesky) != nil
+        } == true
+    }
+}

@@ -183,6 +183,84 @@ struct GroupMemberTests {
         #expect(try world.events().map { $0.filter { $0 == .left || $0 == .joined } } == [[], [], [.left, .joined]])
     }
 
+    @Test(
+        "a follower whose follow has ended has left, even if the reading was cut short",
+        arguments: [
+            (StateVersion.newest, DatasetGroup.Ending.cutShort, " left"), (StateVersion.newest, .refused, ""),
+            (StateVersion.contacts, .cutShort, ""),
+        ])
+    func endedFollow(version: UInt32, ending: DatasetGroup.Ending, flag: String) throws {
+        let world = try ReachWorld(
+            ["amy": .init(), "ben": .init(), "cleo": .init(), "dan": .init(followsSender: false)], stateVersion: version
+        )
+        try world.add(group: .followers(of: "did:plc:me"))
+        try world.work()
+        world.accounts["cleo"]?.followsSender = false
+        _ = try month(world, ["amy"], ending: ending)
+        try world.readTies()
+        #expect(
+            try world.table() == [
+                "amy yes followsYou", "ben yes followsYou", "cleo no notFollowing" + flag, "dan no notFollowing",
+            ])
+    }
+
+    @Test("a corrected file makes no member of a stranger, so it cannot leave a reading that was cut short")
+    func strangerInCorrectedFile() throws {
+        let world = try ReachWorld(["amy": .init(), "dan": .init(followsSender: false)])
+        try world.add(group: .followers(of: "did:plc:me"))
+        for _ in 0..<2 {
+            try world.work()
+            _ = try month(world, ["amy"], ending: .cutShort)
+            try world.readTies()
+            #expect(try world.table() == ["amy yes followsYou", "dan no notFollowing"])
+            try world.add(keepingGroup: true)
+        }
+    }
+
+    @Test("a follower that was checked before the upgrade can leave a reading that was cut short")
+    func endedFollowAfterUpgrade() throws {
+        let world = try ReachWorld(["amy": .init(), "cleo": .init()], stateVersion: StateVersion.contacts)
+        try world.add(group: .followers(of: "did:plc:me"))
+        try world.work()
+        world.shards.stateVersion = StateVersion.newest
+        try world.shards.configure()
+        try world.settle()
+        world.accounts["cleo"]?.followsSender = false
+        _ = try month(world, ["amy"], ending: .cutShort)
+        try world.readTies()
+        #expect(try world.table() == ["amy yes followsYou", "cleo no notFollowing left"])
+    }
+
+    @Test("a revert of the ties takes back who has left by them alone")
+    func revertedTies() throws {
+        let world = try ReachWorld(["amy": .init(), "cleo": .init()])
+        try world.add(group: .followers(of: "did:plc:me"))
+        try world.work()
+        world.accounts["cleo"]?.followsSender = false
+        _ = try month(world, ["amy"], ending: .cutShort)
+        try world.readTies(as: world.colleague)
+        #expect(try world.events()[1].contains(.left))
+        world.accounts["cleo"]?.followsSender = true
+        try world.revert(world.colleague)
+        try world.work()
+        #expect(try world.table() == ["amy yes followsYou", "cleo yes followsYou"])
+        #expect(try world.events()[1].filter { $0 == .left || $0 == .joined } == [])
+    }
+
+    @Test("a follower that is gone has not left a reading that was cut short, even if its check came first")
+    func goneDuringShortReading() throws {
+        let world = try ReachWorld(["amy": .init(), "ben": .init()])
+        try world.add(group: .followers(of: "did:plc:me"))
+        try world.work()
+        try world.recheck()
+        try world.checkVerdicts()
+        world.accounts["ben"] = .init(followsSender: false, isGone: true)
+        try world.readGroup(["amy"], ending: .cutShort)
+        try world.work()
+        #expect(try world.table() == ["amy yes followsYou", "ben no gone"])
+        #expect(try !world.events()[1].contains(.left))
+    }
+
     @Test("an account that the list of a sender's follows lacks has left only if the sender no longer follows it")
     func silentEndOfFollows() throws {
         let followed = ReachWorld.Account(isFollowedBySender: true)

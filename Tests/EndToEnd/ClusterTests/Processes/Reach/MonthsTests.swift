@@ -156,16 +156,16 @@ extension RealNodes {
                     // A table cannot tell these from strangers.
                     let unfollowed = before.table.filter { $0["followsYou"] == "no" && !Self.hasLeft($0) }
                     let strangers = Set(group == .ownFollowers ? unfollowed.map { $0["accountID"] } : [])
-                    // A table flags these at once, and a dataset at its next whole reading.
+                    // Their ties show that these have left, although the reading was cut short.
                     let followed = before.table.filter { $0["followsYou"] == "yes" }.map { $0["accountID"] }
                     let ended = Set(group == .ownFollowers && ending == .cutShort ? followed : []).subtracting(
                         month.members)
                     let confirms = group.isOfSender || group == .othersFollowers && ending != .cutShort
                     let wrongInTable = Self.faults(
-                        in: table, after: before.table, month, readsOwnerTies: confirms, excusing: ended,
+                        in: table, after: before.table, month, readsOwnerTies: confirms, ended: ended,
                         strangers: strangers)
                     let wrongInDataset = Self.faults(
-                        in: dataset, after: before.dataset, month, readsOwnerTies: group.isOfSender,
+                        in: dataset, after: before.dataset, month, readsOwnerTies: group.isOfSender, ended: ended,
                         excusing: forgotten)
                     #expect(wrongInTable == [], place)
                     #expect(wrongInDataset == [], place)
@@ -177,7 +177,7 @@ extension RealNodes {
 
                     // Only `check` reads ties with an owner who is no sender, and so sees through a list that ends early.
                     let unconfirmed = group == .othersFollowers ? month.members.subtracting(month.listed) : []
-                    let excused = unconfirmed.union(forgotten).union(strangers).union(ended)
+                    let excused = unconfirmed.union(forgotten).union(strangers)
                         .union(ending == .cutShort ? differing : [])
                     try #require(table.count == dataset.count, place)
                     differing = []
@@ -244,11 +244,12 @@ extension RealNodes {
         /// What is wrong with the rows, their order, their verdicts and their membership.
         ///
         /// - Parameters:
+        ///   - ended: the accounts that must be flagged `left` if they are shown, although the reading was cut short.
         ///   - excused: the accounts that may be flagged `left` although the month does not show it.
         ///   - strangers: the accounts that must not be flagged `left`.
         private static func faults(
             in rows: [JSON], after before: [JSON], _ month: Month, readsOwnerTies: Bool,
-            excusing excused: Set<JSON> = [], strangers: Set<JSON> = []
+            ended: Set<JSON>, excusing excused: Set<JSON> = [], strangers: Set<JSON> = []
         ) -> [String] {
             let kept = rows.prefix(before.count)
             guard kept.map({ $0["account"] }) == before.map({ $0["account"] }) else { return ["the rows have moved"] }
@@ -259,6 +260,7 @@ extension RealNodes {
                 let id = row["accountID"]
                 let verdict = month.truth[id]?["verdict"] ?? .null
                 var flag = month.flag(of: id, after: before.dropFirst(place).first, readsOwnerTies: readsOwnerTies)
+                if flag.isEmpty && ended.contains(id) && month.truth[id]?["isShown"] == true { flag = "left" }
                 if flag == "left" && strangers.contains(id) { flag = "" }
                 let found = row.flags.filter(["new", "left", "added"].contains).joined(separator: " ")
                 let isRight = row["verdict"] == verdict && (found == flag || found == "left" && excused.contains(id))
