@@ -98,10 +98,11 @@ struct ListRanges {
     /// would report such a workbook as damaged, and remove a table from it.
     func requireRoom() throws(TableError) {
         let otherTables: [CellRange] = tables.filter { $0 !== table }.compactMap(\.range)
-        func refuse(_ obstacles: [CellRange], _ kind: String, near range: CellRange) throws(TableError) {
-            guard let obstacle = obstacles.first(where: { $0.overlaps(extended(range)) && !$0.overlaps(range) }) else {
-                return
-            }
+        func refuse(_ obstacles: [CellRange], _ kind: String, near range: CellRange, downTo line: Int = 0)
+            throws(TableError)
+        {
+            let needed: CellRange = extended(range).extended(toColumn: 0, row: line)
+            guard let obstacle = obstacles.first(where: { $0.overlaps(needed) && !$0.overlaps(range) }) else { return }
             throw TableError(
                 "sorting the list in \(range.text) would leave its answers behind, because it cannot grow over the "
                     + "\(kind) in \(obstacle.text); move those cells to another sheet")
@@ -111,8 +112,11 @@ struct ListRanges {
         try refuse(otherTables, "table", near: range)
         try refuse(outline.filters.compactMap(\.range), "filter", near: range)
         try refuse(outline.merges, "merged cells", near: range)
-        try refuse(outline.spills, "results of the formula", near: range)
-        try refuse(pivotTables, "pivot table", near: range)
+        // An update is refused before its group is read, when the number of new rows is not known yet. So a table that
+        // grows downwards needs its columns to be free of these all the way down.
+        let lastLine: Int = end.line > 0 && fixedTableEnd == nil ? TableLimits.sheetRows : 0
+        try refuse(outline.spills, "results of the formula", near: range, downTo: lastLine)
+        try refuse(pivotTables, "pivot table", near: range, downTo: lastLine)
         guard end.column <= range.columns.upperBound || table.acceptsColumns else {
             throw TableError(
                 "the answers cannot be added to its Excel table, which is filled from another source; convert the "

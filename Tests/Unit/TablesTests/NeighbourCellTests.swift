@@ -7,9 +7,9 @@ import Values
 @Suite("The owner's cells around a list survive its growth")
 struct NeighbourCellTests {
     /// Prepares a copy that gains the column `joinedAt`, and returns its note or its refusal.
-    private static func message(headings: [String] = [], cells: String = "", isTable: Bool, pivot: String = "")
-        async throws -> String
-    {
+    private static func message(
+        headings: [String] = [], cells: String = "", isTable: Bool, pivot: String = "", newRows: Int = 0
+    ) async throws -> String {
         func row(_ texts: [String]) -> String { texts.map { #"<c t="str"><v>\#($0)</v></c>"# }.joined() }
         let rows: String = "<row>\(row(UpdatedFile.header + headings))</row><row>\(row(["a.example"]))\(cells)</row>"
         let bytes: [UInt8] = Packing.zip([
@@ -28,7 +28,8 @@ struct NeighbourCellTests {
         do {
             return try await AnsweredCopy(
                 of: file, layout: layout, ReadingOptions(purpose: .dataset, scratchFolder: Table.scratch),
-                adding: [AnswerHeadings(columns.map { ($0, $0.rawValue) }, replacing: layout.shape)]
+                adding: [AnswerHeadings(columns.map { ($0, $0.rawValue) }, replacing: layout.shape)],
+                newRows: newRows
             ).note ?? ""
         } catch let error as TableError {
             return "refused: \(error)"
@@ -50,6 +51,14 @@ struct NeighbourCellTests {
         #expect(try await Self.message(cells: spill, isTable: true).contains("formula in H2:H4; move"))
         #expect(try await Self.message(isTable: true, pivot: "H2:I5").contains("pivot table in H2:I5; move"))
         #expect(try await !Self.message(isTable: true, pivot: "H7:I9").hasPrefix("refused"))
+    }
+
+    @Test("a pivot table below an Excel table is refused for the first new row, however far down it is")
+    func pivotTableBelow() async throws {
+        let below = try await Self.message(isTable: true, pivot: "B400:C405", newRows: 1)
+        #expect(below.contains("pivot table in B400:C405; move"))
+        #expect(try await !Self.message(isTable: true, pivot: "B400:C405").hasPrefix("refused"))
+        #expect(try await !Self.message(isTable: false, pivot: "B400:C405", newRows: 1).hasPrefix("refused"))
     }
 
     @Test(

@@ -1,5 +1,6 @@
 import Foundation
 import LocalCluster
+import Packing
 import TestSupport
 import Testing
 
@@ -158,6 +159,29 @@ extension RealNodes {
                 #expect(try await world.run(update, status: 1).said.contains("--force"))
                 try await world.run("\(update) --force")
                 #expect(Self.ids(world.rows(of: "mine.ndjson"), flagged: "left") == ["did:plc:friend"])
+            }
+        }
+
+        @Test("an Excel table with a spilled formula far below it is refused before any request")
+        func spillBelowTable() async throws {
+            func row(_ texts: [String]) -> String {
+                "<row>" + texts.map { #"<c t="str"><v>\#($0)</v></c>"# }.joined() + "</row>"
+            }
+            let rows =
+                row(["handle", "accountID", "currentName", "verdict", "checkedAt", "flags"]) + row(["friend.example"])
+                + #"<row r="400"><c r="D400" t="str"><f t="array" ref="D400:D402">UNIQUE(D2:D9)</f><v>dm</v></c></row>"#
+            let workbook = Packing.zip([
+                "xl/workbook.xml": #"<workbook><sheet name="P" r:id="a"/></workbook>"#,
+                "xl/_rels/workbook.xml.rels": #"<R><Relationship Id="a" Type="/worksheet" Target="a.xml"/></R>"#,
+                "xl/a.xml": "<worksheet><sheetData>\(rows)</sheetData></worksheet>",
+                "xl/_rels/a.xml.rels": #"<R><Relationship Id="t" Type="/table" Target="t.xml"/></R>"#,
+                "xl/t.xml": #"<table ref="A1:F2"><tableColumns><tableColumn id="6"/></tableColumns></table>"#,
+            ])
+            try await RandomWorld.with(seed: 5, accounts: 20) { world in
+                try Data(workbook).write(to: URL(filePath: world.path("mine.xlsx")))
+                let said = try await world.run("check --from me.example --update ~/mine.xlsx", status: 2).said
+                #expect(said.contains("D400:D402"))
+                #expect(try await world.requests().isEmpty)
             }
         }
 
