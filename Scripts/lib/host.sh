@@ -203,7 +203,7 @@ add_host() {
     fi
     there host_start </dev/null || fail "the node on $host does not start, or cannot join; mend that and run this again"
     say "$name runs; its share moves to it"
-    local end=$((SECONDS + 600))
+    local end=$((SECONDS + 600)) outcome=' and has its share'
     until nodes=$(operate node list) && members | grep -q "^$name \(active\|draining\) "; do
         ((SECONDS < end)) || fail "$name has joined and keeps running, but is not active yet:"$'\n'"$nodes"
         sleep 1
@@ -211,9 +211,12 @@ add_host() {
     operate node wait "$name" >&2
     # A move that takes longer is blocked by another node, which the list names.
     end=$((SECONDS + 60))
-    until [[ $(operate node list --json) == *'"balanced":true'* ]] || ((SECONDS >= end)); do sleep 1; done
+    until [[ $(operate node list --json) == *'"balanced":true'* ]]; do
+        ((SECONDS < end)) || { outcome=', but some shards must wait' && break; }
+        sleep 1
+    done
     say "$(operate node list)"
-    echo "$name is a member and has its share: https://$advertise:7480"
+    echo "$name is a member$outcome: https://$advertise:7480"
 }
 
 remove_host() {

@@ -99,7 +99,9 @@ package struct ClusterScripts {
         try cluster.set(node, isMember: true)
         note("\(name) has joined; its share moves to it")
         try cluster.operate("node wait \(name) --timeout \(settleSeconds)s", output: .standardError)
-        say("\(name) is a member and has its share: \(node.base)")
+        let isWaiting: Bool = (try? cluster.view())?.hasItsShare(name) == false
+        let outcome: String = isWaiting ? ", but some of its shards must wait" : " and has its share"
+        say("\(name) is a member\(outcome): \(node.base)")
     }
 
     package mutating func remove(_ node: NodeProcess) throws {

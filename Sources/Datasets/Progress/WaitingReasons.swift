@@ -57,7 +57,8 @@ package struct WaitingReasons {
         }
         return
             "The volunteer \(client) has given back accounts that wait in \(service), and a cool-down keeps it from them until "
-            + "\(restriction.until.text). To go on now, start another volunteer, or run \"dmcheck client vouch \(client)\" if you trust this one."
+            + "\(restriction.until.text). To go on now, start another volunteer. If this one is still running and you trust it, "
+            + "you can instead run \"dmcheck client vouch \(client)\"."
     }
 
     /// Why the service grants no leases, and what to do.
@@ -85,8 +86,7 @@ package struct WaitingReasons {
             "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
             + ", or hand out the link of \"dmcheck invite create\"."
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
-        var bars: String =
-            " A client does not get accounts that it recently gave back or already reported. An outdated client may get none."
+        var bars: String = " A client does not get accounts that it recently gave back or already reported."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
             bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }

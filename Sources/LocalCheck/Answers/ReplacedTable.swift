@@ -56,19 +56,17 @@ struct ReplacedTable {
             ? "1 account that was flagged doNotContact is" : "\(offered) accounts that were flagged doNotContact are"
         let reason: String =
             typed.isUnreadable ? "could not be read" : "had contacts, refusals, notes or columns that the new one lacks"
+        let kept: String =
+            (offered > 0 ? "\(people) offered again; " : "") + "the old \(path) \(reason), so it is kept as \(copy). "
         let remedy: String =
-            isGroupCheck
-            ? "give --update \(copy.shellWord) instead of -o"
-            : "give it both as the input and as -o, or for a group use --update"
+            (isGroupCheck
+                ? "give --update \(copy.shellWord) instead of -o"
+                : "give the copy both as the input and as -o, or use --update if it is the table of a group")
+            + (leavesRowsOut ? ". Omit --only, --not-contacted and --except there" : "")
         // A to-do list also differs if a cell that it took from the input was corrected there later.
         let mayBeUnedited: Bool = doesInputStay && leavesRowsOut && offered == 0 && !typed.isUnreadable
-        let opening: String =
-            mayBeUnedited
-            ? "If you never typed into it, and have only corrected the input, ignore this. Otherwise"
-            : "To continue with your records"
-        return (offered > 0 ? "\(people) offered again; " : "")
-            + "the old \(path) \(reason), so it is kept as \(copy). \(opening), \(remedy)"
-            + (leavesRowsOut ? ", without the options that leave rows out" : "")
+        let relief: String = "If you never typed into it, and have only corrected the input, you can ignore this. "
+        return kept + (mayBeUnedited ? relief : "") + "To continue with its records, \(remedy)"
     }
 
     func removeCopyUnlessNeeded() { if !isCopyNeeded { unlink(copy) } }

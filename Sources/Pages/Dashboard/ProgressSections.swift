@@ -135,7 +135,7 @@ struct ProgressSections {
             return Self.advice(
                 id,
                 "\(who). A volunteer has given accounts back. During a cool-down, it cannot take them again until \(end). "
-                    + "To go on now, start another volunteer, or vouch for this one if you trust it.",
+                    + "To go on now, start another volunteer, or vouch for this one if it is still running and you trust it.",
                 "<a href=\"/dashboard/clients/\(client)\">Show the volunteer</a>")
         case .throttled:
             return Self.advice(

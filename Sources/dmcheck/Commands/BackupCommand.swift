@@ -20,7 +20,7 @@ struct BackupCommand: AsyncParsableCommand {
             """)
 
     @Option(
-        help: ArgumentHelp("The file, which must not exist; a folder; or - for standard output.", valueName: "file"),
+        help: ArgumentHelp("Where to write: a new file, a folder, or - for standard output.", valueName: "file"),
         completion: .file())
     var out: String
 

@@ -25,19 +25,19 @@ struct CheckCommand: AsyncParsableCommand {
             The verdict is the answer for a stranger: dm if anybody can write to the account, and non_dm if not. With \
             --from, canWrite is the answer for you. Many accounts accept messages only from people they follow, so \
             canWrite can be yes although the verdict is non_dm. If somebody asks you to stop, type doNotContact into \
-            the flags column of their row. That table then never offers them again. To leave them out of another list, \
-            name them with --except. Type the day on which you wrote into a column contactedAt, and --not-contacted \
-            leaves those people out too.
+            the flags column of their row. Later checks of that table keep the flag, and set canWrite to no. To leave \
+            them out of another list, name them with --except. When you write to somebody, type the date into a \
+            column contactedAt. Then --not-contacted leaves those people out too.
 
             It needs no node and no set-up. Bluesky accounts need nothing. Accounts on X need a token ("dmcheck login \
-            x"), and X charges 0.01 USD for each account that is read, also in a list. The app owner's own followers \
-            and follows cost 0.001 USD each.
+            x"), and X charges 0.01 USD for each account that it returns, including each entry of a follow list. The \
+            app owner's own followers and follows cost 0.001 USD each.
 
             After an interruption, the same command goes on where it stopped. Its work is kept for 7 days in \
             $XDG_STATE_HOME/dmcheck (~/.local/state/dmcheck), and removed when all is answered.
 
             Exit: 0 every account has its answer; 1 some are flagged notChecked or failed, a group was read only in \
-            part, or nothing was written; 2 wrong usage.
+            part, or no output was written; 2 wrong usage.
             """.withUnbrokenCommands)
 
     @OptionGroup var source: DatasetSource
@@ -50,7 +50,7 @@ struct CheckCommand: AsyncParsableCommand {
         @Option(
             name: .shortAndLong,
             help: ArgumentHelp(
-                "The answer table: .csv, .tsv, .ndjson or .xlsx (CSV on standard output).", valueName: "file"),
+                "The answer table: .csv, .tsv, .ndjson or .xlsx (default: CSV on standard output).", valueName: "file"),
             completion: .file())
         var output: String?
 

@@ -15,7 +15,10 @@ extension DatasetCommand {
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Add a file, groups or names as a dataset. Accounts without a recent answer are queued.",
-            discussion: "This command reads groups itself. --checker-token-file and --limit are for a group on X.")
+            discussion: """
+                This command, and not a volunteer, fetches a group's members from the platform. --checker-token-file \
+                and --limit are for a group on X.
+                """)
 
         /// A node takes a request line of 8 KiB, and so do most proxies.
         private static let longestTarget: Int = 7500
@@ -37,7 +40,7 @@ extension DatasetCommand {
         @Flag(help: "Replace the dataset of this name, if there is one.")
         var replace: Bool = false
 
-        @Flag(help: "With --replace and a corrected file: keep the dataset's groups, and who is new or has left.")
+        @Flag(help: "With --replace and a corrected file: keep the dataset's groups, and the flags new and left.")
         var keepSource: Bool = false
 
         @Option(

@@ -32,7 +32,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
         @Option(
             help: ArgumentHelp(
-                "Further questions: some of dm, followings and followers, with commas.", valueName: "questions"))
+                "Questions to add, separated by commas: dm, followings, followers.", valueName: "questions"))
         var ask: String?
 
         @Flag(inversion: .prefixedNo, help: "Keep each account's name, bio and counts, or erase them.")
@@ -260,7 +260,7 @@ struct DatasetCommand: AsyncParsableCommand {
         @Option(help: "The format (csv).")
         var format: TableFormat?
 
-        @Option(help: PointInTime.help("In place of the changes between the last two checks, show all changes since"))
+        @Option(help: PointInTime.help("Not only between the last two checks: show all changes since"))
         var since: PointInTime?
 
         @OptionGroup var cluster: ClusterOptions

@@ -23,7 +23,7 @@ extension DatasetCommand {
         @Flag(exclusivity: .exclusive, help: "Whether you have written to it.")
         var contact: Contact?
 
-        @Flag(exclusivity: .exclusive, help: "Whether it must never be written to. That holds in every dataset.")
+        @Flag(exclusivity: .exclusive, help: "Whether the account must never be contacted, in any dataset.")
         var mark: Mark?
 
         @Option(help: "The note, of at most \(CommonLimits.rowNoteLength) characters. An empty text removes it.")

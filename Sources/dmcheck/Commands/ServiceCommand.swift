@@ -128,7 +128,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
     struct Discover: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Continue a discovery that maxDepth or dailyBudget has stopped.",
+            abstract: "Continue a crawl that maxDepth or dailyBudget has stopped.",
             discussion: "Run it after you raise a limit, or on the next day. It uses the stored lists.")
 
         @Argument(help: "The service's name.")

@@ -10,11 +10,13 @@ struct ShardRecoverCommand: AsyncParsableCommand {
         discussion: """
             Stop the node first. Its replicas become the only voters of each Raft group that has lost its majority. \
             Acknowledged writes that this node lacks are lost. Without --gone, all other members count as lost. \
-            Never start a lost member with its old folder again. If the other nodes run, and only their replicas of \
-            a shard are damaged, give --shard: they then stay members. Their replicas of that shard are \
-            overwritten with this node's, even if they are newer. The command first asks the other nodes, and \
-            refuses if a majority has good copies. It cannot see the copies of nodes that are stopped, \
-            unreachable or of an older release.
+            Never start a lost member with its old folder again.
+
+            Use --shard if the other nodes are running, but their replicas of a shard are damaged. Those nodes stay \
+            members. Their replicas of that shard are overwritten with this node's, even if they are newer.
+
+            The command first asks the other nodes, and refuses if a majority has good copies. It cannot see the \
+            copies of nodes that are stopped, unreachable or of an older release.
             """)
 
     private static let lostDatasets: String =

@@ -14,9 +14,9 @@ struct UsersAddCommand: AsyncParsableCommand {
             until you give --column. Other columns are ignored, except one with account ids. Users are marked for a \
             check only if you give --mark, --ask, --service or --priority.
 
-            Users whose answer you already know are mixed into buckets, to measure how reliable the clients are. \
-            "--known dm" gives all users of the list that verdict. "--known verdict" reads each user's verdict from \
-            the column or field named verdict.
+            With --known, you add users whose verdict you already know. They are mixed into buckets, to measure how \
+            reliable the clients are. "--known dm" gives all users of the list that verdict. "--known verdict" reads \
+            each user's verdict from the column or field named verdict.
             """.withUnbrokenCommands)
 
     @Argument(help: "A file of accounts; - for standard input.", completion: .file())

@@ -87,7 +87,7 @@ struct WorkCommand: AsyncParsableCommand {
             "The service to work for (default: dmcheck; with the checker x or bluesky, all services of that platform).")
     var service: String?
 
-    @Option(help: "The list that --service asks for, if neither its settings nor its name say so.")
+    @Option(help: "Which list --service reads. Needed only if its settings and its name do not say.")
     var direction: ListDirection?
 
     @Flag(
@@ -96,7 +96,7 @@ struct WorkCommand: AsyncParsableCommand {
     var byID: Bool = false
 
     @Option(
-        help: ArgumentHelp("An operator's token, with which the volunteer vouches for itself.", valueName: "file"),
+        help: ArgumentHelp("An operator's token. It is used to vouch for this client.", valueName: "file"),
         completion: .file())
     var tokenFile: String?
 

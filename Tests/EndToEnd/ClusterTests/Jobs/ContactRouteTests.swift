@@ -167,6 +167,10 @@ struct ContactRouteTests {
             let wrong = try await api.raw(
                 .PUT, "/v1/datasets/wrong?contactedColumn=sent", token: api.operatorToken, body: file)
             #expect(wrong.json["field"] == "contactedColumn")
+            let uncomputed = try await api.raw(
+                .PUT, "/v1/datasets/formulas?contactedColumn=sent", token: api.operatorToken,
+                body: ByteBuffer(string: "handle,sent\nann.example,'=IF(A2;1;0)\n"))
+            #expect(uncomputed.json.description.contains("a formula without a saved value"))
         }
     }
 
