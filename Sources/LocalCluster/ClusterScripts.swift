@@ -99,8 +99,8 @@ package struct ClusterScripts {
         try cluster.set(node, isMember: true)
         note("\(name) has joined; its share moves to it")
         try cluster.operate("node wait \(name) --timeout \(settleSeconds)s", output: .standardError)
-        let isWaiting: Bool = (try? cluster.view())?.hasItsShare(name) == false
-        let outcome: String = isWaiting ? ", but some of its shards must wait" : " and has its share"
+        let isWaiting: Bool = (try? cluster.view())?.hasWaitingMoves == true
+        let outcome: String = isWaiting ? ", but some shards must wait" : " and has its share"
         say("\(name) is a member\(outcome): \(node.base)")
     }
 

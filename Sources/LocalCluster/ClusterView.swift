@@ -10,8 +10,11 @@ package struct ClusterView: Decodable, Sendable {
         package let id: String
         package let leader: String?
         package let replicas: [Replica]
-        /// The nodes that the ring assigns it to, if the node says.
-        package let target: [String]?
+        fileprivate let move: Move?
+    }
+
+    fileprivate struct Move: Decodable, Sendable {
+        let stage: String
     }
 
     package struct Replica: Decodable, Sendable {
@@ -35,11 +38,8 @@ package struct ClusterView: Decodable, Sendable {
     package var isSettled: Bool { healthy && balanced && !members.contains { $0.state == "joining" } }
     /// Whether all members are alive and no replica is missing.
     package var isComplete: Bool { underReplicated == 0 && members.allSatisfy { $0.health == "alive" } }
-
-    /// Whether the member has a replica of every shard that the ring assigns to it.
-    package func hasItsShare(_ name: String) -> Bool {
-        shards.allSatisfy { $0.target?.contains(name) != true || $0.replicas.contains { $0.node == name } }
-    }
+    /// Whether a shard cannot move, because it needs a node that is not alive.
+    package var hasWaitingMoves: Bool { shards.contains { $0.move?.stage == "waiting" } }
 
     /// Whether it is settled with exactly these members, all of them active.
     package func isSettled(with names: some Sequence<String>) -> Bool {

@@ -55,10 +55,9 @@ package struct WaitingReasons {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
                 + "To end that now, run \"dmcheck client reinstate \(client)\"."
         }
-        return
-            "The volunteer \(client) has given back accounts that wait in \(service), and a cool-down keeps it from them until "
-            + "\(restriction.until.text). To go on now, start another volunteer. If this one is still running and you trust it, "
-            + "you can instead run \"dmcheck client vouch \(client)\"."
+        return "Accounts in \(service) wait for another volunteer. The client \(client) had them and did not report "
+            + "them, so a cool-down keeps it from them until \(restriction.until.text). Only if that client is still "
+            + "running and you trust it, \"dmcheck client vouch \(client)\" lets it go on."
     }
 
     /// Why the service grants no leases, and what to do.
@@ -86,7 +85,8 @@ package struct WaitingReasons {
             "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
             + ", or hand out the link of \"dmcheck invite create\"."
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
-        var bars: String = " A client does not get accounts that it recently gave back or already reported."
+        var bars: String =
+            " If a client is running already, it may have given these accounts back or reported them before."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
             bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }

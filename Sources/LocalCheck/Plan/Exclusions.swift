@@ -119,7 +119,8 @@ struct Exclusions: Sendable {
                 }
                 guard let first = unmatched.first?.names.first else { return nil }
                 return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody; "
-                    + "the first is \(TableError.quoted(first.id?.text ?? first.folded))"
+                    + "the first is \(TableError.quoted(first.id?.text ?? first.folded)). That is normal for people who "
+                    + "are not on this list"
             }
     }
 }

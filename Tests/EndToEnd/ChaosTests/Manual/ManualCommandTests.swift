@@ -49,7 +49,7 @@ struct ManualCommandTests {
             try await eventually("gossip has declared n2 dead") {
                 try await reader.succeeds("dmcheck node list | grep 'degraded: n2 is down'")
             }
-            try await reader.next("add-node n4", prints: "n4 is a member")
+            try await reader.next("add-node n4", prints: "n4 is a member, but some shards must wait")
             try await reader.next("remove-node n2", prints: "survives the failure of 1 node")
             try await reader.next("dataset export", prints: "user1,,,dm,")
             let rows: [[String: String]] = (1...1000).map { ["handle": "user\($0)", "flags": "demo"] }
