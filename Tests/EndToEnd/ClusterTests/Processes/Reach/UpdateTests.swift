@@ -170,10 +170,11 @@ extension RealNodes {
             let rows =
                 row(["handle", "accountID", "currentName", "verdict", "checkedAt", "flags"]) + row(["friend.example"])
                 + #"<row r="400"><c r="D400" t="str"><f t="array" ref="D400:D402">UNIQUE(D2:D9)</f><v>dm</v></c></row>"#
+            let tables = #"<tableParts><tablePart r:id="t"/></tableParts>"#
             let workbook = Packing.zip([
                 "xl/workbook.xml": #"<workbook><sheet name="P" r:id="a"/></workbook>"#,
                 "xl/_rels/workbook.xml.rels": #"<R><Relationship Id="a" Type="/worksheet" Target="a.xml"/></R>"#,
-                "xl/a.xml": "<worksheet><sheetData>\(rows)</sheetData></worksheet>",
+                "xl/a.xml": "<worksheet><sheetData>\(rows)</sheetData>\(tables)</worksheet>",
                 "xl/_rels/a.xml.rels": #"<R><Relationship Id="t" Type="/table" Target="t.xml"/></R>"#,
                 "xl/t.xml": #"<table ref="A1:F2"><tableColumns><tableColumn id="6"/></tableColumns></table>"#,
             ])
