@@ -24,6 +24,8 @@ struct AnswerCells {
     var isContacted: Bool = false
     /// Whether a look-up has found the account gone or opted out.
     var hidesProfile: Bool = false
+    /// Only for the first column of accounts.
+    var account: AccountID?
 }
 
 extension AnswerCells {
@@ -61,7 +63,7 @@ extension AnswerCells {
         self.init(
             cells: written, choice: isWanted ? .wanted : filter.dropsAsDoubtful(answered) ? .doubtful : .unwanted,
             isMarked: filter.leavesRowsOut && answered.flags.contains(.doNotContact),
-            hidesProfile: answered.answer?.isAbsent == true)
+            hidesProfile: answered.answer?.isAbsent == true, account: answered.answer?.user.accountID)
     }
 
     /// Whether the file has the last change of the verdict, in cells that are incomplete or cannot be read.

@@ -23,10 +23,14 @@ struct CheckOutput: Sendable {
         var texts: Int = 0
         /// The rows of a new table; `nil` for any other output.
         var remaining: Int?
+        /// The rows of a filtered table that have the account of an earlier row.
+        var repeated: Int = 0
     }
 
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
     private static let rowsPerWrite: Int = 200
+    /// The accounts that are remembered to find repeated ones. Nobody writes to more people by hand.
+    private static let mostRemembered: Int = 100_000
 
     private let plan: CheckPlan
     /// The file, as it was read for each column of accounts.
@@ -248,6 +252,7 @@ struct CheckOutput: Sendable {
             format, headings: headings, accountColumns: accountColumns, scratchFolder: input.options.scratchFolder)
         let counts: CountColumns? = format == .xlsx && input.layout.shape.isText ? try await countColumns() : nil
         var omissions = Omissions(remaining: 0)
+        var offered: Set<AccountID> = []
         try await forEachBatch(answer: answer) { rows in
             var cells: [[Cell]] = []
             var looks: [RowLook?] = []
@@ -265,6 +270,10 @@ struct CheckOutput: Sendable {
                 if answers.contains(where: \.isContacted) {
                     omissions.contacted += 1
                     if plan.filter.notContacted { continue }
+                }
+                if plan.filter.leavesRowsOut, let account = answers[0].account {
+                    if offered.contains(account) { omissions.repeated += 1 }
+                    if offered.count < Self.mostRemembered { offered.insert(account) }
                 }
                 // The name and the bio are those of the page, which was read before the look-up.
                 if input.isOfPages, answers[0].hidesProfile { row.cells = Array(row.cells.prefix(1)) }

@@ -292,6 +292,11 @@ struct CheckRun: Sendable {
 
     private func notes(on place: OutputFile, _ omissions: CheckOutput.Omissions) -> [String] {
         var notes: [String] = []
+        if omissions.repeated > 0 {
+            notes.append(
+                "the new table has \(Wording.count(omissions.repeated, "row")) with the accountID of an earlier row; "
+                    + "write to such a person only once")
+        }
         if omissions.texts > 0 {
             notes.append(
                 "the file's code page, \(columns[0].input.layout.notes.encoding ?? ""), cannot hold the name or bio of "

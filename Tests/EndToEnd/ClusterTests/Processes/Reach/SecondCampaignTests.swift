@@ -56,6 +56,7 @@ extension RealNodes {
                 #expect(run.said.contains(isMark ? #""doNotContactLeftOut":2"# : #""contactedLeftOut":2"#))
                 let said: String = try await world.run("check ~/a.csv --only dm,non_dm").said
                 #expect(said.contains("2 rows of the table were already contacted") == !isMark)
+                #expect(said.contains("1 row with the accountID of an earlier row") == !isMark)
                 #expect(said.contains(isMark ? "  1 row\n" : "  3 rows\n"))
             }
         }
