@@ -55,9 +55,9 @@ package struct WaitingReasons {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
                 + "To end that now, run \"dmcheck client reinstate \(client)\"."
         }
-        return "Accounts in \(service) wait for another volunteer. The client \(client) had them and did not report "
-            + "them, so a cool-down keeps it from them until \(restriction.until.text). Only if that client is still "
-            + "running and you trust it, \"dmcheck client vouch \(client)\" lets it go on."
+        return "Accounts in \(service) wait for another volunteer. The client \(client) did not report them, so it "
+            + "cannot get them again until \(restriction.until.text). If you trust that client and it is still running, "
+            + "you can end this cool-down with \"dmcheck client vouch \(client)\"."
     }
 
     /// Why the service grants no leases, and what to do.
@@ -86,7 +86,7 @@ package struct WaitingReasons {
             + ", or hand out the link of \"dmcheck invite create\"."
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
         var bars: String =
-            " If a client is running already, it may have given these accounts back or reported them before."
+            " A running client gets no accounts that it has recently given back or already reported."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
             bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }

@@ -120,7 +120,7 @@ struct Exclusions: Sendable {
                 guard let first = unmatched.first?.names.first else { return nil }
                 return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody; "
                     + "the first is \(TableError.quoted(first.id?.text ?? first.folded)). That is normal for people who "
-                    + "are not on this list"
+                    + "are not among those that you check"
             }
     }
 }
