@@ -149,6 +149,17 @@ struct ViewTests {
         }
     }
 
+    @Test("a page offers to check in its tab only if the node does not check", arguments: [false, true])
+    func checkingInTab(hasOwnVolunteer: Bool) async throws {
+        try await TestNode.run(shards: 1, hasOwnVolunteer: hasOwnVolunteer) { node in
+            let office = try await Office(node)
+            try await office.add("people", ["h1.example"])
+            let page = try await node.api.operate(.GET, "/dashboard/datasets/people").text
+            #expect(page.contains("1 account on Bluesky waits"))
+            #expect(page.contains("Check in this tab") == !hasOwnVolunteer)
+        }
+    }
+
     @Test("views that come together, of more datasets than are kept, each get their own table")
     func together() async throws {
         try await run { office, _ in

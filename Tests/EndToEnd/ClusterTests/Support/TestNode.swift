@@ -18,21 +18,27 @@ struct TestNode: Sendable {
     let running: RunningNode
 
     /// Runs `body` against a fresh node and then cleans up.
-    static func run(shards: Int = 4, _ body: (TestNode) async throws -> Void) async throws {
+    ///
+    /// - Parameter hasOwnVolunteer: whether the node believes that it was started with `--work`. No volunteer runs.
+    static func run(shards: Int = 4, hasOwnVolunteer: Bool = false, _ body: (TestNode) async throws -> Void)
+        async throws
+    {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        try await run(in: folder, clock: ManualClock(), shards: shards, body)
+        try await run(in: folder, clock: ManualClock(), shards: shards, hasOwnVolunteer: hasOwnVolunteer, body)
     }
 
     /// Runs `body` against the node of `folder`, which may have served before.
     static func run(
-        in folder: String, clock: ManualClock, shards: Int = 4, _ body: (TestNode) async throws -> Void
+        in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false,
+        _ body: (TestNode) async throws -> Void
     ) async throws {
         var configuration = NodeConfiguration(name: "n1", peer: HostPort(host: "127.0.0.1", port: 0))
         configuration.dataFolder = folder
         configuration.http = HostPort(host: "127.0.0.1", port: 0)
         configuration.peer = HostPort(host: "127.0.0.1", port: 0)
         configuration.shards = shards
+        configuration.hasOwnVolunteer = hasOwnVolunteer
         var logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         logger.logLevel = .error
         let node = try await RunningNode.start(configuration, clock: clock, logger: logger)

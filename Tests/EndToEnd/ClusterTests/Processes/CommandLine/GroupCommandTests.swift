@@ -97,6 +97,17 @@ extension RealNodes {
             }
         }
 
+        @Test("only the missing members of a pack may have opted out of it")
+        func missingMembers() async throws {
+            try await Desk.with { desk in
+                for (path, isPack) in [("starter-pack/size20.example", true), ("profile/size20.example/lists", false)] {
+                    let said = try await desk.run("check bsky.app/\(path)/key -o ~/\(isPack).csv").said
+                    #expect(said.contains("2 more are counted but not listed"), "\(said)")
+                    #expect(said.contains("opted out of this pack") == isPack, "\(said)")
+                }
+            }
+        }
+
         @Test("a group that is missing, private, empty or cut short is told as that")
         func refused() async throws {
             try await Desk.with { desk in

@@ -149,6 +149,12 @@ extension RealNodes {
                     try await world.run("\(check) --update ~/people.ndjson", status: ending == .cutShort ? 1 : 0)
                     table = world.rows(of: "people.ndjson")
                     dataset = try await Self.recheckedDataset(in: world, on: node)
+                    if ending == .cutShort {
+                        let warning = try await node.operate(.GET, "/v1/datasets/people").json["waitingFor"][0].string
+                        let effect =
+                            group == .ownFollowers ? "new members may be missing" : "nobody counts as having left"
+                        #expect(warning?.contains(effect) == true, place)
+                    }
 
                     // A dataset's row shows no departure while its account is gone, but the dataset remembers it.
                     let wereGone = before.dataset.filter { ["gone", "optedOut"].contains($0["why"]) }
