@@ -55,9 +55,10 @@ package struct WaitingReasons {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
                 + "To end that now, run \"dmcheck client reinstate \(client)\"."
         }
-        return "Accounts in \(service) wait for another volunteer. The client \(client) did not report them, so it "
-            + "cannot get them again until \(restriction.until.text). If you trust that client and it is still running, "
-            + "you can end this cool-down with \"dmcheck client vouch \(client)\"."
+        return "Some accounts wait for another volunteer (service \(service)). The client \(client) did not report "
+            + "them, so it cannot get them again until \(restriction.until.text). Start another volunteer, or wait. "
+            + "\"dmcheck client vouch \(client)\" also ends this cool-down, but the cluster then believes all results "
+            + "of that client. Never vouch for a client that misbehaves."
     }
 
     /// Why the service grants no leases, and what to do.

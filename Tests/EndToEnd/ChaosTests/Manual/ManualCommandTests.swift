@@ -87,6 +87,8 @@ struct ManualCommandTests {
             try reader.write([typed[0], typed[1], typed[3]].joined(), to: "asked.csv")
             try await reader.next("--except")
             try reader.expect("second.csv", has: [["handle": "bo.example"], ["handle": "reuters.com"]])
+            try await reader.next("--except asked.csv --only canWrite --not-contacted")
+            try reader.expect("next.csv", has: [["account": "bo.example"]])
 
             try await reader.keepRunning("dmcheck start --work") { try await reader.succeeds("dmcheck counts") }
             try await reader.next("dataset add")
