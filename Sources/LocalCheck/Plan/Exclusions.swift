@@ -118,9 +118,9 @@ struct Exclusions: Sendable {
                     if !matched.contains(account) { unmatched.append(account) }
                 }
                 guard let first = unmatched.first?.names.first else { return nil }
-                return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody; "
-                    + "the first is \(TableError.quoted(first.id?.text ?? first.folded)). That is normal for people who "
-                    + "are not among those that you check"
+                return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody "
+                    + "in this check, so there was no row to leave out; the first is "
+                    + TableError.quoted(first.id?.text ?? first.folded)
             }
     }
 }
