@@ -118,9 +118,9 @@ struct Exclusions: Sendable {
                     if !matched.contains(account) { unmatched.append(account) }
                 }
                 guard let first = unmatched.first?.names.first else { return nil }
-                return "--except \(source): \(unmatched.count) of \(Wording.count(count, "account")) matched nobody "
-                    + "in this check, so there was no row to leave out; the first is "
-                    + TableError.quoted(first.id?.text ?? first.folded)
+                return "--except \(source): \(count - unmatched.count) found in this list and left out. "
+                    + "\(unmatched.count) of \(Wording.count(count, "account")) matched nobody, which is normal for "
+                    + "people who are not in the list; the first is \(TableError.quoted(first.id?.text ?? first.folded))"
             }
     }
 }

@@ -66,7 +66,7 @@ struct MadeUpRows {
         var lines: [String] = [
             "\(amount) \(view.matching == 1 ? "is" : "are") made up (flag demo): "
                 + "a volunteer ran the demo checker, which asks no platform.",
-            "Stop it, and take all its results back. The accounts then wait for a real checker.",
+            "Stop it if it is still running. To let a real checker do these accounts, take the results back:",
         ]
         let commands: [String] =
             clients.isEmpty ? ["client list", "client revert ID"] : clients.map { "client revert \($0)" }
