@@ -56,9 +56,9 @@ package struct WaitingReasons {
                 + "To end that now, run \"dmcheck client reinstate \(client)\"."
         }
         return "Some accounts wait for another volunteer (service \(service)). The client \(client) did not report "
-            + "them, so it cannot get them again until \(restriction.until.text). Start another volunteer, or wait. "
-            + "\"dmcheck client vouch \(client)\" also ends this cool-down, but the cluster then believes all results "
-            + "of that client. Never vouch for a client that misbehaves."
+            + "them, so it cannot get them again before \(restriction.until.text). Other clients can take them now. "
+            + "If it is your own client and you believe all its results, \"dmcheck client vouch \(client)\" ends its "
+            + "cool-down."
     }
 
     /// Why the service grants no leases, and what to do.

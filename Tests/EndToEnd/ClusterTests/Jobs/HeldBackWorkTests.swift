@@ -70,6 +70,7 @@ struct HeldBackWorkTests {
             _ = try await expectWait("throttled", remedy: "reinstate", in: office)
             let detail: String = try await office.volunteer.lease(service: service).json["detail"].string ?? ""
             #expect(detail.hasPrefix("This client is throttled until "), "\(detail)")
+            #expect(detail.contains(#/until [\d-]+T\d\d:\d\dZ: /#), "\(detail)")
             #expect(detail.hasSuffix(" leases missed their deadline."), "\(detail)")
             try await office.call(.POST, "clients/\(office.volunteer.id)/reinstate")
             #expect(try await office.call(.GET, "datasets/people/waits").json["waits"][0]["reason"] == "noVolunteer")
