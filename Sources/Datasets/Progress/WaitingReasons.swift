@@ -87,7 +87,7 @@ package struct WaitingReasons {
             + ", or hand out the link of \"dmcheck invite create\"."
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
         var bars: String =
-            " A running client gets no accounts that it has recently given back or already reported."
+            " If a client is running but idle, it may have given these accounts back, or already reported them."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
             bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }
