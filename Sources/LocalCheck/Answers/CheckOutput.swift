@@ -25,6 +25,7 @@ struct CheckOutput: Sendable {
         var remaining: Int?
         /// The rows of a filtered table that have the account of an earlier row.
         var repeated: Int = 0
+        var firstRepeated: AccountID?
     }
 
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
@@ -272,7 +273,10 @@ struct CheckOutput: Sendable {
                     if plan.filter.notContacted { continue }
                 }
                 if plan.filter.leavesRowsOut, let account = answers[0].account {
-                    if offered.contains(account) { omissions.repeated += 1 }
+                    if offered.contains(account) {
+                        omissions.repeated += 1
+                        omissions.firstRepeated = omissions.firstRepeated ?? account
+                    }
                     if offered.count < Self.mostRemembered { offered.insert(account) }
                 }
                 // The name and the bio are those of the page, which was read before the look-up.

@@ -118,9 +118,9 @@ struct Exclusions: Sendable {
                     if !matched.contains(account) { unmatched.append(account) }
                 }
                 guard let first = unmatched.first?.names.first else { return nil }
-                return "--except \(source): \(count - unmatched.count) found in this list and left out. "
-                    + "\(unmatched.count) of \(Wording.count(count, "account")) matched nobody, which is normal for "
-                    + "people who are not in the list; the first is \(TableError.quoted(first.id?.text ?? first.folded))"
+                return "--except \(source): found and left out \(count - unmatched.count) of its "
+                    + "\(Wording.count(count, "account")). \(unmatched.count) matched nobody, which is normal for people "
+                    + "outside the list that you check; the first is \(TableError.quoted(first.id?.text ?? first.folded))"
             }
     }
 }

@@ -292,10 +292,10 @@ struct CheckRun: Sendable {
 
     private func notes(on place: OutputFile, _ omissions: CheckOutput.Omissions) -> [String] {
         var notes: [String] = []
-        if omissions.repeated > 0 {
+        if let first = omissions.firstRepeated {
             notes.append(
-                "the new table has \(Wording.count(omissions.repeated, "row")) with the accountID of an earlier row; "
-                    + "write to such a person only once")
+                "the new table has \(Wording.count(omissions.repeated, "row")) with the accountID of an earlier row. "
+                    + "Write to each person only once. To find the first, search for \(first.text)")
         }
         if omissions.texts > 0 {
             notes.append(

@@ -51,7 +51,7 @@ extension RealNodes {
                 }
                 try Self.write(headings + "old.example,\(answers)", in: world)
                 let shifted: String = try await world.run("check @me.example --except ~/asked.csv").said
-                #expect(shifted.contains("1 of 2 accounts matched nobody"))
+                #expect(shifted.contains("1 of its 2 accounts. 1 matched nobody"))
                 try Self.write("old.example,Me,,\(answers) / ann", in: world)
                 let said = try await world.run("check @me.example --except ~/asked.csv", status: 1).said
                 #expect(said.contains("row of headings"))
@@ -64,7 +64,7 @@ extension RealNodes {
                 try Self.write("Bluesky / friend.example / typo.example / typo.example", in: world)
                 try Self.write("Bluesky / friend.example", to: "b.csv", in: world)
                 let said = try await world.run("check --from me.example --except ~/asked.csv").said
-                #expect(said.contains("1 found in this list and left out. 1 of 2 accounts matched nobody"))
+                #expect(said.contains("left out 1 of its 2 accounts. 1 matched nobody"))
                 #expect(said.contains(#"the first is "typo.example""#))
                 #expect(said.contains("Nobody remains"))
                 let both = "--except \(world.path("asked.csv")) --except \(world.path("b.csv"))"
