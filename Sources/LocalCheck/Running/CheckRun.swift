@@ -295,7 +295,7 @@ struct CheckRun: Sendable {
         if let first = omissions.firstRepeated {
             notes.append(
                 "the new table has \(Wording.count(omissions.repeated, "row")) with the accountID of an earlier row. "
-                    + "Write to each person only once. To find the first, search for \(first.text)")
+                    + "Write to each person only once. For example, search the table for \(first.text)")
         }
         if omissions.texts > 0 {
             notes.append(

@@ -9,7 +9,7 @@ package enum SanctionWording {
         if words.count > 1, let times = Int(words[1]),
             stored == "asked \(times) times in one window after its users were used up"
         {
-            return "asked \(times) more times after reaching its limit of users"
+            return "asked for work \(times) times after reaching its limit of users"
         }
         guard words.count > 2, let dead = Int(words[0]), let ended = Int(words[2]),
             stored == "\(dead) of \(ended) buckets died"

@@ -12,7 +12,7 @@ struct SanctionWordingTests {
     @Test("asking too often names the limit")
     func askedTooOften() {
         let shown: String = SanctionWording.shown("asked 31 times in one window after its users were used up")
-        #expect(shown == "asked 31 more times after reaching its limit of users")
+        #expect(shown == "asked for work 31 times after reaching its limit of users")
     }
 
     @Test("an operator's words stay", arguments: ["", "asked 3 times", "2 of 3 verdicts were wrong"])

@@ -57,7 +57,7 @@ extension RealNodes {
                 let said: String = try await world.run("check ~/a.csv --only dm,non_dm").said
                 #expect(said.contains("2 rows of the table were already contacted") == !isMark)
                 #expect(said.contains("1 row with the accountID of an earlier row") == !isMark)
-                #expect(said.contains("search for did:plc:friend") == !isMark)
+                #expect(said.contains("search the table for did:plc:friend") == !isMark)
                 #expect(said.contains(isMark ? "  1 row\n" : "  3 rows\n"))
             }
         }
