@@ -24,7 +24,7 @@ struct AnswerCells {
     var isContacted: Bool = false
     /// Whether a look-up has found the account gone or opted out.
     var hidesProfile: Bool = false
-    /// Only for the first column of accounts.
+    /// The id of the account that the cells are about, if it is known.
     var account: AccountID?
 }
 

@@ -23,14 +23,16 @@ struct CheckOutput: Sendable {
         var texts: Int = 0
         /// The rows of a new table; `nil` for any other output.
         var remaining: Int?
-        /// The rows of a filtered table that have the account of an earlier row.
+        /// The rows of a filtered table that have the account of an earlier row, in the first column of accounts.
         var repeated: Int = 0
+        /// The account of the first such row.
         var firstRepeated: AccountID?
     }
 
     /// The rows that are written together. Each is copied several times on its way, so this bounds the memory.
     private static let rowsPerWrite: Int = 200
-    /// The accounts that are remembered to find repeated ones. Nobody writes to more people by hand.
+    /// How many accounts are remembered to find repeated rows. This bounds the memory, and nobody writes to more people
+    /// by hand.
     private static let mostRemembered: Int = 100_000
 
     private let plan: CheckPlan

@@ -67,10 +67,11 @@ struct HeldBackWorkTests {
             office.pass(seconds: 1501)
             try await node.settled { try await node.counts(service: service)["leased"] == 0 }
             try await node.settled { try await office.volunteer.record()["state"] == "throttled" }
-            _ = try await expectWait("throttled", remedy: "reinstate", in: office)
+            let end = try await expectWait("throttled", remedy: "reinstate", in: office)
             let detail: String = try await office.volunteer.lease(service: service).json["detail"].string ?? ""
             #expect(detail.hasPrefix("This client is throttled until "), "\(detail)")
-            #expect(detail.contains(#/until [\d-]+T\d\d:\d\dZ: /#), "\(detail)")
+            let shownMinute = try #require(detail.firstMatch(of: #/until ([\d-]+T\d\d:\d\d)Z: /#), "\(detail)").1
+            #expect(shownMinute > end.prefix(shownMinute.count), "the end is rounded up")
             #expect(detail.hasSuffix(" leases missed their deadline."), "\(detail)")
             try await office.call(.POST, "clients/\(office.volunteer.id)/reinstate")
             #expect(try await office.call(.GET, "datasets/people/waits").json["waits"][0]["reason"] == "noVolunteer")
