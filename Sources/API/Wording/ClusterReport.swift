@@ -105,7 +105,8 @@ package struct ClusterReport: Sendable {
     func tolerance(of failures: Int) -> String {
         guard failures == 0 else { return "survives the failure of \(failures == 1 ? "1 node" : "\(failures) nodes")" }
         let drained: String? = members.first { $0.state == "draining" }?.name
-        return "cannot survive the failure of a node"
+        let hasFailure: Bool = members.contains { $0.health != "alive" }
+        return "cannot survive the failure of \(hasFailure ? "another" : "a") node"
             + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
     }
 

@@ -265,12 +265,25 @@ extension CheckSummary {
             let rest: String = rows > known ? "; no answer for \(Wording.count(rows - known, "more row"))" : ""
             return
                 "You can write to \(byCanWrite.yes) of \(Wording.count(known, hasRepeats ? "row" : "account"))\(rest)"
+                + effectOfFilters
         }
         let answered: Int = byVerdict.values.reduce(0, +)
         guard answered > 0 else { return "no account has a verdict" }
         let open: Int = byVerdict[Verdict.dm.name] ?? 0
         return "\(open) of \(Wording.count(answered, hasRepeats ? "row" : "account")) "
             + "\(open == 1 ? "accepts" : "accept") direct messages"
+    }
+
+    /// Explains why the first line's numbers differ from the lengths of the input and of the new table.
+    private var effectOfFilters: String {
+        var clauses: String = ""
+        if let exceptLeftOut, exceptLeftOut > 0 {
+            clauses += "; --except has left out \(Wording.count(exceptLeftOut, "more row"))"
+        }
+        if let contactedLeftOut, contactedLeftOut > 0, let rowsWritten {
+            clauses += "; without those already contacted, the new table has \(Wording.count(rowsWritten, "row"))"
+        }
+        return clauses
     }
 
     /// A verdict is the answer for a stranger, but most people who ask are not strangers.

@@ -92,6 +92,14 @@ struct ClusterReportTests {
         #expect(ClusterReport(cluster).summary.last == line)
     }
 
+    @Test("while a node is suspect, it is another node that must not fail", arguments: ["alive", "suspect"])
+    func noSpareNode(health: String) throws {
+        var cluster = try cluster([member("n1"), member("n2", health: health)], [shard(1, leader: "n1", on: ["n1"])])
+        cluster.survivesFailures = 0
+        let line = "cannot survive the failure of \(health == "alive" ? "a" : "another") node"
+        #expect(ClusterReport(cluster).summary.contains(line))
+    }
+
     @Test("a digest is missed on a live node, and not on a dead one")
     func digests() throws {
         let shards = [
