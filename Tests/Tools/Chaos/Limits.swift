@@ -122,6 +122,10 @@ enum Limits {
     static let backlogMegabytes: Int = 5
     /// The slow link needs 20 s for that backlog from the logs, and 40 s for copies of the shards.
     static let slowLinkBits: Int = 1_000_000
+    /// The least that an IPv6 link must carry. Appends exceed it, and heartbeats do not.
+    static let largestPacketBytes: Int = 1280
+    /// How long a name hangs before a node restarts. By then the others have begun to look it up.
+    static let hangingSeconds: Double = 4
     /// The wait before elections are counted, in addition to the pause between faults. Nodes have then forgotten a
     /// wrong clock.
     static let afterEffectSeconds: Double = 2

@@ -66,14 +66,24 @@ def connect(hosts):
     return addresses
 
 
+def add_ipv6(hosts: list[str]) -> dict[str, str]:
+    """Gives connected hosts and the desk an IPv6 address too."""
+    run("ip", "address", "add", "fd77::1/64", "dev", "switch", "nodad")
+    addresses = {host: f"fd77::{number}" for number, host in enumerate(hosts, 11)}
+    for host, address in addresses.items():
+        run("ip", "-n", host, "address", "add", f"{address}/64", "dev", "eth0", "nodad")
+    return addresses
+
+
 def publish(address, name):
     with open("hosts", "a", encoding="utf-8") as file:
         print(address, name, file=file)
 
 
-def firewall(host, rule=None):
-    """Drops what arrives at the host and matches the rule, or nothing."""
-    table = f"table inet f {{ chain c {{ type filter hook input priority 0; {rule} drop; }}; }}" if rule else ""
+def firewall(host, *rules):
+    """Drops what arrives at the host and matches one of the rules."""
+    drops = "".join(f"{rule} drop; " for rule in rules)
+    table = f"table inet f {{ chain c {{ type filter hook input priority 0; {drops}}}; }}" if rules else ""
     run("ip", "netns", "exec", host, "nft", "-f", "-", input=f"flush ruleset\n{table}\n")
 
 

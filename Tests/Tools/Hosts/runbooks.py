@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
-from network import PROGRAM, ROOT, People, connect, dmcheck, expect, fail, firewall, log, members, publish, run, start, use
+from network import PROGRAM, ROOT, People, add_ipv6, connect, dmcheck, expect, fail, firewall, log, members, publish, run, start, use
 
 MANUAL: Path = ROOT / "Sources/Manual"
 DAY: int = 86400
@@ -58,11 +58,15 @@ def shifted_clock(seconds: int) -> list[str]:
 
 
 class Cluster:
-    """The nodes a, b and c, started as Operating.md says, and a spare host d."""
+    """The nodes a, b and c, started as Operating.md says, and a spare host d. Each name has both kinds of address."""
 
     def __init__(self) -> None:
-        for host, address in connect("abcd").items():
-            publish(address, f"check-{host}1.example.org")
+        ipv4, ipv6 = connect("abcd"), add_ipv6(list("abcd"))
+        # Otherwise the C library may take only a name's first line from /etc/hosts.
+        os.environ["RESOLV_MULTI"] = "on"
+        for host in "abcd":
+            for addresses in (ipv6, ipv4):
+                publish(addresses[host], f"check-{host}1.example.org")
             os.mkdir(f"{host}-disk")
             run("mount", "-t", "tmpfs", "-o", "size=200m", "none", f"{host}-disk")
         block = sections("Operating.md")["Three nodes from one file"].split("```")[1]
@@ -231,7 +235,7 @@ def all_disks_are_lost(cluster: Cluster, book: Runbook) -> None:
 
 def nodes_do_not_find_each_other(cluster: Cluster, book: Runbook) -> None:
     for host in "ab":
-        firewall(host, "iif eth0 ip saddr != 10.77.0.1")
+        firewall(host, "iif eth0 ip saddr != 10.77.0.1", "iif eth0 ip6 saddr fd77::11-fd77::14")
     expect("a minority is named", lambda: "in a minority" in book.run("node list"), 60)
     firewall("a")
     firewall("b", "meta l4proto udp")

@@ -8,6 +8,8 @@ package struct Conduct: Sendable {
     package var reordered = 0
     /// How long those are held back, in seconds.
     package var held = 0.005...0.04
+    /// Larger packets are lost, if their size is known.
+    package var largestBytes: Int = .max
 
     package init() {}
 }

@@ -22,9 +22,10 @@ package final class PacketFates: Sendable {
     package var carried: Int { state.withLock { $0.carried } }
 
     /// The fate of the next packet; `nil` if it is lost.
-    package func next() -> Fate? {
+    package func next(bytes: Int = 0) -> Fate? {
         state.withLock { state in
             state.carried += 1
+            if bytes > state.conduct.largestBytes { return nil }
             if state.random.happens(state.conduct.loss) { return nil }
             let delay = state.random.seconds(state.conduct.delay)
             guard state.random.happens(state.conduct.reordered) else { return Fate(seconds: delay, isOvertaken: false) }

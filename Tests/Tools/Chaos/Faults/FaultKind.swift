@@ -42,6 +42,9 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case killPromised = "kill-promised"
     case closedPort = "closed-port"
     case slowLink = "slow-link"
+    case largePackets = "large-packets"
+    case deadAddress = "dead-address"
+    case hangingLookUp = "hanging-lookup"
     case absence
     case calm
     /// Lets the other chosen kinds happen at the same time.
@@ -63,7 +66,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .volunteersDie, .lateSubmits, .strangers, .liars: .volunteers
         case .addNode, .removeNode, .wipeNode, .wipeAndReturn, .rotateKeys, .flood, .damageLog, .damageShard, .fullDisk,
             .writeError, .clockJump, .clockDrift, .clocksAtStart, .oldCertificate, .killPromised, .closedPort,
-            .slowLink, .absence, .calm, .overlap, .recoverShard, .restore:
+            .slowLink, .largePackets, .deadAddress, .hangingLookUp, .absence, .calm, .overlap, .recoverShard, .restore:
             nil
         }
     }
@@ -89,6 +92,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .cuts
         case .closedPort: .portRules
         case .slowLink: .rateLimit
+        case .largePackets: .namespaces
+        case .deadAddress, .hangingLookUp: .names
         case .fullDisk: .mounts
         case .slowDisk: .throttle
         case .clockJump, .clockDrift, .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart, .oldCertificate:
@@ -104,7 +109,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
         "disks": [.damageLog, .damageShard, .fullDisk, .writeError, .slowDisk],
         "clocks": [.clockJump, .clockDrift, .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart, .oldCertificate],
         "recoveries": [.recoverShard, .restore],
-        "status": [.killPromised, .closedPort, .slowLink],
+        "status": [.killPromised, .closedPort, .slowLink, .largePackets],
+        "names": [.deadAddress, .hangingLookUp],
         "costs": [.absence, .calm],
         "packets": [.delay, .loss, .reorder],
     ]

@@ -149,13 +149,20 @@ struct Injector {
             ending = await flood(step)
         case .killPromised:
             tell("kill -9 as many nodes as the status says that the cluster survives")
-            ending = try await killAsPromised(among: running, &random)
+            ending = try await killAsPromised(among: running, after: journal.lastEnd, &random)
         case .closedPort:
             tell("no TCP reaches the peer port of \(victim.text)")
             ending = try await closePort(of: victim.name, among: running, &random)
         case .slowLink:
             tell("kill -9 \(victim.text), which misses a large import and returns behind a slow link")
             ending = try await catchUpSlowly(victim.name, among: running, &random)
+        case .largePackets:
+            tell("packets of more than \(Limits.largestPacketBytes) bytes vanish between \(victim.text) and all others")
+            ending = try await dropLargePackets(of: victim.name, among: running, &random)
+        case .deadAddress:
+            ending = try await deadenAddress(of: victim.name, among: running, &random, tell)
+        case .hangingLookUp:
+            ending = try await hangLookUps(of: victim.name, among: running, &random, tell)
         case .absence:
             ending = try await stayAway(victim.name, among: running, &random, tell)
         case .calm:

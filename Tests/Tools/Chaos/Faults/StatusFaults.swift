@@ -2,6 +2,7 @@ import ChaosChecker
 import Foundation
 import LocalCluster
 import NIOHTTP1
+import PacketFaults
 import SeededRandom
 
 // Faults that hold the status to its word: they read how many failures the cluster survives, and kill so many nodes.
@@ -16,9 +17,12 @@ extension Injector {
         let defect: (ClusterView) -> StatusReading.Defect?
     }
 
-    /// Kills as many nodes as an undisturbed cluster says that it survives.
-    func killAsPromised(among running: [String], _ random: inout SplitMix64) async throws -> String {
-        let lastFault = journal.lastEnd
+    /// Kills as many nodes as the cluster says that it survives. It must come to survive one.
+    ///
+    /// - Parameter lastFault: the time after which no fault began.
+    func killAsPromised(among running: [String], after lastFault: Double, _ random: inout SplitMix64) async throws
+        -> String
+    {
         try await sleep(until: lastFault + StatusPromises.noticeSeconds)
         let nodes = running.shuffled(using: &random)
         guard let promise = await firstPromise(of: nodes[0], after: lastFault, within: Limits.readySeconds) else {
@@ -36,6 +40,19 @@ extension Injector {
             begin: { network, pair in try await network.closePort(from: pair.0, to: pair.1) },
             end: { network, pair in try await network.openPort(from: pair.0, to: pair.1) }
         ) { try await endure("no TCP had reached \(name)", at: name, among: running, &random) }
+        return outcome + "; " + (await back(running))
+    }
+
+    /// Drops the large packets between the node and the others, as a link with a wrong MTU does.
+    func dropLargePackets(of name: String, among running: [String], _ random: inout SplitMix64) async throws -> String {
+        var conduct = Conduct()
+        conduct.largestBytes = Limits.largestPacketBytes
+        tools.fates?.behave(conduct, seed: random.next())
+        let outcome = try await cluster.network.during(
+            await paths(to: name, from: running).flatMap { [$0, ($0.1, $0.0)] },
+            begin: { network, pair in try await network.divert(from: pair.0, to: pair.1) },
+            end: { network, pair in try await network.straighten(from: pair.0, to: pair.1) }
+        ) { try await endure("no large packet had reached \(name)", at: name, among: running, &random) }
         return outcome + "; " + (await back(running))
     }
 
@@ -71,7 +88,8 @@ extension Injector {
     }
 
     /// Tests a cluster in which a fault has just cut off one node: the others must serve, and must notice it.
-    func endure(_ defect: String, at name: String, among running: [String], _ random: inout SplitMix64) async throws
+    private func endure(_ defect: String, at name: String, among running: [String], _ random: inout SplitMix64)
+        async throws
         -> String
     {
         let began = Date().timeIntervalSince1970

@@ -3,6 +3,32 @@ import LocalCluster
 
 /// One network namespace per node. This process's namespace routes between them.
 enum Namespaces {
+    /// A version of IP. The raw value selects it in the command `ip`.
+    enum Family: String, CaseIterable {
+        case v4 = "-4"
+        case v6 = "-6"
+
+        /// A node's address is the second in a network of its own. This namespace has the first.
+        func address(of number: Int) -> String {
+            switch self {
+            case .v4: Network.address(10, Network.firstSpace, number, 2)
+            case .v6: "fd77:\(String(number, radix: 16))::2"
+            }
+        }
+
+        /// An address that drops every packet. It is next to the node's, because the C library sorts a name's addresses
+        /// by their distance from the caller.
+        func deadAddress(of number: Int) -> String { address(of: number).dropLast() + "99" }
+
+        /// The arguments that give a device this address, for use at once.
+        fileprivate func assignment(of address: String) -> [String] {
+            switch self {
+            case .v4: ["\(address)/30"]
+            case .v6: ["\(address)/64", "nodad"]
+            }
+        }
+    }
+
     /// The priority and the action of a routing rule.
     static let cut = ["pref", "100", "blackhole"]
     static let divert = ["pref", "90", "lookup", table]
@@ -10,6 +36,8 @@ enum Namespaces {
 
     /// The number of the routing table that has nothing but the tunnel.
     private static let table = "77"
+    /// Reserved for tests (RFC 6761).
+    private static let domain: String = "chaos.test"
 
     /// Checks the permission by creating a namespace.
     static func arePermitted() async -> Bool {
@@ -24,33 +52,59 @@ enum Namespaces {
         }
     }
 
+    static func name(of number: Int) -> String { "n\(number).\(domain)" }
+
+    /// The number of the node that has this name.
+    static func number(named name: String) -> Int? {
+        guard let number = Int(name.dropFirst().prefix(while: \.isNumber)) else { return nil }
+        return name == self.name(of: number) ? number : nil
+    }
+
     /// Creates a node's namespace, with a link to this process's namespace.
-    ///
-    /// - Parameter host: the node's address, the second in its network of four addresses.
-    static func prepare(_ number: Int, host: String) async throws {
+    static func prepare(_ number: Int, families: [Family]) async throws {
         let (space, link) = ("n\(number)", "v\(number)")
-        let hub = host.dropLast() + "1"
         try await ip("netns", "add", space)
         try await ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", space)
-        try await ip("address", "add", "\(hub)/30", "dev", link)
         try await ip("link", "set", link, "up")
-        try await ip("-n", space, "address", "add", "\(host)/30", "dev", "eth0")
         try await ip("-n", space, "link", "set", "eth0", "up")
         try await ip("-n", space, "link", "set", "lo", "up")
-        try await ip("-n", space, "route", "add", "default", "via", String(hub))
+        for family in families {
+            let host = family.address(of: number)
+            let hub = String(host.dropLast()) + "1"
+            try await ChildProcess.run(["ip", "address", "add", "dev", link] + family.assignment(of: hub))
+            try await ChildProcess.run(
+                ["ip", "-n", space, "address", "add", "dev", "eth0"] + family.assignment(of: host))
+            try await ip("-n", space, family.rawValue, "route", "add", "default", "via", hub)
+            try await ip(family.rawValue, "route", "add", "blackhole", family.deadAddress(of: number))
+        }
+    }
+
+    /// Lets this namespace route IPv6, and gives it the name servers' addresses. The tunnel must exist.
+    static func prepareNames(servers: [String]) async throws {
+        // A new link cannot route until it has checked that its address is unique.
+        for (setting, value) in ["all/forwarding": "1", "default/accept_dad": "0"] {
+            try value.write(toFile: "/proc/sys/net/ipv6/conf/\(setting)", atomically: false, encoding: .utf8)
+        }
+        try await routeTunnel(Tunnel.device, .v6)
+        for address in servers { try await ip("address", "add", address, "dev", "lo") }
     }
 
     static func entry(_ number: Int) -> [String] { ["nsenter", "--net=/run/netns/n\(number)", "--"] }
 
     /// Adds or deletes a routing rule for the traffic from one node to another.
-    static func rule(_ verb: String, from sender: String, to receiver: String, _ action: [String]) async throws {
-        try await ChildProcess.run(["ip", "rule", verb, "from", sender, "to", receiver] + action)
+    static func rule(_ verb: String, _ path: (sender: Int, receiver: Int), _ action: [String], families: [Family])
+        async throws
+    {
+        for family in families {
+            let selector = ["from", family.address(of: path.sender), "to", family.address(of: path.receiver)]
+            try await ChildProcess.run(["ip", family.rawValue, "rule", verb] + selector + action)
+        }
     }
 
     /// Whether the kernel and iproute2 have rules for single ports.
     static func canClosePorts() async -> Bool {
         do {
-            for verb in ["add", "delete"] { try await rule(verb, from: "127.0.0.2", to: "127.0.0.3", close(1)) }
+            for verb in ["add", "delete"] { try await rule(verb, (1, 2), close(1), families: [.v4]) }
             return true
         } catch {
             return false
@@ -87,8 +141,12 @@ enum Namespaces {
     /// Adds the routes for a tunnel. Packets that leave it skip the rule that diverted them.
     static func prepareTunnel(_ device: String) async throws {
         try await ip("link", "set", device, "up")
-        try await ip("route", "add", "default", "dev", device, "table", table)
-        try await ip("rule", "add", "iif", device, "pref", "80", "lookup", "main")
+        try await routeTunnel(device, .v4)
+    }
+
+    private static func routeTunnel(_ device: String, _ family: Family) async throws {
+        try await ip(family.rawValue, "route", "add", "default", "dev", device, "table", table)
+        try await ip(family.rawValue, "rule", "add", "iif", device, "pref", "80", "lookup", "main")
     }
 
     private static func ip(_ arguments: String...) async throws {

@@ -11,32 +11,46 @@ enum Network: Sendable {
     /// other. Clients reach the node directly.
     case proxy(PeerProxy, basePort: Int, because: String)
     /// Each node has its own network namespace, routed through this one. Routing rules drop packets silently.
-    case namespaces
+    /// With a name server, nodes have names with an IPv4 and an IPv6 address. Without one, they have IPv4 addresses.
+    case namespaces(NameServer?)
 
     var canCut: Bool { if case .loopback = self { false } else { true } }
     var hasNamespaces: Bool { if case .namespaces = self { true } else { false } }
+    var nameServer: NameServer? { if case .namespaces(let server) = self { server } else { nil } }
+    private var families: [Namespaces.Family] { nameServer == nil ? [.v4] : [.v4, .v6] }
 
     var text: String {
         switch self {
         case .loopback(_, let reason): "all nodes on 127.0.0.1; cuts are not possible (\(reason))"
         case .proxy(_, _, let reason):
             "each node at a loopback address of its own; cuts by a proxy in this program between them (\(reason))"
-        case .namespaces: "each node in a network namespace of its own; cuts by routing rules between them"
+        case .namespaces(let server):
+            "each node in a network namespace of its own, "
+                + (server == nil ? "without names or IPv6" : "by a name with an IPv4 and an IPv6 address")
+                + "; cuts by routing rules between them"
         }
     }
 
-    /// The address that a node advertises.
+    /// The name or address that a node advertises.
     func host(_ number: Int) -> String {
         switch self {
         case .loopback: "127.0.0.1"
         case .proxy: Self.address(127, Self.firstProxied, number, 1)
-        case .namespaces: Self.address(10, Self.firstSpace, number, 2)
+        case .namespaces(let server):
+            server == nil ? Namespaces.Family.v4.address(of: number) : Namespaces.name(of: number)
         }
+    }
+
+    /// The address at which it listens for clients. Of the nodes with names, every second one listens only for IPv4, as in
+    /// the manual. Its name's other address then refuses connections. The founder is one of them, so every run joins that way.
+    func httpHost(_ number: Int) -> String {
+        guard nameServer != nil else { return host(number) }
+        return number.isMultiple(of: 2) ? "[::]" : "0.0.0.0"
     }
 
     /// The address at which it listens for its peers.
     func peerHost(_ number: Int) -> String {
-        if case .proxy = self { Self.address(127, Self.firstProxied, number, 2) } else { host(number) }
+        if case .proxy = self { Self.address(127, Self.firstProxied, number, 2) } else { httpHost(number) }
     }
 
     func httpPort(_ number: Int) -> Int {
@@ -52,11 +66,11 @@ enum Network: Sendable {
 
     // The two middle octets hold the node's number, which is never reused. 127.0 is left to other services.
     static let firstProxied = 64
-    private static let firstSpace = 200
+    static let firstSpace = 200
     /// The number of nodes that fit into the address range.
     private static let mostNodes = (255 - firstSpace) << 8
 
-    private static func address(_ first: Int, _ second: Int, _ number: Int, _ last: Int) -> String {
+    static func address(_ first: Int, _ second: Int, _ number: Int, _ last: Int) -> String {
         "\(first).\(second + number >> 8).\(number & 255).\(last)"
     }
 
@@ -77,7 +91,7 @@ enum Network: Sendable {
             } catch {
                 throw ChaosError.noAddress(node: number, "\(host(number)):\(peerPort(number)) cannot be used: \(error)")
             }
-        case .namespaces: try await Namespaces.prepare(number, host: host(number))
+        case .namespaces: try await Namespaces.prepare(number, families: families)
         }
     }
 
@@ -96,7 +110,7 @@ enum Network: Sendable {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.cut(from: sender, to: receiver)
-        case .namespaces: try await Namespaces.rule("add", from: host(sender), to: host(receiver), Namespaces.cut)
+        case .namespaces: try await Namespaces.rule("add", (sender, receiver), Namespaces.cut, families: families)
         }
     }
 
@@ -104,18 +118,18 @@ enum Network: Sendable {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.repair(from: sender, to: receiver)
-        case .namespaces: try await Namespaces.rule("delete", from: host(sender), to: host(receiver), Namespaces.cut)
+        case .namespaces: try await Namespaces.rule("delete", (sender, receiver), Namespaces.cut, families: families)
         }
     }
 
     /// From now on no TCP from `sender` reaches the peer port of `receiver`. It needs namespaces.
     func closePort(from sender: Int, to receiver: Int) async throws {
-        try await Namespaces.rule("add", from: host(sender), to: host(receiver), Namespaces.close(peerPort(receiver)))
+        try await Namespaces.rule("add", (sender, receiver), Namespaces.close(peerPort(receiver)), families: families)
     }
 
     func openPort(from sender: Int, to receiver: Int) async throws {
         try await Namespaces.rule(
-            "delete", from: host(sender), to: host(receiver), Namespaces.close(peerPort(receiver)))
+            "delete", (sender, receiver), Namespaces.close(peerPort(receiver)), families: families)
     }
 
     /// Subjects the packets from `sender` to `receiver` to random faults.
@@ -123,7 +137,7 @@ enum Network: Sendable {
         switch self {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.divert(from: sender, to: receiver)
-        case .namespaces: try await Namespaces.rule("add", from: host(sender), to: host(receiver), Namespaces.divert)
+        case .namespaces: try await Namespaces.rule("add", (sender, receiver), Namespaces.divert, families: families)
         }
     }
 
@@ -132,7 +146,7 @@ enum Network: Sendable {
         case .loopback: break
         case .proxy(let proxy, _, _): await proxy.straighten(from: sender, to: receiver)
         case .namespaces:
-            try await Namespaces.rule("delete", from: host(sender), to: host(receiver), Namespaces.divert)
+            try await Namespaces.rule("delete", (sender, receiver), Namespaces.divert, families: families)
         }
     }
 }
@@ -140,14 +154,17 @@ enum Network: Sendable {
 extension Network {
     /// Chooses the best network that works here, and its control of packets. This process's namespace, which
     /// `Scripts/chaos` created, is the hub.
-    static func choose(basePort: Int, isolated: Bool, isProxied: Bool) async -> (Network, PacketFates?) {
+    static func choose(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> (Network, PacketFates?)
+    {
         let reason: String
         if isProxied {
             reason = "as requested"
         } else if !isolated {
             reason = "network namespaces are not permitted here"
         } else if await Namespaces.arePermitted() {
-            if let tunnel = await Tunnel.open() { return (.namespaces, tunnel.fates) }
+            if let tunnel = await Tunnel.open() {
+                return (.namespaces(await NameServer.start(in: folder)), tunnel.fates)
+            }
             reason =
                 "there are network namespaces, but no tunnel device (/dev/net/tun) to delay, drop or reorder packets"
         } else {

@@ -27,7 +27,7 @@ struct Node: Sendable {
         self.network = network
         secret = Self.secretFile(in: cluster)
         process = NodeProcess(
-            name: "n\(number)", folder: "\(cluster)/n\(number)", host: network.host(number),
+            name: "n\(number)", folder: "\(cluster)/n\(number)", host: network.httpHost(number),
             port: network.httpPort(number), peer: "\(network.peerHost(number)):\(network.peerPort(number))")
         clock = try clocks?.add(process.name) ?? []
     }
@@ -42,15 +42,17 @@ struct Node: Sendable {
     var logTail: String { Files.lines(log).last ?? "" }
     /// The lines of its log that report damage.
     var findings: [String] { Files.lines(log).filter { $0.contains("found damage") } }
+    /// The name or address that it advertises.
+    var host: String { network.host(number) }
     /// The address that its peers dial.
-    var peer: String { "\(network.host(number)):\(network.peerPort(number))" }
-    var endpoint: Endpoint { Endpoint(name: name, url: process.base) }
+    var peer: String { "\(host):\(network.peerPort(number))" }
+    var endpoint: Endpoint { Endpoint(name: name, url: "https://\(host):\(process.port)") }
 
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
         let command = network.entry(number) + through + clock + [program]
         try process.launch(
-            ["--advertise", network.host(number), "--cluster-secret-file", secret] + options, command: command)
+            ["--advertise", host, "--cluster-secret-file", secret] + options, command: command)
         child = process.child
         if let child { network.node(number, is: child.identifier) }
         state = .running

@@ -13,7 +13,8 @@ struct FaultTools: Sendable {
 
     /// - Parameter isProxied: whether to use the proxy even if namespaces are available.
     static func find(basePort: Int, isolated: Bool, isProxied: Bool, folder: String) async -> FaultTools {
-        let (network, fates) = await Network.choose(basePort: basePort, isolated: isolated, isProxied: isProxied)
+        let (network, fates) = await Network.choose(
+            basePort: basePort, isolated: isolated, isProxied: isProxied, folder: folder)
         return FaultTools(
             network: network, fates: fates, clocks: await FakeClocks.build(in: folder),
             throttle: DiskThrottle.find(for: folder),
@@ -27,6 +28,8 @@ struct FaultTools: Sendable {
         case .cuts: network.canCut
         case .portRules: canClosePorts
         case .rateLimit: canLimitRates
+        case .namespaces: network.hasNamespaces
+        case .names: network.nameServer != nil
         case .mounts: canMount
         case .throttle: throttle != nil
         case .fakeClock: clocks != nil
@@ -46,6 +49,8 @@ struct FaultTools: Sendable {
 /// A fault's requirement beyond processes and signals. The raw value is shown if it is missing.
 enum Requirement: String, Sendable {
     case cuts = "network namespaces, or loopback addresses and /proc for a proxy (Linux)"
+    case namespaces = "network namespaces"
+    case names = "network namespaces with IPv6, and a resolv.conf of their own"
     case portRules = "network namespaces with routing rules for ports (Linux 4.17)"
     case rateLimit = "network namespaces, and tc with the queue tbf"
     case mounts = "a mount namespace"

@@ -50,7 +50,7 @@ final class Tunnel: Sendable {
             var poller = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
             guard poll(&poller, 1, Int32(max(1, left.rounded(.up)))) > 0 else { continue }
             while case let count = read(descriptor, &buffer, buffer.count), count > 0 {
-                guard let fate = fates.next() else { continue }
+                guard let fate = fates.next(bytes: count) else { continue }
                 var due = ContinuousClock.now + .seconds(fate.seconds)
                 if !fate.isOvertaken {
                     due = max(due, last)
