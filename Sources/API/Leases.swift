@@ -105,11 +105,14 @@ public struct Grant: Model {
     public var coolDownUntil: Date?
     /// Set if nothing was given, but other services have work. Ask again with one that the client can check.
     public var servicesWithWork: [String]?
+    /// `true` if nothing was given because an operator has paused the service.
+    public var paused: Bool?
 
     package static let schemaNote =
         "cap: the leases of this service that the client may hold; outstanding: those that it held before this request; "
         + "retryAfterSeconds: when to ask again, if nothing was granted; "
         + "servicesWithWork: the other services that have work, if nothing was granted and there are any; "
+        + "paused: true if nothing was granted because the service is paused; "
         + "coolDownUntil: when the client can get the waiting users that it gave back"
     package init() {}
 }

@@ -190,6 +190,9 @@ extension Volunteer {
         leasing.succeeded()
         stopIfOnlyListsWait(after: grant, for: leaseRequest?.request.service, now: now)
         coolDowns[leaseRequest?.request.service ?? ""] = grant.coolDownUntil
+        if let service = leaseRequest?.request.service ?? services.names.first {
+            if grant.paused == true { services.paused.insert(service) } else { services.paused.remove(service) }
+        }
         leaseRequest = nil
         cap = max(1, grant.cap)
         let heldIDs = Set(leases.map(\.id))
@@ -201,7 +204,9 @@ extension Volunteer {
         if !new.isEmpty {
             leasing.pause(setAside.pause(after: leases.suffix(new.count)), now: now)
             announcedWaits = []
-            say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
+            let users = new.reduce(0) { $0 + $1.users.count }
+            grantedUsers.add(users, now: now)
+            say(.granted(leases: new.count, users: users))
         } else if let pause {
             leasing.pause(pause, now: now)
             waitsAtCap = concurrentPlatform != nil && grant.outstanding >= grant.cap
@@ -210,27 +215,6 @@ extension Volunteer {
     }
 
     var isStopping: Bool { if case .stopping = phase { true } else { false } }
-
-    /// Explains to the user why no lease was granted.
-    private mutating func announceNoGrant(_ grant: Grant, _ pause: Double, now: Double) {
-        if let end = coolDowns.values.min(), !configuration.isAlone {
-            announceCoolDown(until: end, now: now)
-        } else if pause >= Limits.shownWaitSeconds {
-            say(
-                waitingFor: .cluster,
-                "the cluster has no users for this volunteer now; asking again in \(VolunteerNotice.duration(pause))")
-        } else if grant.outstanding >= grant.cap {
-            say(
-                waitingFor: .others,
-                "this volunteer holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
-            )
-        } else {
-            let checker = configuration.platform.map { " with --checker \($0.name)" } ?? ""
-            say(
-                waitingFor: .work,
-                "nothing to do: the cluster has no users for this volunteer\(checker) at the moment; asking again")
-        }
-    }
 
     /// Announces a wait for the platform's limit, unless the wait is short.
     mutating func announceWindowWait(now: Double) {

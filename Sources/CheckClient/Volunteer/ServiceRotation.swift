@@ -12,6 +12,8 @@ struct ServiceRotation: Sendable {
     var directions: [String: String] = [:]
     /// The services that are known to have the schema `users`.
     var listServices: Set<String> = []
+    /// The services whose latest answer said that they are paused.
+    var paused: Set<String> = []
 
     init(names: [String]) { self.names = names }
 

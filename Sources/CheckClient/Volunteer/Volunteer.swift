@@ -55,6 +55,8 @@ package struct VolunteerConfiguration: Sendable {
         isByID = platform != nil
     }
 
+    var declaredCapability: Capability { capability ?? platform?.capability ?? .volunteer(speed: speed) }
+
     /// - Parameter stated: The direction that the cluster reports. An older node reports none.
     func direction(of service: String, stated: String?) -> ListDirection? {
         direction ?? stated.flatMap { ListDirection(rawValue: $0) } ?? ListDirection(service: service)
@@ -82,6 +84,8 @@ package struct Volunteer: Sendable {
     /// The held leases, oldest first.
     var leases: [HeldLease] = []
     var window: LookupWindow
+    var grantedUsers: GrantedUsers
+    var hasAnnouncedOwnLimit: Bool = false
     var budget: LookupBudget
     /// The runs of a platform's checker, by their names.
     var platformRuns: [String: PlatformRun] = [:]
@@ -146,6 +150,7 @@ package struct Volunteer: Sendable {
         precondition((1...Limits.workers).contains(configuration.workers), "the number of workers is out of range")
         self.configuration = configuration
         window = LookupWindow(speed: configuration.speed)
+        grantedUsers = GrantedUsers(configuration.declaredCapability)
         budget = LookupBudget(perRun: configuration.limit, perDay: configuration.limitPerDay)
         services = ServiceRotation(
             names: configuration.platform == nil ? [configuration.service ?? ServiceName.dmcheck.text] : [])

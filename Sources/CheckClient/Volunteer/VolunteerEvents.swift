@@ -98,8 +98,12 @@ package enum VolunteerNotice: Hashable, Sendable {
         case window
         /// The volunteer's own limit per day is reached.
         case dailyLimit
-        /// The cluster says when this client gets users again.
-        case cluster
+        /// The client has got as many users as its capability declares for one window.
+        case ownLimit
+        /// The budget of the client's network is used up.
+        case network
+        /// An operator has paused the service.
+        case pause
         /// Other processes with the same profile hold leases.
         case others
     }
@@ -133,7 +137,7 @@ package enum VolunteerNotice: Hashable, Sendable {
     package var isWarning: Bool {
         switch self {
         case .registered, .resumed, .granted, .reported, .waiting(.work, _), .waiting(.window, _),
-            .waiting(.cluster, _), .waiting(.dailyLimit, _), .limitReached:
+            .waiting(.ownLimit, _), .waiting(.network, _), .waiting(.pause, _), .waiting(.dailyLimit, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leasesLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
             .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,

@@ -29,8 +29,7 @@ package struct VolunteerRun: Sendable {
         self.profile = profile
         var registration: Registration = Registration(
             screenName: profile.screenName, secret: profile.secret,
-            capability: configuration.capability ?? configuration.platform?.capability
-                ?? .volunteer(speed: configuration.speed),
+            capability: configuration.declaredCapability,
             invite: invite ?? profile.invite)
         registration.displayName = displayName
         enrolment = Enrolment(registration, of: profile.id, isByID: configuration.isByID, at: client)

@@ -153,7 +153,7 @@ final class LoneVolunteer: Sendable {
 
     private func note(_ notice: VolunteerNotice) {
         if case .granted = notice { state.withLock { $0.idleSince = nil } }
-        if case .waiting(let wait, _) = notice, wait == .work || wait == .cluster {
+        if case .waiting(let wait, _) = notice, [.work, .ownLimit, .network, .pause].contains(wait) {
             state.withLock { $0.idleSince = .now }
         }
         if case .waiting(.window, let reason) = notice, !isQuiet {

@@ -84,6 +84,9 @@ extension Endpoints {
             $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
             if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
+            if grant.leases.isEmpty, environment.registry()?.service(order.service)?.state == .paused {
+                $0.field("paused", true)
+            }
             if !grant.servicesWithWork.isEmpty {
                 $0.key(named: "servicesWithWork")
                 $0.raw(grant.servicesWithWork.map(\.text).jsonBytes)

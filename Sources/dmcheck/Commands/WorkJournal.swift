@@ -11,8 +11,6 @@ final class WorkJournal: Sendable {
     private let json: Bool
     private let centsPerUser: Int
     private let latest = Mutex<VolunteerTotals?>(nil)
-    /// The progress of all volunteers together.
-    private let job: Mutex<PublicProgress?> = Mutex(nil)
     /// Whether the volunteer waits for work. The time left is then not shown, because the estimate assumes
     /// that work goes on at the earlier pace.
     private let isIdle = Mutex(false)
@@ -32,7 +30,7 @@ final class WorkJournal: Sendable {
 
     func note(_ notice: VolunteerNotice, _ totals: VolunteerTotals) {
         latest.withLock { $0 = totals }
-        if case .waiting(let wait, _) = notice, wait != .window { isIdle.withLock { $0 = true } }
+        if case .waiting(let wait, _) = notice, wait != .window, wait != .ownLimit { isIdle.withLock { $0 = true } }
         if case .reported = notice { isIdle.withLock { $0 = false } }
         if json {
             let line = JSONValue.object([
@@ -46,55 +44,50 @@ final class WorkJournal: Sendable {
         }
         // Stop announcing each lease after the first few, because leases of a few seconds would fill the screen.
         if case .granted = notice, totals.leases > Self.announcedLeases { return }
-        if case .reported = notice {
-            Terminal.progress(progress(totals))
-        } else {
-            Terminal.endProgress()
-            Terminal.printError("dmcheck: \(notice)".shown())
-            if totals.checked > 0 { Terminal.progress(progress(totals)) }
-        }
+        if case .reported = notice { Terminal.progress(ownWork(totals)) } else { announce("\(notice)") }
     }
 
     // MARK: The whole job
 
-    /// Keeps the job's progress up to date on a terminal. A log gets a line for each tenth of it.
+    /// Prints a line for each percent of the job on a terminal, and for each tenth of it in a log.
+    ///
+    /// It is not part of the progress line, where it would grow old beside the volunteer's own counts.
     func watchJob(at client: ClusterClient) async {
+        let (interval, percentPerLine): (Duration, Int) =
+            Terminal.showsProgress ? (.seconds(10), 1) : (.seconds(30), 10)
         var pause: Duration = .seconds(2)
-        var loggedTenth: Int?
+        var printedStep: Int?
         while !json, (try? await Task.sleep(for: pause)) != nil {
-            pause = .seconds(Terminal.canRewriteLines(of: STDERR_FILENO) ? 10 : 30)
-            guard let totals = latest.withLock({ $0 }), totals.leases > 0 else { continue }
-            await readJob(at: client)
-            Terminal.progress(progress(totals))
-            guard !Terminal.canRewriteLines(of: STDERR_FILENO), let job = job.withLock({ $0 }),
-                job.percent / 10 != loggedTenth
+            pause = interval
+            guard latest.withLock({ $0?.leases ?? 0 }) > 0, let job = await Self.readJob(at: client),
+                job.percent / percentPerLine != printedStep,
+                let sentence = job.sentence(withTimeLeft: !isIdle.withLock { $0 })
             else { continue }
-            loggedTenth = job.percent / 10
-            Terminal.printError("dmcheck: \(summary(of: job))")
+            printedStep = job.percent / percentPerLine
+            announce(sentence)
         }
     }
 
-    /// Reads the job's progress. Gives up after a second.
-    private func readJob(at client: ClusterClient) async {
-        guard !json, latest.withLock({ $0?.leases ?? 0 }) > 0 else { return }
-        await withTaskGroup(of: Void.self) { group in
+    /// Gives up after a second.
+    private static func readJob(at client: ClusterClient) async -> DatedProgress? {
+        await withTaskGroup(of: DatedProgress?.self) { group in
+            group.addTask { try? await client.datedProgress() }
             group.addTask {
-                if let found = try? await client.send(.progress()) { self.job.withLock { $0 = found } }
+                try? await Task.sleep(for: .seconds(1))
+                return nil
             }
-            group.addTask { try? await Task.sleep(for: .seconds(1)) }
-            await group.next()
-            group.cancelAll()
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
         }
     }
 
-    private func progress(_ totals: VolunteerTotals) -> String {
-        ownWork(totals) + (job.withLock { $0 }.map { "; \(summary(of: $0))" } ?? "")
-    }
+    // MARK: Lines
 
-    private func summary(of job: PublicProgress) -> String {
-        let seconds: Double? = isIdle.withLock { $0 } ? nil : job.timeLeftSeconds
-        return "the whole job: \(job.percent) % (\(job.finished) of \(job.finished + job.remaining) checks)"
-            + (seconds.map { ", about \(Wording.duration(seconds: $0)) left" } ?? "")
+    /// Prints a line above the progress line.
+    private func announce(_ text: String) {
+        Terminal.endProgress()
+        Terminal.printError("dmcheck: \(text)".shown())
+        if let totals = latest.withLock({ $0 }), totals.checked > 0 { Terminal.progress(ownWork(totals)) }
     }
 
     /// In US dollars. An upper bound: missing accounts and lost answers count too.
@@ -126,8 +119,4 @@ final class WorkJournal: Sendable {
         }
         if let fault = fault.withLock({ $0 }) { Terminal.leave(after: fault) }
     }
-}
-
-extension PublicProgress {
-    fileprivate var percent: Int { 100 * finished / max(1, finished + remaining) }
 }
