@@ -123,6 +123,8 @@ public struct Cluster: Model {
         public var damage: [Damage]?
         /// The space that its logs, shards and snapshots take; `nil` if it does not answer, or is too old to say.
         public var bytesOnDisk: Int?
+        /// The recent load on its database; `nil` if it does not answer, has just started, or is too old to say.
+        public var load: Load?
         /// `true` if it has not answered the node that was asked.
         public var silent: Bool?
         /// `true` if it is silent although it was just heard, as when a firewall lets only gossip through.
@@ -138,6 +140,22 @@ public struct Cluster: Model {
         package var isAbsent: Bool { silent == true || diskStalled == true || health != "alive" && version == nil }
         /// A report calls the dead `unreachable` if its own node is in a minority.
         package var isGone: Bool { health == "dead" || health == "unreachable" }
+    }
+
+    /// The load on one node's database, as an average over about the last minute.
+    public struct Load: Model {
+        /// SQL statements.
+        public var statementsPerSecond: Double = 0
+        /// Rows written, changed and deleted.
+        public var rowsPerSecond: Double = 0
+        /// Bytes written to disk.
+        public var bytesPerSecond: Double = 0
+        /// Flushes to disk.
+        public var fsyncsPerSecond: Double = 0
+
+        package static let schemaNote: String =
+            "on the node's database, in about the last minute; bytes: written to disk"
+        package init() {}
     }
 
     /// A damaged file, or a replica that differs from the majority.

@@ -58,6 +58,8 @@ public struct Stats: Model {
     public var grantsPerSecond = 0.0
     /// The recent rate of accepted results.
     public var resultsPerSecond = 0.0
+    /// The node that the figures per user describe. They are averages since its start.
+    public var node: String?
     /// Database statements for each user checked.
     @Always public var databaseStatementsPerUser: Double? = nil
     /// Bytes written to disk for each user checked.
@@ -70,7 +72,7 @@ public struct Stats: Model {
     public var waitingFor: [String]?
 
     package static let schemaName = "Statistics"
-    package static let schemaNote = "the figures per user: since this node started"
+    package static let schemaNote = "the figures per user: of the node that answers, since it started"
     package init() {}
 }
 

@@ -80,8 +80,8 @@ package enum Input: Sendable {
     case digesting(ShardID, index: LogIndex)
     /// A digest has been computed in the background; `nil` if it was cancelled.
     case digested(ShardID, index: LogIndex, [UInt8]?)
-    /// The space that the node's files take. It is only reported, and decides nothing.
-    case diskMeasured(bytes: Int)
+    /// The space that the node's files take, and the load on them. Both are only reported, and decide nothing.
+    case diskMeasured(bytes: Int, load: DatabaseLoad?)
     /// Transfer all leaderships while still serving requests (SIGTERM).
     case handOver
     /// Transfer the remaining leaderships, then refuse new requests and finish the pending ones.

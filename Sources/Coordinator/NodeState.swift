@@ -39,6 +39,7 @@ struct NodeState: ClusterFacts, Sendable {
     var checksWithClockSetBack: Int = 0
     /// 0 until it is measured.
     var bytesOnDisk: Int = 0
+    var databaseLoad: DatabaseLoad?
 
     /// Creates the state from disk. The node leads no group yet.
     init(_ restored: RestoredNode, rules: any NodeRules, seeds: [UInt64], gossipSeed: UInt64, now: Moment) {
@@ -129,7 +130,7 @@ struct NodeState: ClusterFacts, Sendable {
             if has(shard) { groups[shard.index + 1].digests.begin(at: index) }
         case .digested(let shard, let index, let bytes):
             if has(shard) { groups[shard.index + 1].digests.end(at: index, with: bytes) }
-        case .diskMeasured(let bytes): bytesOnDisk = bytes
+        case .diskMeasured(let bytes, let load): (bytesOnDisk, databaseLoad) = (bytes, load)
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
         case .peer(let node, let message): handleMessage(message, from: node)

@@ -66,10 +66,14 @@ package struct WorkTotals: Sendable {
     let servicesOfDM: [ServiceName]
     /// Rows written, changed and deleted for each user checked.
     let rowsPerUser: Double
+    /// A page does not wait for the second sample that this rate needs.
+    let knowsGrantRate: Bool
 
     package init(
-        stats: Stats, services: [(name: ServiceName, counts: Counts)], servicesOfDM: [ServiceName], rowsPerUser: Double
+        stats: Stats, services: [(name: ServiceName, counts: Counts)], servicesOfDM: [ServiceName], rowsPerUser: Double,
+        knowsGrantRate: Bool
     ) {
         (self.stats, self.services, self.servicesOfDM, self.rowsPerUser) = (stats, services, servicesOfDM, rowsPerUser)
+        self.knowsGrantRate = knowsGrantRate
     }
 }

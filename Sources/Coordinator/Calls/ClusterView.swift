@@ -82,6 +82,7 @@ package struct ClusterView: Hashable, Sendable {
         package var findings: [NodeReport.Finding] = []
         /// The space that its files take; 0 if it does not say.
         package var bytesOnDisk: Int = 0
+        package var load: DatabaseLoad?
         /// Whether its report did not arrive.
         package var isSilent: Bool = false
         /// Whether it is silent although it evidently runs.

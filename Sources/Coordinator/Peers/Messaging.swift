@@ -134,6 +134,7 @@ extension NodeState {
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
         report.condition.findings = findings
         report.condition.bytesOnDisk = bytesOnDisk
+        report.condition.load = databaseLoad
         report.condition.unheard = peers.unheard(registry: registry, at: now.monotonic)
         report.condition.followers = followerReports
         report.condition.unlinked = registry.members.map(\.node).filter {

@@ -203,6 +203,7 @@ package struct NodeReport: Sendable, PackedRecord {
         package var followers: [Follower] = []
         /// The members to which it has no link.
         package var unlinked: [NodeID] = []
+        package var load: DatabaseLoad?
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             // Field 5 holds only 32 bits, so a larger size follows in a field of its own.
@@ -212,7 +213,8 @@ package struct NodeReport: Sendable, PackedRecord {
                 isDiskStalled: coder.field(1, \.isDiskStalled), digesting: coder.rows(2, \.digesting),
                 unheard: coder.repeated(3, \.unheard), findings: coder.rows(4, \.findings),
                 bytesOnDisk: max(small, Int(clamping: large)), followers: coder.rows(6, \.followers),
-                unlinked: coder.repeated(7, \.unlinked))
+                unlinked: coder.repeated(7, \.unlinked),
+                load: coder.repeated(9) { $0.load.map { [$0] } ?? [] }.first)
         }
     }
 

@@ -1,7 +1,8 @@
 import Coordinator
 import Foundation
+import Routes
 
-/// Tells the coordinator how much space the node's logs, shards and snapshots take.
+/// Tells the coordinator how much space the node's logs, shards and snapshots take, and how busy they are.
 struct DiskMeter: Sendable {
     /// About as often as the Cluster page is read again.
     private static let interval: Duration = .seconds(5)
@@ -10,15 +11,19 @@ struct DiskMeter: Sendable {
 
     let folder: DataFolder
     let host: CoordinatorHost
+    let observer: RuntimeObserver
 
     /// Runs until the task is cancelled.
     func run() async {
+        let began = ContinuousClock.now
+        var meter = LoadMeter()
         repeat {
             // A disk that hangs must not hold a thread of the cooperative pool.
             let bytes: Int = await withCheckedContinuation { continuation in
                 DispatchQueue.global().async { continuation.resume(returning: measure()) }
             }
-            host.post(.diskMeasured(bytes: bytes))
+            let load = meter.load(after: observer.storeFigures, at: (ContinuousClock.now - began).milliseconds)
+            host.post(.diskMeasured(bytes: bytes, load: load))
         } while (try? await Task.sleep(for: Self.interval)) != nil
     }
 

@@ -94,6 +94,7 @@ struct NodeServices: ServiceLifecycle.Service {
             ownCaller: .node,
             authorityFingerprint: { SHA256.hash(network.registry?.secrets.authorityCertificate ?? []) },
             metrics: metrics, logger: logger)
+        environment.name = restored.identity.name
         environment.timeOfDate = { network.clocks.time(of: $0, seenAt: now()) }
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node, showing: publicCertificate)
@@ -114,7 +115,7 @@ struct NodeServices: ServiceLifecycle.Service {
             host: host, observer: observer, environment: environment, routes: Endpoints(environment).table(),
             network: network, log: log,
             appliers: ordered, checkpointer: Checkpointer(appliers: ordered, log: log, clock: clock), threads: threads,
-            diskMeter: DiskMeter(folder: folder, host: host), clock: clock, logger: logger)
+            diskMeter: DiskMeter(folder: folder, host: host, observer: observer), clock: clock, logger: logger)
     }
 
     /// Waits until every group has a ready leader, so that the first call can be authenticated and served. Used only in

@@ -13,26 +13,17 @@ struct ClusterOverview {
         let overview: ClusterOverview = ClusterOverview(try await visit.ask(.cluster()))
         // The totals would wait for a missing leader, and hold the ring back just when it matters.
         let isServed: Bool = overview.cluster.shards.allSatisfy { $0.leader != nil }
-        let totals: HTML = isServed ? try await work(visit) : .leaderMissing
+        let totals: HTML = isServed ? try await work(visit, overview.report.members) : .leaderMissing
         return DashboardPage(title: "Cluster", labels: overview.labels, sections: overview.sections + [totals])
     }
 
-    private static func work(_ visit: Visit) async throws -> HTML {
+    private static func work(_ visit: Visit, _ members: [Cluster.Member]) async throws -> HTML {
         try await visit.ifAvailable {
             async let counts = visit.ask(.counts())
             let totals: WorkTotals = try await visit.source.totals()
             return
-                "\(HTML.section("Storage", Self.storage(totals)))\(try await WorkOverview(totals, ofDM: counts).details)"
+                "\(HTML.storage(of: members, totals))\(try await WorkOverview(totals, ofDM: counts).details)"
         }
-    }
-
-    private static func storage(_ totals: WorkTotals) -> HTML {
-        .tiles([
-            ("statements a user", HTML.figure(totals.stats.databaseStatementsPerUser ?? 0)),
-            ("rows a user", HTML.figure(totals.rowsPerUser)),
-            ("bytes written a user", HTML.figure(totals.stats.databaseBytesPerUser ?? 0)),
-            ("fsyncs a user", HTML.figure(totals.stats.fsyncsPerUser ?? 0)),
-        ])
     }
 
     /// For the first page, which is silent while all is well.

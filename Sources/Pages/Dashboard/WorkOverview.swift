@@ -110,7 +110,7 @@ struct WorkOverview {
         let waiting: Double = stats.oldestWaitingSeconds ?? 0
         return .tiles([
             ("results a second", HTML.rate(stats.resultsPerSecond)),
-            ("leases a second", HTML.rate(stats.grantsPerSecond)),
+            ("leases a second", totals.knowsGrantRate ? HTML.rate(stats.grantsPerSecond) : "–"),
             ("leases live", HTML.number(stats.leasesLive)),
             ("oldest waiting", waiting == 0 ? "none" : HTML.duration(waiting)),
             ("users", HTML.number(stats.users)), ("unmarked", HTML.number(counts.unmarked)),

@@ -118,6 +118,7 @@ extension Cluster.Member {
         version = member.programVersion.isEmpty ? nil : member.programVersion
         diskStalled = member.isDiskStalled ? true : nil
         bytesOnDisk = member.bytesOnDisk == 0 ? nil : member.bytesOnDisk
+        load = member.load.map(Cluster.Load.init)
         silent = member.isSilent ? true : nil
         blocked = member.isBlocked ? true : nil
         leftOut = member.isLeftOut ? true : nil
@@ -129,6 +130,17 @@ extension Cluster.Member {
                 $0.replaced = finding.isReplaced
             }
         }
+    }
+}
+
+extension Cluster.Load {
+    fileprivate init(_ load: DatabaseLoad) {
+        self.init()
+        func perSecond(_ count: UInt64) -> Double { Double(count) * 1000 / Double(load.milliseconds) }
+        statementsPerSecond = perSecond(load.statements)
+        rowsPerSecond = perSecond(load.rows)
+        bytesPerSecond = perSecond(load.bytesWritten)
+        fsyncsPerSecond = perSecond(load.fsyncs)
     }
 }
 

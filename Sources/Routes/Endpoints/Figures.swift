@@ -3,16 +3,24 @@ import Coordinator
 import Datasets
 import HTTPServer
 import ShardMessages
-import Synchronization
 import Tables
 import Values
 
 /// The cluster's statistics, limits and metrics.
 extension Endpoints {
+    /// How long a call measures the rate of grants if it has no earlier sample. Even the fastest volunteer may pause for
+    /// a second.
+    private static let firstRateTime: Duration = .seconds(2)
+    private static let resultRateSeconds: Int = 60
+
     package var figures: [Route] {
         [
             Route(ShowStats.self) { _, call in
-                let report: StatisticsReport = try await statistics(call)
+                var report: StatisticsReport = try await statistics(call)
+                if report.grantsPerSecond == nil {
+                    try await Task.sleep(for: Self.firstRateTime)
+                    report = try await statistics(call)
+                }
                 var stats: Stats = Stats(report)
                 let sentences: [String] =
                     environment.registry().map { WaitingReasons(registry: $0, totals: report.statistics.totals).all }
@@ -43,18 +51,35 @@ extension Endpoints {
 
     /// The cluster's totals and recent rates.
     package func statistics(_ call: Call) async throws -> StatisticsReport {
-        let statistics: ClusterStatistics = try await call.run(QueryCall.statistics())
+        let statistics: ClusterStatistics = try await readStatistics(call)
         let totals = statistics.totals
-        let rate = rates.rate(
-            grants: totals.leasesGranted, results: totals.resultsAccepted,
-            at: environment.monotonicMilliseconds())
+        let now = environment.now()
+        let results = totals.history.resultsPerSecond(window: Self.resultRateSeconds, now: now)
+        let grants = grantMeter.rate(total: totals.leasesGranted, at: environment.monotonicMilliseconds())
+        // A recent grant would have left a live lease or a result.
+        let isIdle = totals.leasesLive == 0 && results == 0
         return StatisticsReport(
-            statistics: statistics, rate: rate, store: environment.store(), now: environment.now())
+            statistics: statistics, grantsPerSecond: grants ?? (isIdle ? 0 : nil), resultsPerSecond: results,
+            node: environment.name, store: environment.store(), now: now)
+    }
+
+    /// A shard counts a client as throttled until its next lease. This counts it as the listing of clients shows it: as
+    /// active once the throttle has ended.
+    private func readStatistics(_ call: Call) async throws -> ClusterStatistics {
+        var statistics = try await call.run(QueryCall.statistics())
+        let inForce = statistics.totals.restrictions.count { $0.service == nil }
+        guard stateVersion >= StateVersion.reach, inForce < Restriction.mostReported,
+            let throttled = statistics.totals.clients.firstIndex(where: { $0.state == .throttled }),
+            let active = statistics.totals.clients.firstIndex(where: { $0.state == .active })
+        else { return statistics }
+        statistics.totals.clients[active].count += statistics.totals.clients[throttled].count - inForce
+        statistics.totals.clients[throttled].count = inForce
+        return statistics
     }
 
     /// Refreshes the gauges. If a shard is unavailable, they keep their last values and the scrape still succeeds.
     private func bringUpToDate(_ call: Call) async {
-        async let statistics = try? call.run(QueryCall.statistics())
+        async let statistics = try? readStatistics(call)
         async let cluster = try? call.run(ClusterCall())
         if let statistics = await statistics {
             gauges.show(statistics, environment.store(), at: environment.now())
@@ -175,8 +200,9 @@ extension Stats {
         tasksByState["deleted"] = tasks.deleted
         clientsByState = totals.clients.reduce(into: [:]) { $0[$1.state.rawValue] = $1.count }
         leasesLive = totals.leasesLive
-        grantsPerSecond = report.rate.grantsPerSecond
-        resultsPerSecond = report.rate.resultsPerSecond
+        grantsPerSecond = report.grantsPerSecond ?? 0
+        resultsPerSecond = report.resultsPerSecond
+        node = report.node
         databaseStatementsPerUser = report.perUser(report.store.statements)
         databaseBytesPerUser = report.perUser(report.store.bytesWritten)
         fsyncsPerUser = report.perUser(report.store.fsyncs)
@@ -186,67 +212,37 @@ extension Stats {
 
 /// Storage counters since the node started.
 package struct StoreFigures: Sendable {
-    package var statements: Int64 = 0
+    package var statements: Int64
     /// Rows written, changed and deleted.
-    package var rows: Int64 = 0
-    var bytesWritten: Int64 = 0
-    package var fsyncs: Int64 = 0
+    package var rows: Int64
+    var bytesWritten: Int64
+    package var fsyncs: Int64
     /// Results stored by this node's shards; the divisor of the per-user figures.
-    package var results: Int64 = 0
+    package var results: Int64
 
+    package init(statements: Int64 = 0, rows: Int64 = 0, bytesWritten: Int64 = 0, fsyncs: Int64 = 0, results: Int64 = 0)
+    {
+        self.statements = statements
+        self.rows = rows
+        self.bytesWritten = bytesWritten
+        self.fsyncs = fsyncs
+        self.results = results
+    }
 }
 
 /// The answer of `GET /v1/stats`, and what the dashboard shows.
 package struct StatisticsReport: Sendable {
     package var statistics: ClusterStatistics
-    var rate: RateMeter.Rate
+    /// `nil` until a second sample shows it.
+    var grantsPerSecond: Double?
+    var resultsPerSecond: Double
+    /// The node that `store` describes.
+    var node: String?
     package var store: StoreFigures
     package var now: Timestamp
 
     /// Divides `figure` by the results stored since the node started; 0 if there are none.
     func perUser(_ figure: Int64) -> Double {
         store.results == 0 ? 0 : Double(figure) / Double(store.results)
-    }
-}
-
-/// Computes rates from totals sampled at irregular times.
-final class RateMeter: Sendable {
-    struct Rate: Sendable {
-        var grantsPerSecond = 0.0
-        var resultsPerSecond = 0.0
-    }
-
-    private struct Sample {
-        var grants: UInt64
-        var results: UInt64
-        var milliseconds: Int64
-    }
-
-    private struct State {
-        var last: Sample?
-        var rate = Rate()
-    }
-
-    /// Minimum sampling interval in milliseconds. Earlier calls get the previous rate, so that several dashboards do
-    /// not shorten each other's interval.
-    private static let window: Int64 = 1000
-    private let state = Mutex(State())
-
-    func rate(grants: UInt64, results: UInt64, at milliseconds: Int64) -> Rate {
-        state.withLock { state in
-            let sample = Sample(grants: grants, results: results, milliseconds: milliseconds)
-            if let last = state.last {
-                let elapsed = milliseconds - last.milliseconds
-                guard elapsed >= Self.window else { return state.rate }
-                state.rate.grantsPerSecond = Self.rate(last.grants, grants, elapsed)
-                state.rate.resultsPerSecond = Self.rate(last.results, results, elapsed)
-            }
-            state.last = sample
-            return state.rate
-        }
-    }
-
-    private static func rate(_ before: UInt64, _ after: UInt64, _ milliseconds: Int64) -> Double {
-        after > before ? Double(after - before) * 1000 / Double(milliseconds) : 0
     }
 }

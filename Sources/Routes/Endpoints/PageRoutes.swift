@@ -113,7 +113,8 @@ private struct LocalAPI: PageSource {
         }
         return WorkTotals(
             stats: Stats(report), services: services,
-            servicesOfDM: endpoints.targetServices(nil).all, rowsPerUser: report.perUser(report.store.rows))
+            servicesOfDM: endpoints.targetServices(nil).all, rowsPerUser: report.perUser(report.store.rows),
+            knowsGrantRate: report.grantsPerSecond != nil)
     }
 
     func observations(of user: String, in service: String) async throws -> [Detailed<ClientObservation>] {

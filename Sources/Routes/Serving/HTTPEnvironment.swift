@@ -9,6 +9,8 @@ import Values
 /// The dependencies of the HTTP server.
 package struct HTTPEnvironment: Sendable {
     package var performer: any CallPerforming
+    /// This node's name; `nil` if the server runs without a node.
+    package var name: String?
     /// The settings in force.
     package var settings: @Sendable () -> ClusterSettings
     /// Wall-clock time, for responses.

@@ -59,30 +59,12 @@ struct StatsCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await cluster.show(.stats) { stats in
-            let perUser = [
-                ("statements per user", stats.databaseStatementsPerUser),
-                ("bytes per user", stats.databaseBytesPerUser),
-                ("fsyncs per user", stats.fsyncsPerUser),
-            ]
-            var facts = [
-                (name: "users", value: "\(stats.users)"), (name: "tasks", value: Wording.tally(stats.tasksByState)),
-                (name: "clients", value: Wording.tally(stats.clientsByState)),
-                (name: "leases", value: "\(stats.leasesLive)"),
-                (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second"),
-                (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second"),
-            ]
-            for (name, value) in perUser {
-                guard let value else { continue }
-                let hasResults: Bool = stats.databaseStatementsPerUser != 0
-                let text: String = hasResults ? Wording.number(value) : "- (no results since this node started)"
-                facts.append((name, text))
-            }
-            if let oldest = stats.oldestWaitingSeconds {
-                facts.append(("longest wait", Wording.duration(seconds: oldest)))
-            }
-            return ([TextTable.facts(facts)] + (stats.waitingFor ?? []).map { $0.shown() }).joined(separator: "\n")
+        guard !cluster.json else { return try await cluster.show(.stats) { _ in "" } }
+        let text: String = try await cluster.connected { client in
+            let stats = try await client.send(.stats)
+            return StatisticsText(stats, members: ClusterReport(try await client.send(.cluster())).members).text
         }
+        Terminal.output(text)
     }
 }
 

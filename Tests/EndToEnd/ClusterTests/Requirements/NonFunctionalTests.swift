@@ -284,8 +284,7 @@ struct NonFunctionalTests {
                 #expect(page.contains("<span>\(tile)</span>"), "\(tile)")
                 #expect(!page.contains("<b>0</b><span>\(tile)</span>"), "\(tile)")
             }
-            // A rate needs a second request.
-            for figure in ["grantsPerSecond", "resultsPerSecond"] { #expect(stats[figure].number == 0, "\(figure)") }
+            #expect(try #require(stats["resultsPerSecond"].number) > 0)
             let cluster = try await node.api.operate(.GET, "/v1/cluster").json
             #expect(cluster["members"].array.count == 1)
             #expect(cluster["shards"].array.count == 4)
