@@ -33,7 +33,10 @@ package struct UnregisterClient: APIOperation {
 
 package struct ListClients: APIOperation {
     package static let endpoint = Endpoint<Page<Client>>(
-        Self(), .GET, "/v1/clients", "All clients", access: .operator, answers: .json(200, "A page of clients"))
+        Self(), .GET, "/v1/clients", "All clients, or those in some states", access: .operator,
+        answers: .json(200, "A page of clients"))
+    @QueryItem(.valid(.clientStates), note: "one or more, with commas; all if not given") package var state: String? =
+        nil
 }
 
 package struct ListClientActivity: APIOperation {
@@ -102,6 +105,11 @@ extension Call {
 
     /// All clients.
     public static var clients: Call<Page<Client>> { .init(ListClients()) }
+
+    /// The clients whose `state` is one of these. An older node refuses the call.
+    public static func clients(inStates states: [String]) -> Self where Answer == Page<Client> {
+        Self(ListClients(state: states.joined(separator: ",")))
+    }
 
     /// A client's activity log between two times (RFC 3339).
     public static func clientActivity(_ id: String, from: String? = nil, to: String? = nil) -> Self

@@ -82,6 +82,8 @@ public indirect enum Rule: Sendable {
         case screenName, plainName, namePrefix, accountID, serviceName, operatorName, nodeName, leaseID, secret, time
         case priority, taskState, taskFailure, clientState, serviceState, schema, platform, direction
         case verdict, knownVerdict, observationStatus, discoveryStop, invalidRowReason
+        /// One or more states of clients, separated by commas.
+        case clientStates
         /// A verdict that a result of this schema may have.
         case verdictOf(schema: String)
     }

@@ -1,9 +1,23 @@
 import API
 import Foundation
+import HTTPServer
 import Values
 
 /// The list of clients with what sampling has found, and the page of one client.
 struct ClientPages {
+    /// The list is sorted, so each visit reads it whole. Anybody can register clients, so this needs a limit.
+    private static let mostClientPages: Int = 10
+    /// More than a shard keeps of a client's log.
+    private static let mostEventPages: Int = 12
+    /// A busy client fills a page of its log in this time.
+    private static let recentSeconds: Double = 600
+    /// A working client calls at least once a minute, and its last access is recorded up to a minute late.
+    private static let idleSeconds: Double = 180
+    private static let faultWords: [(name: String, meaning: String)] = [
+        ("malformed", "unreadable reports"), ("unassignedUser", "results for accounts that it was not given"),
+        ("notOwnBucket", "calls on another volunteer's bucket"), ("unknownBucket", "calls on an unknown bucket"),
+    ]
+
     let visit: Visit
 
     func all() async throws -> DashboardPage {
@@ -14,9 +28,35 @@ struct ClientPages {
             try await self.sampling(visit.ask(.trust))
         }
         async let invites = InviteSections(visit: visit).all()
-        let clients = try await visit.paged("All volunteers", .clients, cursor: "clients", table: clients)
+        let clients = try await list(visit.query["state"].flatMap(ClientRoster.State.init))
         return try await DashboardPage(
             title: "Volunteers", sections: [clients] + invites + [.section("Suspicious groups", groups), sampling])
+    }
+
+    private func list(_ state: ClientRoster.State?) async throws -> HTML {
+        let content: HTML = try await visit.ifAvailable {
+            let (roster, isComplete) = try await roster()
+            let views: [HTML] = ([nil] + ClientRoster.State.allCases).map { other in
+                let count = HTML.number(roster.clients(in: other.map { [$0] } ?? []).count)
+                return .view(
+                    "\(count) \(other?.rawValue ?? "in all")", query: other.map { "state=\($0.rawValue)" } ?? "",
+                    isShown: other == state)
+            }
+            let table = await visit.linked(
+                visit.page(of: roster.clients(in: state.map { [$0] } ?? []), cursor: "clients"), cursor: "clients",
+                query: state.map { "state=\($0.rawValue)&" } ?? "", table: clients)
+            let note: HTML = isComplete ? "" : .note("There are more volunteers. “dmcheck client list” shows them all.")
+            return "<p class=\"links views\">\(views)</p>\(note)\(table)"
+        }
+        return .section(state.map { "Volunteers: \($0.rawValue)" } ?? "All volunteers", id: "clients", content)
+    }
+
+    /// If there are too many clients, the quarantined and the throttled are still among those that are read.
+    private func roster() async throws -> (roster: ClientRoster, isComplete: Bool) {
+        let first = try await visit.all(of: .clients, pages: Self.mostClientPages)
+        guard let cursor = first.nextCursor else { return (ClientRoster(first.items), true) }
+        let rest = try await visit.items(of: .clients(inStates: ["quarantined", "throttled"]).asking("cursor", cursor))
+        return (ClientRoster(first.items + rest), false)
     }
 
     func client(_ clientID: ClientID) async throws -> DashboardPage {
@@ -25,15 +65,28 @@ struct ClientPages {
         async let reverts = visit.paged("Reverts", .reverts(of: id), cursor: "reverts", table: self.reverts)
         async let results = visit.paged(
             "Results", .observations(of: id), cursor: "results", table: Self.results)
-        async let activity = visit.paged("Activity", .clientActivity(id), cursor: "activity") {
-            await HTML.events($0, visit)
-        }
+        async let activity = visit.ifAvailable { try await self.activity(of: client) }
         let trusted =
             client.reliability?.trustedFor.map { HTML.pill("trusted: \(PlainWords.service($0))", "good") } ?? []
         return try await DashboardPage(
             title: client.name,
-            labels: [Self.state(client.state)] + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
-            sections: [buttons(for: client)] + evidence(client) + [reverts, results, activity])
+            labels: states(of: client) + (client.vouched == true ? [.pill("vouched for", "good")] : trusted),
+            sections: [buttons(for: client)] + evidence(client)
+                + [.section("Activity, newest first", id: "activity", activity), results, reverts])
+    }
+
+    /// The API lists a log only from its oldest event. So the first page tries the last minutes before it reads all.
+    private func activity(of client: Client) async throws -> HTML {
+        func events(from start: Date?) async throws -> [Event] {
+            let listing = Call<Page<Event>>.clientActivity(client.id, from: start.map { Timestamp($0).text })
+            return try await visit.all(of: listing, pages: Self.mostEventPages).items
+        }
+        var found =
+            visit.query["activity"] == nil ? try await events(from: client.lastAccessAt - Self.recentSeconds) : []
+        if found.count <= Visit.rows { found = try await events(from: nil) }
+        return await visit.linked(visit.page(of: Array(found.reversed()), cursor: "activity"), cursor: "activity") {
+            await HTML.events($0, visit, namesVolunteer: false)
+        }
     }
 
     private func buttons(for client: Client) -> HTML {
@@ -43,7 +96,7 @@ struct ClientPages {
             client.vouched == true
                 ? .button("Stop vouching", call: "DELETE \(path)/vouch", about: name)
                 : .button("Vouch", call: "POST \(path)/vouch", about: name),
-            ["quarantined", "throttled"].contains(client.state)
+            client.isQuarantined || client.isShown(as: .throttled)
                 ? .button("Reinstate", call: "POST \(path)/reinstate", about: name)
                 : .button("Quarantine", call: "POST \(path)/quarantine", action: "quarantine", about: name),
             .button("Revert", call: "POST \(path)/revert", action: "revert", about: name),
@@ -53,6 +106,7 @@ struct ClientPages {
 
     private func evidence(_ client: Client) async -> [HTML] {
         let reliability = client.reliability ?? Reliability()
+        let partners = reliability.partners.map { ($0.client, Agreement(compared: $0.compared, agreed: $0.agreed)) }
         let invite = client.invite.map { " with invite \($0)" } ?? ""
         return [
             """
@@ -60,6 +114,7 @@ struct ClientPages {
             Last seen on \(HTML.time(client.lastAccessAt)).</p>
             """,
             client.reason.map { "<p>Reason: \($0)</p>" } ?? "",
+            Self.faults(of: client),
             .tiles([
                 ("reliability", Self.score(Agreement(compared: reliability.compared, agreed: reliability.agreed))),
                 ("compared", HTML.number(reliability.compared)),
@@ -73,12 +128,17 @@ struct ClientPages {
                 ("buckets assigned", HTML.number(client.statistics.bucketsAssigned)),
                 ("buckets done", HTML.number(client.statistics.bucketsDone)),
                 ("buckets dead", HTML.number(client.statistics.bucketsDead)),
+                ("faults", HTML.number(client.faultCount)),
             ]),
-            .section(
-                "Compared with",
-                await agreements(
-                    reliability.partners.map { ($0.client, Agreement(compared: $0.compared, agreed: $0.agreed)) })),
+            partners.isEmpty ? "" : .section("Compared with", await agreements(partners)),
         ]
+    }
+
+    private static func faults(of client: Client) -> HTML {
+        let kinds: [String] = faultWords.compactMap { name, meaning in
+            client.statistics.faults[name].flatMap { $0 > 0 ? "\(meaning) (\(HTML.number($0)))" : nil }
+        }
+        return kinds.isEmpty ? "" : "<p id=\"faults\"><b>Faults:</b> \(kinds.joined(separator: "; "))</p>"
     }
 
     private func groups(_ groups: [ClientGroup]) async -> HTML {
@@ -128,7 +188,7 @@ struct ClientPages {
 
     private func clients(_ clients: [Client]) -> HTML {
         let heads: [String] =
-            ["volunteer", "state", "reliability", "results", "buckets", "last seen"]
+            ["volunteer", "state", "faults", "buckets", "results", "reliability", "last seen"]
             + (visit.source.isSignedIn ? ["actions"] : [])
         return .table(heads, clients, id: { "client-\($0.id)" }) { client in
             let agreement: Agreement =
@@ -136,9 +196,10 @@ struct ClientPages {
             // Anybody can choose any name, so the number tells namesakes apart.
             let cells: [HTML] = [
                 "<a href=\"/dashboard/clients/\(client.id)\">\(client.name)</a><br><small>\(client.id)</small>",
-                "\(Self.state(client.state)) \(client.vouched == true ? HTML.pill("vouched for", "good") : "")",
-                "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : " (\(Self.ratio(agreement)))")",
-                "\(Self.resultCount(client))", Self.buckets(of: client), .time(client.lastAccessAt),
+                "<div class=\"states\">\(states(of: client))\(client.vouched == true ? HTML.pill("vouched for", "good") : "")</div>",
+                "\(client.faultCount)", Self.buckets(of: client), "\(Self.resultCount(client))",
+                "<b>\(Self.score(agreement))</b>\(agreement.compared == 0 ? "" : "<br><small>\(Self.ratio(agreement))</small>" as HTML)",
+                .time(client.lastAccessAt),
                 buttons(for: client),
             ]
             return Array(cells.prefix(heads.count))
@@ -169,8 +230,17 @@ struct ClientPages {
         }
     }
 
-    private static func state(_ state: String) -> HTML {
-        .pill(state, ["active": "good", "throttled": "busy", "quarantined": "bad"][state] ?? "")
+    /// A client stays `active` until it unregisters, which few do when they leave. So only one that still calls is green.
+    private func states(of client: Client) -> [HTML] {
+        let isIdle = visit.now.date.timeIntervalSince(client.lastAccessAt) > Self.idleSeconds
+        return ClientRoster.State.allCases.filter(client.isShown).map { state in
+            switch state {
+            case .quarantined: .pill(state.rawValue, "bad")
+            case .throttled: .pill(state.rawValue, "busy")
+            case .active: isIdle ? .pill("idle", "") : .pill(state.rawValue, "good")
+            case .unregistered: .pill(state.rawValue, "")
+            }
+        }
     }
 
     private static func resultCount(_ client: Client) -> Int {

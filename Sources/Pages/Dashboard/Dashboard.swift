@@ -31,6 +31,9 @@ package enum Dashboard {
         let search: QueryParameter = QueryParameter(
             "q", .text(.length(0...1000)), "a name, its beginning, or a profile's address")
         let service: QueryParameter = QueryParameter("service", .text(.serviceName), "dm on each platform if not given")
+        let userState = QueryParameter("state", .text(.oneOf(UserPages.states)), "pending includes bucketed")
+        let clientState = QueryParameter(
+            "state", .text(.oneOf(ClientRoster.State.allCases.map(\.rawValue))), "all if not given")
         let replace = QueryParameter("replace", .text(.length(1...32)), "the dataset whose file is corrected")
         let groupHosts: [WebAddress] = [setup.bluesky, setup.shortLinks]
         return [
@@ -56,7 +59,7 @@ package enum Dashboard {
             page("/dashboard/duties", "Removing a person, backups and organisers") {
                 try await DutyPages(visit: $0).all()
             },
-            page("/dashboard/users", "Search for users", query: [search, service], cursors: ["users"]) {
+            page("/dashboard/users", "Search for users", query: [search, service, userState], cursors: ["users"]) {
                 try await UserPages(visit: $0).search()
             },
             page(
@@ -66,7 +69,7 @@ package enum Dashboard {
                 try await UserPages(visit: $0).user($0.path())
             },
             page(
-                "/dashboard/clients", "Clients, their reliability and suspicious groups",
+                "/dashboard/clients", "Clients, their reliability and suspicious groups", query: [clientState],
                 cursors: ["clients", "invites"]
             ) {
                 try await ClientPages(visit: $0).all()

@@ -1,4 +1,5 @@
 import API
+import Cryptography
 import Foundation
 import HTTPServer
 import Values
@@ -29,14 +30,59 @@ extension Visit {
     ) async throws -> HTML {
         let content: HTML = try await ifAvailable {
             let page: Page<Item> = try await ask(listing.asking("limit", Self.rows).asking("cursor", query[cursor]))
-            var links: [HTML] = query[cursor] == nil ? [] : ["<a href=\"?\(others)#\(cursor)\">First page</a>"]
-            if let next = page.nextCursor {
-                links.append("<a rel=\"next\" href=\"?\(others)\(cursor)=\(next)#\(cursor)\">Next page</a>")
-            }
-            let rows: HTML = page.items.isEmpty && !links.isEmpty ? .note("none on this page") : await table(page.items)
-            return "\(rows)<p class=\"links\">\(links)</p>"
+            return await linked(page, cursor: cursor, query: others, table: table)
         }
-        return "<section id=\"\(cursor)\" class=\"card\"><h2>\(title)</h2>\(content)</section>"
+        return .section(title, id: cursor, content)
+    }
+
+    /// A page's table, with links to the first and to the next page.
+    func linked<Item>(_ page: Page<Item>, cursor: String, query others: String = "", table: ([Item]) async -> HTML)
+        async -> HTML
+    {
+        var links: [HTML] = query[cursor] == nil ? [] : ["<a href=\"?\(others)#\(cursor)\">First page</a>"]
+        if let next = page.nextCursor {
+            links.append("<a rel=\"next\" href=\"?\(others)\(cursor)=\(next)#\(cursor)\">Next page</a>")
+        }
+        let rows: HTML = page.items.isEmpty && !links.isEmpty ? .note("none on this page") : await table(page.items)
+        return "\(rows)<p class=\"links\">\(links)</p>"
+    }
+
+    /// The requested page of a list in memory. Its cursor is an offset.
+    func page<Item>(of items: [Item], cursor: String) -> Page<Item> {
+        let offset = query[cursor].flatMap(Base64URL.decode).flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? 0
+        let rest = items.dropFirst(max(0, offset))
+        let next = rest.count > Self.rows ? Base64URL.encode(String(rest.startIndex + Self.rows).utf8) : nil
+        return Page(items: Array(rest.prefix(Self.rows)), nextCursor: next)
+    }
+
+    /// The requested page of several listings that follow each other. Its cursor is a listing's index and own cursor.
+    func page<Item>(across listings: [Call<Page<Item>>], cursor: String) async throws -> Page<Item> {
+        let given = query[cursor].flatMap(Base64URL.decode) ?? [0]
+        var own: String? = given.count > 1 ? Base64URL.encode(given.dropFirst()) : nil
+        var items: [Item] = []
+        for index in listings.indices.dropFirst(Int(given[0])) {
+            if items.count < Self.rows {
+                let part = try await ask(listings[index].asking("limit", Self.rows - items.count).asking("cursor", own))
+                items += part.items
+                own = part.nextCursor
+                if own == nil { continue }
+            }
+            return Page(
+                items: items, nextCursor: Base64URL.encode([UInt8(index)] + (own.flatMap(Base64URL.decode) ?? [])))
+        }
+        return Page(items: items)
+    }
+
+    /// A listing from its beginning, in at most so many of the API's largest pages. It has a cursor if there is more.
+    func all<Item>(of listing: Call<Page<Item>>, pages: Int) async throws -> Page<Item> {
+        var all = Page<Item>(items: [])
+        for _ in 0..<pages {
+            let part = try await ask(listing.asking("limit", CommonLimits.pageItems).asking("cursor", all.nextCursor))
+            all.items += part.items
+            all.nextCursor = part.nextCursor
+            if part.nextCursor == nil { break }
+        }
+        return all
     }
 
     /// The first page of a listing, as large as the API allows.
@@ -49,6 +95,15 @@ extension Visit {
 extension HTML {
     static let leaderMissing: HTML = .note(
         "Not every shard has a leader that this node can reach, so this part is not available now.")
+
+    static func section(_ title: String, id: String, _ content: HTML) -> HTML {
+        "<section id=\"\(id)\" class=\"card\"><h2>\(title)</h2>\(content)</section>"
+    }
+
+    /// One of several views of a list: a link, unless it is the one that is shown.
+    static func view(_ label: String, query: String, isShown: Bool) -> HTML {
+        isShown ? "<b aria-current=\"true\">\(label)</b>" : "<a href=\"?\(query)\">\(label)</a>"
+    }
 
     static func user(_ name: String) -> HTML { "<a href=\"/dashboard/users/\(name)\">\(name)</a>" }
 
@@ -87,9 +142,11 @@ extension HTML {
         }
     }
 
-    static func events(_ events: [Event], _ visit: Visit) async -> HTML {
+    /// - Parameter namesVolunteer: `false` on the volunteer's own page.
+    static func events(_ events: [Event], _ visit: Visit, namesVolunteer: Bool = true) async -> HTML {
         let names = await VolunteerNames(events.compactMap { $0.fields["client"]?.text }, visit)
-        return table(["time", "event", "question", "volunteer", "details"], events) { event in
+        let heads = ["time", "event", "question"] + (namesVolunteer ? ["volunteer"] : []) + ["details"]
+        return table(heads, events) { event in
             var rest: [String: JSONValue] = event.fields
             rest["lease"] = nil
             // An operator's reason for a quarantine is her own text.
@@ -100,7 +157,9 @@ extension HTML {
                 rest.removeValue(forKey: name).map { show($0.text) } ?? ""
             }
             let named: [HTML] = [column("service") { "\(PlainWords.service($0))" }, column("client", names.link)]
-            return [time(event.at), "\(PlainWords.phrase(event.kind))"] + named + [details(rest)]
+            return [time(event.at), "\(PlainWords.phrase(event.kind))"] + named.dropLast(namesVolunteer ? 0 : 1) + [
+                details(rest)
+            ]
         }
     }
 }

@@ -7,39 +7,75 @@ import Values
 struct UserPages {
     let visit: Visit
 
+    /// The states that the list can be narrowed to. `pending` includes `bucketed`, because both are shown as waiting.
+    static let states: [String] = ["unmarked", "pending", "leased", "done", "failed"]
+
+    /// What the list shows. Links and the search form each change one part, and keep the others.
+    private struct Selection {
+        var prefix: String
+        var service: String?
+        var state: String?
+
+        var query: String {
+            "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") + (state.map { "&state=\($0)" } ?? "")
+        }
+
+        var listings: [Call<Page<UserRow>>] {
+            (state == "pending" ? ["pending", "bucketed"] : [state]).map {
+                .users(service: service, state: $0, prefix: prefix.isEmpty ? nil : prefix)
+            }
+        }
+
+        var title: String {
+            let names =
+                prefix.isEmpty ? (state == nil ? "All accounts" : "Accounts") : "Names that begin with \(prefix)"
+            return names + (state.map { ": \(PlainWords.state(ofTask: $0))" } ?? "")
+        }
+    }
+
     func search() async throws -> DashboardPage {
         // A form sends a space as a plus sign.
         let text = (visit.query["q"] ?? "").split { $0 == "+" || $0 == " " }.joined(separator: " ")
         let name = ScreenName(typed: text)
-        let prefix = name?.folded ?? text.trimmingPrefix("@").lowercased()
-        guard prefix.isEmpty || ScreenName.isPrefix(prefix) else {
+        let shown = Selection(
+            prefix: name?.folded ?? text.trimmingPrefix("@").lowercased(), service: visit.query["service"],
+            state: visit.query["state"])
+        guard shown.prefix.isEmpty || ScreenName.isPrefix(shown.prefix) else {
             return DashboardPage(
-                title: "Accounts", sections: [Self.form(text), .note("No name can begin with “\(text)”.")])
+                title: "Accounts", sections: [Self.form(text, shown), .note("No name can begin with “\(text)”.")])
         }
-        let service = visit.query["service"]
-        let services = try await visit.items(of: .services)
-        func query(_ service: String?) -> String { "q=\(prefix)" + (service.map { "&service=\($0)" } ?? "") }
-        let choices = ([nil] + services.map(\.name)).map { (other: String?) -> HTML in
-            let label = other.map(PlainWords.service) ?? PlainWords.question("dm")
-            return other == service ? "<b>\(label)</b>" : "<a href=\"?\(query(other))\">\(label)</a>"
+        func view(_ label: String, _ part: WritableKeyPath<Selection, String?>, _ value: String?) -> HTML {
+            var other = shown
+            other[keyPath: part] = value
+            return .view(label, query: other.query, isShown: value == shown[keyPath: part])
         }
-        let found = try await visit.paged(
-            prefix.isEmpty ? "All accounts" : "Names that begin with \(prefix)",
-            .users(service: service, prefix: prefix.isEmpty ? nil : prefix), cursor: "users",
-            query: query(service) + "&",
-            table: Self.users)
+        let services =
+            try await [view(PlainWords.question("dm"), \.service, nil)]
+            + visit.items(of: .services).map { view(PlainWords.service($0.name), \.service, $0.name) }
+        let states = [view("all", \.state, nil)] + Self.states.map { view(PlainWords.state(ofTask: $0), \.state, $0) }
+        let found: HTML = try await visit.ifAvailable {
+            let page = try await visit.page(across: shown.listings, cursor: "users")
+            return await visit.linked(page, cursor: "users", query: shown.query + "&", table: Self.users)
+        }
         // The exact name may be on a later page, or appear only in other users' lists.
         let exact: HTML = name.map { "<p>Look up the exact name: \(HTML.user($0.folded))</p>" } ?? ""
         return DashboardPage(
             title: "Accounts",
-            sections: [Self.form(text), exact, "<p class=\"links\">State for: \(choices)</p>", found])
+            sections: [
+                Self.form(text, shown), exact,
+                "<div><p class=\"links\">Question: \(services)</p><p class=\"links\">State: \(states)</p></div>",
+                .section(shown.title, id: "users", found),
+            ])
     }
 
-    private static func form(_ text: String) -> HTML {
-        """
-        <form id="search-form" class="controls" action="/dashboard/users" role="search" data-own><input type="search" name="q" \
-        value="\(text)" aria-label="Search accounts" placeholder="Name, or its beginning"><button>Search</button></form>
-        """
+    private static func form(_ text: String, _ shown: Selection) -> HTML {
+        let kept: [HTML] = [("service", shown.service), ("state", shown.state)].compactMap { name, value in
+            value.map { "<input type=\"hidden\" name=\"\(name)\" value=\"\($0)\">" }
+        }
+        return """
+            <form id="search-form" class="controls" action="/dashboard/users" role="search" data-own><input type="search" name="q" \
+            value="\(text)" aria-label="Search accounts" placeholder="Name, or its beginning">\(kept)<button>Search</button></form>
+            """
     }
 
     func user(_ name: ScreenName) async throws -> DashboardPage {

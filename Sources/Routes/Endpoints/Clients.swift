@@ -19,8 +19,10 @@ extension Endpoints {
                 try await call.run(UnregisterCall(client: operation.id))
                 return Done()
             },
-            Route(ListClients.self) { _, call in
-                let page = try await call.list(.clients)
+            Route(ListClients.self) { operation, call in
+                let states = operation.state?.split(separator: ",").compactMap { ClientState(rawValue: String($0)) }
+                let page =
+                    if let states { try await clients(in: states, call) } else { try await call.list(.clients) }
                 return Page(page) { Client($0, isOwn: false) }
             },
             Route(ListClientActivity.self) { operation, call in
@@ -45,6 +47,29 @@ extension Endpoints {
                 try await administer(operation.id, call) { ResetCall(client: $0) }
             },
         ]
+    }
+
+    /// The most reads for one page of a filtered listing. After them, the page is returned although it is not full.
+    private static let readsPerPage: Int = 20
+
+    /// The shards cannot filter by state, so this reads large pages and keeps the clients that match.
+    private func clients(in states: [ClientState], _ call: Call) async throws -> Listing<ClientRecord> {
+        var found: [ClientRecord] = []
+        var next = PageRequest(cursor: call.page.cursor, limit: CommonLimits.pageItems)
+        for _ in 0..<Self.readsPerPage {
+            let part = try await call.run(ListingCall(.clients, next))
+            let matches = part.items.indices.filter { states.contains(part.items[$0].state) }
+            let room = call.page.limit - found.count
+            guard matches.count <= room else {
+                // Only a read that ends before the first client without room gives the cursor for the next page.
+                next.limit = matches[room]
+                continue
+            }
+            found += matches.map { part.items[$0] }
+            next = PageRequest(cursor: part.next, limit: CommonLimits.pageItems)
+            if part.next == nil || found.count == call.page.limit { return Listing(items: found, next: part.next) }
+        }
+        return Listing(items: found, next: next.cursor)
     }
 
     private func register(_ operation: RegisterClient, _ call: Call) async throws -> Answer {

@@ -108,6 +108,7 @@ extension Rule.Term {
         case .taskState: .oneOf(TaskState.allCases.map(\.rawValue))
         case .taskFailure: .oneOf(TaskFailure.allCases.map(\.name))
         case .clientState: .oneOf(ClientState.allCases.map(\.rawValue))
+        case .clientStates: .list(of: ClientState.allCases.map(\.rawValue))
         case .serviceState: .oneOf(Values.Service.State.allCases.map(\.rawValue))
         case .schema: .oneOf(Values.Service.Schema.allCases.map(\.rawValue))
         case .platform: .oneOf(Platform.allCases.map(\.rawValue))
@@ -145,6 +146,16 @@ extension JSONStringRule {
             "1 to \(ScreenName.maximumLength) of A-Z a-z 0-9 \(signs.joined(separator: " "))",
             pattern: "^[A-Za-z0-9\(signs.joined())]{1,\(ScreenName.maximumLength)}$", accepts: ScreenName.isPrefix)
     }()
+
+    /// One or more of these words, separated by commas.
+    fileprivate static func list(of words: [String]) -> JSONStringRule {
+        let word = "(\(words.joined(separator: "|")))"
+        return JSONStringRule(
+            "one or more of \(words.joined(separator: ", ")), separated by commas", pattern: "^\(word)(,\(word))*$"
+        ) { text in
+            text.split(separator: ",", omittingEmptySubsequences: false).allSatisfy { words.contains(String($0)) }
+        }
+    }
 
     private static func anyOf(
         _ formats: [TextFormat], longest: Int = ScreenName.maximumLength, accepts: @escaping @Sendable (String) -> Bool

@@ -7,31 +7,11 @@ struct ClientCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "client", abstract: "Manage the clients that volunteers run.",
         subcommands: [
-            ClientRegisterCommand.self, ClientUnregisterCommand.self, List.self, Show.self, Activity.self,
+            ClientRegisterCommand.self, ClientUnregisterCommand.self, ClientListCommand.self, Show.self, Activity.self,
             ObservationsCommand.self, Groups.self, Vouch.self, Unvouch.self, Quarantine.self, Reinstate.self,
             Reset.self, RevertCommand.self,
             UnrevertCommand.self, RevertsCommand.self,
         ])
-
-    struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the clients.")
-
-        @OptionGroup var cluster: ClusterOptions
-
-        func run() async throws {
-            let table = TextTable(
-                "ID", "NAME", "STATE", "LAST ACCESS", "ASSIGNED", "DONE", "DEAD", "RELEASED", "HELD", "RELIABILITY")
-            try await cluster.list(.clients, table) { client in
-                let statistics = client.statistics
-                return [
-                    client.id, client.displayName ?? client.screenName, client.state, Wording.time(client.lastAccessAt),
-                    "\(statistics.bucketsAssigned)", "\(statistics.bucketsDone)", "\(statistics.bucketsDead)",
-                    "\(statistics.bucketsReleased)", "\(statistics.bucketsHeld)",
-                    client.vouched == true ? "vouched for" : client.reliability?.summary ?? "-",
-                ]
-            }
-        }
-    }
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Show a client's statistics and reliability.")
@@ -152,7 +132,7 @@ extension Client {
     fileprivate var text: String {
         var facts = [
             (name: "id", value: id), (name: "name", value: displayName.map { "\($0) (\(screenName))" } ?? screenName),
-            (name: "state", value: state + (reason.map { ": \($0)" } ?? "")),
+            (name: "state", value: shownState + (reason.map { ": \($0)" } ?? "")),
             (name: "first registered", value: Wording.time(firstRegisteredAt)),
             (name: "last registered", value: Wording.time(lastRegisteredAt)),
             (name: "last access", value: Wording.time(lastAccessAt)),
@@ -179,7 +159,7 @@ extension Client {
 }
 
 extension Reliability {
-    fileprivate var summary: String {
+    var summary: String {
         compared == 0 ? "not compared yet" : "\(Wording.number(score * 100)) % (\(agreed) of \(compared) agreed)"
     }
 

@@ -96,12 +96,12 @@ struct ClusterOptions: ParsableArguments {
     /// Shows a listing: a table in parts of a page each, or one JSON object with all items.
     func list<Item>(
         _ call: Call<Page<Item>>, at socket: String? = nil, limit: Int? = nil, _ table: TextTable,
-        _ cells: @escaping (Item) -> [String]
+        where isWanted: (Item) -> Bool = { _ in true }, _ cells: @escaping (Item) -> [String]
     ) async throws {
         try await connected(at: socket) { client in
             var output = ListingOutput(json: json, table: table, cells: cells)
             var left = limit ?? .max
-            for try await item in client.items(of: call.verbatimItems()) where left > 0 {
+            for try await item in client.items(of: call.verbatimItems()) where left > 0 && isWanted(item.value) {
                 try output.add(item)
                 left -= 1
                 if left == 0 { break }

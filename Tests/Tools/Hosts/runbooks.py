@@ -299,7 +299,7 @@ def nobody_gets_work(cluster: Cluster, book: Runbook) -> None:
     dmcheck("client", "quarantine", client, "--reason", "a test")
     cluster.people.add(20)
     expect("the dataset says that it waits", lambda: "wait" in book.run("dataset show", NAME=list(cluster.people.datasets)[-1]), 30)
-    for command, word in (("counts", "pending"), ("service list", "active"), ("client list", "quarantined"), ("client show", "quarantined")):
+    for command, word in (("counts", "pending"), ("service list", "active"), ("client list", client), ("client show", "quarantined")):
         expect(f"{command} says {word}", lambda: word in book.run(command, ID=client).lower())
     book.run("client reinstate", ID=client)
     expect("every shard has a leader", lambda: "no leader" not in book.run("node list"))
