@@ -51,14 +51,14 @@ struct ManualCommandTests {
             }
             try await reader.next("add-node n4", prints: "n4 is a member, but some shards must wait")
             try await reader.next("remove-node n2", prints: "survives the failure of 1 node")
-            try await reader.next("dataset export", prints: "user1,,,dm,")
-            let rows: [[String: String]] = (1...1000).map { ["handle": "user\($0)", "flags": "demo"] }
+            try await reader.next("dataset export", prints: "user1.example,,,dm,")
+            let rows: [[String: String]] = (1...1000).map { ["handle": "user\($0).example", "flags": "demo"] }
             try reader.expect("answers.csv", has: rows)
 
             try reader.turn(to: "Monitoring.md")
             try await reader.next("dmcheck stats", prints: "statements per user")
             try await reader.next("--priority urgent")
-            #expect(try await reader.run("dmcheck users show newcomer").contains("urgent"))
+            #expect(try await reader.run("dmcheck users show newcomer.example").contains("urgent"))
             try await reader.next("client list", prints: "ASSIGNED  DONE  DEAD  RELEASED  HELD  RELIABILITY")
             let client = try #require(try await reader.json("client list")["items"].array.first?["id"].string)
             try await reader.run("export ID=\(client)")
