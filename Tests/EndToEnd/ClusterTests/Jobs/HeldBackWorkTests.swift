@@ -57,6 +57,16 @@ struct HeldBackWorkTests {
         }
     }
 
+    @Test("an empty grant says that the service is paused")
+    func pause() async throws {
+        try await TestNode.run { node in
+            let volunteer = try await node.registered(1)
+            #expect(try await volunteer.lease().json["paused"].bool == nil)
+            _ = try await node.api.operate(.POST, "/v1/services/dmcheck/pause")
+            try await node.settled { try await volunteer.lease().json["paused"].bool == true }
+        }
+    }
+
     @Test("a throttle is shown until the volunteer is reinstated")
     func throttle() async throws {
         try await TestNode.run(shards: 2) { node in
