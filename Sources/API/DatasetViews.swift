@@ -16,12 +16,15 @@ package struct ViewDataset: APIOperation {
     @QueryItem(note: ExportDataset.notContactedNote) package var notContacted: Bool = false
     @QueryItem(note: "true: notContacted, and canWrite is yes, or the verdict is dm on a platform without a sender")
     package var worklist: Bool = false
+    @QueryItem(note: "true: only the rows that notContacted leaves out") package var contacted: Bool = false
     @QueryItem(.length(1...1000), note: "only the rows that this sender can write to") package var via: String? = nil
     @QueryItem(.length(1...1000), note: "only the rows in the group with this title") package var group: String? = nil
     @QueryItem(note: "only the rows that a later reading has flagged left") package var leftSince: Timestamp? = nil
     @QueryItem(note: "only the rows with all these flags, with commas") package var flags: String? = nil
     @QueryItem(note: "only the rows whose verdict has changed since") package var changedSince: Timestamp? = nil
-    @QueryItem(.length(0...1000), note: "only the rows with this text in an own cell, a name or a bio")
+    @QueryItem(
+        .length(0...1000),
+        note: "only the rows with this text in an own cell, a name or a bio, or with this profile's address")
     package var q: String? = nil
     @QueryItem(.length(0...1000), note: "like q, for words that must all occur; quotation marks make a phrase")
     package var words: String? = nil
@@ -106,6 +109,17 @@ package struct DatasetView: Model {
         package init() {}
     }
 
+    package struct ByContact: Model {
+        package var worklist: Int = 0
+        package var contacted: Int = 0
+        package var all: Int = 0
+
+        package static let schemaName: String = "DatasetViewByContact"
+        package static let schemaNote: String =
+            "the rows that match the other filters: with worklist=true, with contacted=true, and with neither"
+        package init() {}
+    }
+
     package struct Group: Model {
         package var value: String?
         package var rows: Int = 0
@@ -138,6 +152,7 @@ package struct DatasetView: Model {
     package var groupTitles: [String] = []
     package var flags: [String: Int] = [:]
     package var leftOut: LeftOut?
+    package var byContact: ByContact?
     package var outdatedSince: Date?
 
     package static let schemaNote: String =

@@ -15,9 +15,7 @@ package actor AnswerCopy {
         /// Both are compared with the dates as they are shown, as in ``RowFilter``.
         package var changedSince: Timestamp?
         package var leftSince: Timestamp?
-        /// Keeps the rows that the organiser can write to. See ``AnswerRow/isReachable``.
-        package var isReachable: Bool = false
-        /// The texts that must all occur. Letter case does not count.
+        /// The texts that must all occur. Letter case does not count. A profile's address also finds that account's rows.
         package var texts: [String] = []
 
         package init() {}
@@ -39,6 +37,8 @@ package actor AnswerCopy {
         let number: Int
         let verdict: Values.Verdict?
         let canWrite: Bool?
+        /// See ``AnswerRow/isReachable``.
+        let isReachable: Bool
         let isContacted: Bool
         fileprivate let mask: Int
         let cells: JoinedCells
@@ -96,7 +96,7 @@ package actor AnswerCopy {
                 CREATE TABLE answers(number INTEGER PRIMARY KEY, row INTEGER, id TEXT, verdict INTEGER, flags INTEGER,
                     changed INTEGER, leftAt INTEGER, canWrite INTEGER, reachable INTEGER, contacted INTEGER,
                     account TEXT, look BLOB, cells BLOB);
-                CREATE TABLE wanted(text BLOB PRIMARY KEY) WITHOUT ROWID;
+                CREATE TABLE wanted(text BLOB PRIMARY KEY, account TEXT) WITHOUT ROWID;
                 CREATE TABLE searched(number INTEGER PRIMARY KEY, words BLOB);
                 """)
     }
@@ -129,7 +129,7 @@ package actor AnswerCopy {
 
     /// The dataset's numbers of the rows of these accounts, with their places in the copy.
     func places(of accounts: [AccountID]) throws -> [Int: Int] {
-        try setWanted(accounts.map { Array($0.text.utf8) })
+        try setWanted(accounts.map { (Array($0.text.utf8), nil) })
         let rows: [(Int, Int)] = try sql.all(
             "SELECT row, number FROM answers WHERE CAST(id AS BLOB) IN (SELECT text FROM wanted)"
         ) { try ($0[0], $0[1]) }
@@ -150,9 +150,9 @@ package actor AnswerCopy {
         contactsVersion = version
     }
 
-    private func setWanted(_ texts: [[UInt8]]) throws {
+    private func setWanted(_ wanted: [(text: [UInt8], account: String?)]) throws {
         try sql.run("DELETE FROM wanted")
-        for text in texts { try sql.run("INSERT OR IGNORE INTO wanted VALUES(?)", text) }
+        for (text, account) in wanted { try sql.run("INSERT OR IGNORE INTO wanted VALUES(?, ?)", text, account) }
     }
 
     // MARK: Reading
@@ -179,20 +179,22 @@ package actor AnswerCopy {
             try makeSearchable(searchableRows..<end)
             searchableRows = end
         }
-        try setWanted(conditions.texts.map(\.lowercasedUTF8))
+        try setWanted(conditions.texts.map { ($0.lowercasedUTF8, AccountCell.account(in: $0)?.folded) })
         let only: RowFilter.Answers? = conditions.only
         let verdicts: Int = only?.verdicts.reduce(0) { $0 | 1 << Int($1.rawValue) } ?? 0
         return try sql.all(
             """
-            SELECT number, verdict, flags, canWrite, contacted, cells FROM answers WHERE number >= ?1 AND number < ?2
+            SELECT number, verdict, flags, canWrite, contacted, cells, reachable FROM answers
+                WHERE number >= ?1 AND number < ?2
                 AND ((1 << verdict) & ?3 OR ?4 AND canWrite) AND (?5 = 0 OR flags & ?5) AND flags & ?6 = ?6
-                AND (?7 IS NULL OR changed >= ?7) AND (?8 IS NULL OR leftAt > ?8) AND (reachable OR NOT ?9)
+                AND (?7 IS NULL OR changed >= ?7) AND (?8 IS NULL OR leftAt > ?8)
                 AND NOT EXISTS(SELECT 1 FROM wanted CROSS JOIN searched
-                    WHERE searched.number = answers.number AND NOT instr(words, text))
+                    WHERE searched.number = answers.number AND NOT instr(words, text)
+                        AND (wanted.account IN (answers.account, 'id:' || id)) IS NOT 1)
             """, first, end, only?.asksForAnswers == true ? verdicts : -1, only?.canWrite == true,
             Self.mask(of: only?.flags ?? []), Self.mask(of: conditions.flags),
             conditions.changedSince?.onCalendar.milliseconds,
-            conditions.leftSince?.onCalendar.milliseconds, conditions.isReachable
+            conditions.leftSince?.onCalendar.milliseconds
         ) { found in
             let mask: Int = try found[2]
             let isMarked: Bool = mask & Self.bits[.doNotContact, default: 0] != 0
@@ -200,7 +202,8 @@ package actor AnswerCopy {
             let canWrite: Bool? = try Reach.canWrite(byPlatform: found[3] as Bool?, isMarked: isMarked && hasSenders)
             return try Row(
                 number: found[0], verdict: Values.Verdict(rawValue: UInt8(found[1] as Int)),
-                canWrite: canWrite, isContacted: found[4], mask: mask, cells: JoinedCells(bytes: found[5]))
+                canWrite: canWrite, isReachable: found[6], isContacted: found[4], mask: mask,
+                cells: JoinedCells(bytes: found[5]))
         }
     }
 

@@ -8,6 +8,23 @@ import Values
 
 /// A filtered and sorted view of an answer table. Its memory use does not grow with the table.
 package struct AnswerView: Sendable {
+    /// A choice of rows by whether they can be written to, and have been.
+    package struct Selection: Sendable {
+        /// Keeps the rows that the organiser can write to.
+        package var isReachable: Bool = false
+        /// Leaves out those who are ticked in any dataset, or marked.
+        package var notContacted: Bool = false
+        /// Keeps only those who are ticked in any dataset, or marked.
+        package var contacted: Bool = false
+
+        fileprivate static let worklist = Selection(isReachable: true, notContacted: true)
+
+        fileprivate func includes(_ row: AnswerCopy.Row) -> Bool {
+            if isReachable, !row.isReachable { return false }
+            return !contacted || row.isContacted || row.has(.contactedElsewhere) || row.has(.doNotContact)
+        }
+    }
+
     package let copy: AnswerCopy
     package var conditions = AnswerCopy.Conditions()
     /// The text that a row must have in these columns.
@@ -16,8 +33,7 @@ package struct AnswerView: Sendable {
     package var sender: String?
     /// The title that a row must have in its cell `groups`.
     package var groupTitle: String?
-    /// Leaves out those who are ticked in any dataset, or marked.
-    package var notContacted: Bool = false
+    package var selection: Selection = Selection()
     package var sortColumn: Int?
     package var isDescending: Bool = false
     package var groupColumn: Int?
@@ -38,7 +54,7 @@ package struct AnswerView: Sendable {
     }
 
     /// Whether the view is a list of people to write to, which leaves out the marked and the doubtful.
-    private var isWorkList: Bool { conditions.only != nil || conditions.isReachable }
+    private func isWorkList(_ selection: Selection) -> Bool { conditions.only != nil || selection.isReachable }
 
     /// How many matching rows do not sort after the row with this number; 0 if that row is gone.
     ///
@@ -48,7 +64,7 @@ package struct AnswerView: Sendable {
         let lastKey: [UInt8] = key(of: last.cells)
         var position: Int = 0
         try await copy.scan(conditions) { rows in
-            for row in rows where matches(row) && omission(of: row) == nil {
+            for row in rows where matches(row) && shows(row, in: selection) {
                 let own: [UInt8] = key(of: row.cells)
                 let isPassed: Bool = own == lastKey ? row.number <= last.place : own.lexicographicallyPrecedes(lastKey)
                 if isPassed { position += 1 }
@@ -63,9 +79,14 @@ package struct AnswerView: Sendable {
         var view = DatasetView(headingsOf: copy.table)
         var groups = Groups()
         var omitted: [Omission: Int] = [:]
+        var byContact = DatasetView.ByContact()
         try await copy.scan(conditions) { rows in
             for row in rows where matches(row) {
-                if let omission = omission(of: row) {
+                if shows(row, in: .worklist) { byContact.worklist += 1 }
+                if shows(row, in: Selection(contacted: true)) { byContact.contacted += 1 }
+                if shows(row, in: Selection()) { byContact.all += 1 }
+                guard selection.includes(row) else { continue }
+                if let omission = omission(of: row, in: selection) {
                     omitted[omission, default: 0] += 1
                     continue
                 }
@@ -88,7 +109,8 @@ package struct AnswerView: Sendable {
         }
         (view.total, view.flags, view.choices) = await (copy.count, copy.flags, copy.choices)
         view.groups = groups.largest
-        guard isWorkList || notContacted else { return view }
+        view.byContact = byContact
+        guard isWorkList(selection) || selection.notContacted else { return view }
         view.leftOut = .with {
             $0.doNotContact = omitted[.marked] ?? 0
             $0.contacted = omitted[.contacted] ?? 0
@@ -103,7 +125,7 @@ package struct AnswerView: Sendable {
     {
         let order = try RowOrder(keeping: .max, in: scratchFolder)
         try await copy.scan(conditions) { rows in
-            for row in rows where matches(row) && omission(of: row) == nil {
+            for row in rows where matches(row) && shows(row, in: selection) {
                 try order.add(key(of: row.cells), number: row.number)
             }
         }
@@ -124,11 +146,15 @@ package struct AnswerView: Sendable {
         return cells.isEmpty || cells.allSatisfy { row.cells[$0.key] == $0.value }
     }
 
-    private func omission(of row: AnswerCopy.Row) -> Omission? {
-        guard isWorkList || notContacted else { return nil }
+    private func shows(_ row: AnswerCopy.Row, in selection: Selection) -> Bool {
+        selection.includes(row) && omission(of: row, in: selection) == nil
+    }
+
+    private func omission(of row: AnswerCopy.Row, in selection: Selection) -> Omission? {
+        guard isWorkList(selection) || selection.notContacted else { return nil }
         if row.has(.doNotContact) { return .marked }
-        if isWorkList, row.has(.doubtful), !conditions.flags.contains(.doubtful) { return .doubtful }
-        guard notContacted else { return nil }
+        if isWorkList(selection), row.has(.doubtful), !conditions.flags.contains(.doubtful) { return .doubtful }
+        guard selection.notContacted else { return nil }
         return row.isContacted ? .contacted : row.has(.contactedElsewhere) ? .contactedElsewhere : nil
     }
 

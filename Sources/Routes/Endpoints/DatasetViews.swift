@@ -65,7 +65,7 @@ extension Endpoints {
                 let numbers: [Int] = page.rows.compactMap(\.number)
                 page.rows = try await DatasetView(rows: numbers, of: record, with: access(call)).rows
                 // The copy of a table that is being checked may lack the last ticks and marks.
-                if view.notContacted { page.rows.removeAll { $0.contact?.isTickedOrMarked == true } }
+                if view.selection.notContacted { page.rows.removeAll { $0.contact?.isTickedOrMarked == true } }
             }
             return Answer(200, page)
         }
@@ -85,7 +85,6 @@ extension AnswerCopy.Conditions {
         only = filter.only
         changedSince = operation.changedSince
         leftSince = operation.leftSince
-        isReachable = operation.worklist
         texts = [operation.q ?? ""].filter { !$0.isEmpty } + Self.texts(inSearch: operation.words ?? "")
         for word in operation.flags?.split(separator: ",", omittingEmptySubsequences: false) ?? [] {
             guard let flag = AnswerFlag(rawValue: String(word)) else {
@@ -94,7 +93,7 @@ extension AnswerCopy.Conditions {
             flags.insert(flag)
         }
         try filter.requireColumns(in: record)
-        if isReachable, !record.questions.contains(.dm) {
+        if operation.worklist, !record.questions.contains(.dm) {
             throw Refusal.conflict("a work list needs verdicts, and the dataset does not ask dm")
         }
     }
@@ -112,7 +111,9 @@ extension AnswerView {
         }
         self.init(of: copy)
         self.conditions = conditions
-        notContacted = operation.notContacted || operation.worklist
+        selection.isReachable = operation.worklist
+        selection.notContacted = operation.notContacted || operation.worklist
+        selection.contacted = operation.contacted
         if let via = operation.via {
             let senders: [Sender] = record.terms?.senders?.all ?? []
             guard let found = senders.first(where: { $0.label == via.lowercased() || $0.id?.text == via }) else {

@@ -51,6 +51,13 @@ struct ContactRouteTests {
             #expect(try await office.call(.GET, "datasets/spring/rows?only=dm").json["items"].array.count == 3)
             let view = try await office.call(.GET, "datasets/spring/view?worklist=true").json
             #expect(view["leftOut"] == ["contacted": 1, "contactedElsewhere": 1, "doNotContact": 1])
+            #expect(view["byContact"] == ["worklist": 1, "contacted": 3, "all": 4])
+            let contacted = try await office.lines("datasets/spring/view?format=ndjson&contacted=true")
+            #expect(contacted.map { $0["handle"] } == ["h1.example", "h2.example", "h3.example"])
+            for actor in ["H2.example", "did:plc:person1"] {
+                let found = try await office.call(.GET, "datasets/spring/view?words=https://bsky.app/profile/\(actor)")
+                #expect(found.json["byContact"] == ["worklist": 0, "contacted": 1, "all": 1], "\(actor)")
+            }
             let rows = try await office.call(.GET, "datasets/spring/view?rows=1,0,99").json["rows"]
             #expect(rows.array.map { $0["contact"]["doNotContact"] } == [true, false])
             #expect(rows[1]["contact"]["elsewhere"] == elsewhere)
