@@ -122,7 +122,8 @@ package struct DatasetPace {
             note(restriction.service == nil ? .throttled : .coolDown, under: restriction, where: isOpen)
         }
         if !isPresent, isIdle {
-            note(.noVolunteer, where: isOpen)
+            let isStarting: Bool = platform == .bluesky && access.environment.ownVolunteer(for: record) == .starting
+            if !isStarting { note(.noVolunteer, where: isOpen) }
         } else if counts.reduce(-own, { $0 + $1.pending + $1.bucketed }) > Self.crowding * own {
             note(.behind, where: isOpen)
         }

@@ -31,7 +31,8 @@ extension DatasetAccess {
             let record: DatasetRecord = records[index]
             guard let progress = progress[index] else { return nil }
             var dataset = Dataset(record, progress)
-            dataset.waitingFor = obstacles?.sentences(for: record, progress) ?? []
+            dataset.waitingFor =
+                obstacles?.sentences(for: record, progress, environment.ownVolunteer(for: record)) ?? []
             dataset.describeTerms(of: record, progress, registry, now: environment.now())
             guard let figures = figures[index] else { return dataset }
             dataset.describeAnswers(of: record, progress, figures)
@@ -55,21 +56,17 @@ extension DatasetAccess {
     }
 
     private func obstacles() async throws -> Obstacles {
-        try await Obstacles(
-            reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()),
-            hasOwnVolunteer: environment.hasOwnVolunteer)
+        try await Obstacles(reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()))
     }
 }
 
 /// What can keep the accounts of a dataset waiting.
 private struct Obstacles {
     let reasons: WaitingReasons
-    /// Whether this node runs with `--work`, which checks accounts on Bluesky.
-    let hasOwnVolunteer: Bool
 
     private var registry: Registry { reasons.registry }
 
-    func sentences(for record: DatasetRecord, _ progress: DatasetProgress) -> [String] {
+    func sentences(for record: DatasetRecord, _ progress: DatasetProgress, _ own: OwnVolunteerState) -> [String] {
         var sentences: [String] = []
         var remedies: [String] = []
         for platform in Platform.allCases {
@@ -100,11 +97,15 @@ private struct Obstacles {
                 let service = idle.first.flatMap({ registry.service($0) })
             {
                 let waiting: String = WaitingReasons.accounts(count, on: platform)
-                sentences.append(
-                    hasOwnVolunteer && platform == .bluesky
-                        ? "\(waiting) for this node. If that lasts, it cannot reach Bluesky: see its log."
-                        : "\(waiting) for a volunteer, and none is checking them now. "
+                switch platform == .bluesky ? own : .absent {
+                case .starting: sentences.append("\(waiting) for this node, which is about to check them.")
+                case .overdue:
+                    sentences.append("\(waiting) for this node. If that lasts, it cannot reach Bluesky: see its log.")
+                case .absent:
+                    sentences.append(
+                        "\(waiting) for a volunteer, and none is checking them now. "
                             + reasons.remedy(for: service, accounts: count))
+                }
             }
         }
         let undecided: Int = progress.accounts(where: \.needsSecondClient)

@@ -16,8 +16,7 @@ struct PrivateProgress {
     let activity: PrivateActivity
     let now: Timestamp
     let clocks: ClockHistory
-    /// Whether this node runs with `--work`.
-    let hasOwnVolunteer: Bool
+    let ownVolunteer: OwnVolunteerState
 
     private var recheck: Timestamp? { terms.lastRecheck(at: now, by: clocks) }
 
@@ -78,14 +77,14 @@ struct PrivateProgress {
         }
         let isAttended: Bool =
             activity.isReadingGroup || activity.lastAt.map { now < $0.adding(seconds: Self.presenceSeconds) } == true
-        if !work.isEmpty, !isAttended {
+        if !work.isEmpty, !isAttended, ownVolunteer != .starting {
             let tasks: String = work.joined(separator: " and ")
             let text: String =
-                hasOwnVolunteer
+                ownVolunteer == .overdue
                 ? "This node has yet to \(tasks). If that lasts, it cannot reach Bluesky: see its log."
                 : "Only a volunteer that you vouch for may \(tasks), and none is running. Run "
-                    + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust."
-            note(.noVouchedVolunteer, accounts: withoutTies, hasOwnVolunteer ? text : text + advice)
+                    + "\"dmcheck work\" as the operator, or \"dmcheck client vouch ID\" for a volunteer that you trust.\(advice)"
+            note(.noVouchedVolunteer, accounts: withoutTies, text)
         }
         return waits
     }
@@ -112,7 +111,7 @@ extension DatasetAccess {
             guard let terms = record.terms, let activity = activities[record.id] else { return nil }
             return PrivateProgress(
                 terms: terms, activity: activity, now: environment.now(), clocks: environment.clocks,
-                hasOwnVolunteer: environment.hasOwnVolunteer)
+                ownVolunteer: environment.ownVolunteer(for: record))
         }
     }
 }

@@ -149,13 +149,20 @@ struct ViewTests {
         }
     }
 
-    @Test("a page offers to check in its tab only if the node does not check", arguments: [false, true])
+    @Test(
+        "a page offers its tab only if the node does not check, and gives a node that does a minute to begin",
+        arguments: [false, true])
     func checkingInTab(hasOwnVolunteer: Bool) async throws {
         try await TestNode.run(shards: 1, hasOwnVolunteer: hasOwnVolunteer) { node in
             let office = try await Office(node)
             try await office.add("people", ["h1.example"])
+            let first = try await node.api.operate(.GET, "/dashboard/datasets/people").text
+            #expect(first.contains("1 account on Bluesky waits") == !hasOwnVolunteer)
+            #expect(try await !office.call(.GET, "datasets/people").text.contains("cannot reach Bluesky"))
+            office.pass(seconds: 61)
             let page = try await node.api.operate(.GET, "/dashboard/datasets/people").text
             #expect(page.contains("1 account on Bluesky waits"))
+            #expect(page.contains("cannot reach Bluesky") == hasOwnVolunteer)
             #expect(page.contains("Check in this tab") == !hasOwnVolunteer)
         }
     }
