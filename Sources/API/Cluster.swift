@@ -1,3 +1,4 @@
+import Foundation
 import HashRing
 import Values
 
@@ -133,6 +134,8 @@ public struct Cluster: Model {
         public var noTCPTo: [String]?
         /// `true` if a recovery has gone on without it. Unless that was for single shards, its folder must not be used.
         public var leftOut: Bool?
+        /// When the answering node found it dead; `nil` if it is not dead, or that node does not know.
+        public var downSince: Date?
 
         package init() {}
 

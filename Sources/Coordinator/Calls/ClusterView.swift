@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import Values
 
 /// The cluster as this node sees it.
 package struct ClusterView: Hashable, Sendable {
@@ -91,6 +92,8 @@ package struct ClusterView: Hashable, Sendable {
         package var unlinked: [NodeID] = []
         /// Whether it is silent, and a recovery has gone on without its replicas.
         package var isLeftOut: Bool = false
+        /// When the answering node found it dead.
+        package var downSince: Timestamp?
         package init(
             name: String, id: NodeID, http: String, peer: String, state: MemberState, health: Health, zone: String,
             weight: Int, shards: Int, leaders: Int, clockOffsetMilliseconds: Int, programVersion: String = ""

@@ -1,6 +1,7 @@
 import Consensus
 import HashRing
 import ShardMessages
+import Values
 
 extension ClusterView {
     /// Combines the members' reports. Includes the digests of the shards in `digested`.
@@ -32,6 +33,10 @@ extension ClusterView {
                 survey.reports[$0] != nil
             }
             shown.isLeftOut = leftOut.contains(member.node)
+            if shown.health == .dead, let since = node.peers.gossip.deadSince[member.node] {
+                let milliseconds = Int64((node.now.monotonic - since) / .milliseconds(1))
+                shown.downSince = Timestamp(milliseconds: node.now.wall.milliseconds - milliseconds)
+            }
             return shown
         }
         let registryMoves = survey.leadership(of: .registry).map {

@@ -122,6 +122,7 @@ extension Cluster.Member {
         silent = member.isSilent ? true : nil
         blocked = member.isBlocked ? true : nil
         leftOut = member.isLeftOut ? true : nil
+        downSince = member.downSince?.date
         guard !member.findings.isEmpty else { return }
         damage = member.findings.map { finding in
             .with {
