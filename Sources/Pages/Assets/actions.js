@@ -1,17 +1,16 @@
 // The console's buttons and forms that change something.
 
-import { ask, attempt, call, find, input, on, part, tell } from "./api.js";
+import { ask, attempt, call, find, input, on, part, reveal, tell } from "./api.js";
 import { element, number } from "./common.js";
-import { refresh } from "./live.js";
-import { counted } from "./words.js";
+import { leaveAfter, refresh } from "./live.js";
+import { counted, isolated } from "./words.js";
 
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string, path: string) => Promise<void>>} */
 const actions = {
   async leave(send) {
     // The organiser's own volunteer ends first, while there is a session.
-    dispatchEvent(new Event("pagehide"));
-    await send();
-    location.assign("/signin");
+    document.dispatchEvent(new Event("signingout"));
+    await leaveAfter(send, "/signin");
   },
   async quarantine(send, name) {
     const reason = element("input", { type: "text", required: true, maxLength: 500 });
@@ -54,8 +53,7 @@ const actions = {
       `${rows} What is known about the accounts stays, and so does “do not contact” for those that were found.`,
     );
     if (!(await (contacted + notes > 0 ? ask(ticks, "Delete", stays) : ask(stays.textContent, "Delete")))) return;
-    await send();
-    location.assign("/");
+    await leaveAfter(send, "/");
   },
 };
 
@@ -69,9 +67,25 @@ export function enableButtons() {
     const send = (/** @type {object | undefined} */ body = usual ? JSON.parse(usual) : undefined) => call(method, path, { body });
     attempt(async () => {
       if (question && !(await ask(question, button.textContent ?? ""))) return;
-      await (action ? actions[action](send, subject, path) : send());
+      await (action ? actions[action](send, isolated(subject), path) : send());
       if (action !== "leave" && action !== "delete") await refresh();
     });
+  });
+}
+
+/**
+ * People scroll with the space bar, and a browser would press whatever they clicked last. So it presses a button or a box
+ * that changes a record only if that was reached with the Tab key, and is in sight.
+ * @returns {void}
+ */
+export function guardAgainstSpaceBar() {
+  let isTabbing = true;
+  document.addEventListener("pointerdown", () => (isTabbing = false));
+  document.addEventListener("keydown", ({ key, target }) => {
+    isTabbing ||= key === "Tab";
+    if (key !== " " || !(target instanceof HTMLElement) || !target.matches("td :is(button, [type=checkbox]), [data-call]")) return;
+    const { top, bottom } = target.getBoundingClientRect();
+    if (!isTabbing || bottom <= 0 || top >= innerHeight) target.blur();
   });
 }
 
@@ -116,6 +130,7 @@ export function enableInvites(form) {
     part("copy").textContent = "Copy";
     input("link").value = invite.link;
     input("link").select();
+    reveal("invite");
     await refresh();
   });
   on(part("copy"), "click", async () => {

@@ -11,7 +11,8 @@ import { canWriteWords, counted, verdictWords } from "./words.js";
 /**
  * @typedef {{ value?: string, rows: number, byVerdict: Record<string, number>, byCanWrite?: { yes: number, no: number } }} Group
  * @typedef {import("./rows.js").Table & { offset: number, matching: number, total: number, groups: Group[], choices: { heading: string, values: string[] }[],
- *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string, groupTitles?: string[] }} View
+ *   flags: Record<string, number>, leftOut?: Record<string, number>, outdatedSince?: string, groupTitles?: string[],
+ *   byContact?: Record<string, number> }} View
  */
 
 const unsettledFlags = ["unconfirmed", "disputed", "conditional"];
@@ -19,7 +20,9 @@ const pageRows = 25;
 const typingSeconds = 0.25;
 // The node needs more than a moment to go through so many rows, so the first ones are shown meanwhile.
 const manyRows = 20_000;
-const filters = ["only", "flags", "changed", "q", "cells", "worklist", "via", "leftSince", "group"];
+const filters = ["only", "flags", "changed", "q", "cells", "via", "leftSince", "group"];
+/** The parameters of the views “To write” and “Contacted”. “All” has none. The filters hold in all three. */
+const views = ["worklist", "contacted"];
 // Between two counts for a colleague's ticks, the page rests so many times as long as the last one took.
 const restFactor = 10;
 const leftOutWords = { contacted: "contacted", contactedElsewhere: "contacted in other datasets", doNotContact: "with “do not contact”" };
@@ -34,6 +37,9 @@ const select = id => find(id, HTMLSelectElement);
 
 /** @param {Map<string, string>} cells @returns {string} */
 const cellsText = cells => (cells.size > 0 ? JSON.stringify(Object.fromEntries(cells)) : "");
+
+/** @param {string} chosen A view, or "all". @returns {Record<string, string>} */
+const parametersOf = chosen => Object.fromEntries(views.map(name => [name, name === chosen ? "true" : ""]));
 
 /** The menu "Answer". A value names a parameter or an added column, and its text. @returns {HTMLElement[]} */
 function answerOptions() {
@@ -75,7 +81,7 @@ class AnswerTable {
       onSaved: () => this.#recount(),
     });
     if (this.#address.size === 0 && senders().length > 0) this.#address.set("worklist", "true");
-    if (this.#address.get("worklist") === "false") this.#address.delete("worklist");
+    for (const name of views) if (this.#address.get(name) === "false") this.#address.delete(name);
     this.#fillForm();
     if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
@@ -83,6 +89,11 @@ class AnswerTable {
   /** A row stays on the work list's page after its tick, so that it can get a note, and the tick can be taken back. @returns {boolean} */
   get #showsTicked() {
     return this.#address.has("worklist") && this.#rows.hasDealtWith;
+  }
+
+  /** @returns {string} */
+  get #chosenView() {
+    return views.find(name => this.#address.has(name)) ?? "all";
   }
 
   /** An address may name a page by its number. The buttons name the row before it, in `after`. @returns {number} */
@@ -113,7 +124,7 @@ class AnswerTable {
   #fillForm() {
     input("search").value = this.#address.get("q") ?? "";
     input("changed").checked = this.#address.has("changed");
-    input("worklist").checked = this.#address.has("worklist");
+    input(`view-${this.#chosenView}`).checked = true;
   }
 
   /** @param {Record<string, string>} values An empty one is removed. @returns {Promise<void>} */
@@ -122,6 +133,7 @@ class AnswerTable {
       if (value) this.#address.set(name, value);
       else this.#address.delete(name);
     }
+    input(`view-${this.#chosenView}`).checked = true;
     // With a sender, the bare address means the work list.
     const search = queryText(this.#address) || (senders().length > 0 ? "worklist=false" : "");
     history.replaceState(null, "", location.pathname + (search && `?${search}`) + location.hash);
@@ -163,13 +175,13 @@ class AnswerTable {
     const cells = this.#cells;
     for (const column of senderColumns) cells.delete(this.#added[column]);
     if (senderColumns.includes(kind)) cells.set(this.#added[kind], value);
-    if (!writableAnswers.includes(choice)) input("worklist").checked = false;
-    this.change({ cells: cellsText(cells), only: kind === "only" ? value : "", worklist: input("worklist").checked ? "true" : "" });
+    const view = this.#chosenView === "worklist" && !writableAnswers.includes(choice) ? "all" : this.#chosenView;
+    this.change({ cells: cellsText(cells), only: kind === "only" ? value : "", ...parametersOf(view) });
   }
 
-  /** Counts again where ticks and marks decide which rows match. @returns {Promise<void>} */
+  /** Counts again, because ticks and marks move rows between the views. @returns {Promise<void>} */
   async #recount() {
-    if (this.#asked > 0 || !["worklist", "only"].some(name => this.#address.has(name))) return;
+    if (this.#asked > 0 || !this.#rows.isDrawn) return;
     const start = performance.now();
     await this.#read(true).catch(error => error.name === "AbortError" || this.say(error.message));
     this.#restsUntil = performance.now() + restFactor * (performance.now() - start);
@@ -202,8 +214,9 @@ class AnswerTable {
     this.#request = new AbortController();
     const { signal } = this.#request;
     const query = this.#query;
-    const isFiltered = filters.some(name => this.#address.has(name));
-    part("clear").hidden = this.#rows.isDrawn ? !isFiltered : this.#address.size === 0;
+    const hasFilters = filters.some(name => this.#address.has(name));
+    const isFiltered = hasFilters || this.#chosenView !== "all";
+    part("clear").hidden = this.#rows.isDrawn ? !hasFilters : [...this.#address.keys()].every(name => name === "worklist");
     const by = this.#address.get("by") ?? this.#usualGroups;
     if (by) query.set("by", by);
     if (this.#page > 1) query.set("offset", String((this.#page - 1) * pageRows));
@@ -227,7 +240,8 @@ class AnswerTable {
     showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
     this.#showChoices(view);
     this.#showGroups(view, by);
-    part("clear").hidden = !isFiltered;
+    for (const [name, count] of Object.entries(view.byContact ?? {})) part(`count-${name}`).textContent = number(count);
+    part("clear").hidden = !hasFilters;
     const hasMore = view.offset + pageRows < view.matching || !this.#rows.numbers.includes(view.rows.at(-1)?.number ?? -1);
     part("earlier").ariaDisabled = String(view.offset === 0);
     part("later").ariaDisabled = String(view.offset >= view.matching || !hasMore);
@@ -279,7 +293,8 @@ class AnswerTable {
   /** @param {import("./rows.js").Table} table @param {number} askedAt @returns {void} */
   #showRows(table, askedAt) {
     this.#checkOfRows = part("state").dataset.checked;
-    this.#rows.show(table, askedAt, { sort: this.#address.get("sort"), isDescending: this.#address.has("descending") });
+    const order = { sort: this.#address.get("sort"), isDescending: this.#address.has("descending") };
+    this.#rows.show(table, askedAt, { ...order, isWorkList: this.#chosenView === "worklist" });
   }
 
   /** A filter for each own column with few values, and for each that the address names. @param {View} view @returns {void} */
@@ -361,7 +376,11 @@ class AnswerTable {
       const name =
         group.value === undefined
           ? "All others"
-          : element("button", { type: "button", className: "plain", onclick }, group.value || (isByGroup ? "(in no group)" : "(empty)"));
+          : element(
+              "button",
+              { type: "button", className: "plain", dir: "auto", onclick },
+              group.value || (isByGroup ? "(in no group)" : "(empty)"),
+            );
       const cells = answers.map(answer => {
         const count = countOf(group, answer);
         return element("td", {}, number(count), element("small", {}, count > 0 ? ` (${Math.round((100 * count) / group.rows)}%)` : ""));
@@ -391,16 +410,16 @@ export function enableAnswers(section) {
   }
   select("answer").append(new Option("Any", ""), ...answerOptions());
   select("answer").addEventListener("change", () => table.filterByAnswer(select("answer").value));
-  for (const id of ["worklist", "changed"])
-    input(id).addEventListener("change", () => table.change({ [id]: input(id).checked ? "true" : "" }));
+  input("changed").addEventListener("change", () => table.change({ changed: input("changed").checked ? "true" : "" }));
+  // A click on the present view chooses its rows anew.
+  for (const name of [...views, "all"]) input(`view-${name}`).addEventListener("click", () => table.change(parametersOf(name)));
   part("filter").addEventListener("submit", event => event.preventDefault());
   part("clear").addEventListener("click", () => table.showOnly());
-  // Loading the page again would stop the checking in this tab.
   part("last-check").addEventListener("click", event => {
     if (!(event.target instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     part("tab-people").click();
-    table.showOnly(Object.fromEntries(new URL(event.target.href).searchParams));
+    table.showOnly({ ...parametersOf("all"), ...Object.fromEntries(new URL(event.target.href).searchParams) });
   });
   document.addEventListener("refreshed", () => table.catchUp());
   part("earlier").addEventListener("click", () => table.turn(-1).catch(error => table.say(error.message)));

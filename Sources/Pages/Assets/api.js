@@ -63,6 +63,9 @@ export const part = id => find(id, HTMLElement);
 /** @param {string} id @returns {HTMLInputElement} */
 export const input = id => find(id, HTMLInputElement);
 
+/** Scrolls just enough to show what a click has brought about. @param {string} id @returns {void} */
+export const reveal = id => part(id).scrollIntoView({ block: "nearest" });
+
 /** @param {string} text @param {"failed" | "done" | "waiting"} [state] @returns {void} */
 export function tell(text, state = "failed") {
   part("notice").dataset.state = state;
@@ -113,6 +116,7 @@ export function textTable(headings, rows, marked) {
     for (const position of headings.keys()) {
       const cell = row.appendChild(document.createElement(number === 0 ? "th" : "td"));
       cell.textContent = texts[position] || (number === 0 ? `column ${position + 1}` : "");
+      cell.dir = "auto";
       if (position === marked) cell.className = "marked";
     }
   }

@@ -1,4 +1,4 @@
-// The organiser's own volunteer, in the tab of a dataset's page.
+// The organiser's own volunteer, in the console's tab. It goes on from page to page, until it is stopped.
 
 import { call, on, part, tell } from "./api.js";
 import { Client, newCredential } from "./client.js";
@@ -20,9 +20,9 @@ export function enableChecking(section) {
   let worker = null;
   let isWorkerBusy = false;
   let checked = 0;
-  // The identity under which this tab works. It survives a reload, and so do the leases.
+  // The identity under which this tab works. The next page takes it over, with its leases.
   const working = stored("sessionStorage", "dmcheck.organiser.working");
-  let isReloading = false;
+  let isStayingInConsole = false;
 
   /** @param {string} state @param {string} [text] @returns {void} */
   function show(state, text) {
@@ -35,8 +35,8 @@ export function enableChecking(section) {
     if (part("status").textContent !== whole) part("status").textContent = whole;
   }
 
-  /** @param {string} state @param {string} text @returns {void} */
-  function stop(state, text) {
+  /** Gives all work back. @returns {void} */
+  function pause() {
     worker?.giveBack();
     worker = null;
     isWorkerBusy = false;
@@ -44,6 +44,11 @@ export function enableChecking(section) {
     if (client) fetch(`/v1/clients/${identity?.id}/vouch`, { method: "DELETE", keepalive: true }).catch(() => {});
     client?.stop();
     client = null;
+  }
+
+  /** @param {string} state @param {string} text @returns {void} */
+  function stop(state, text) {
+    pause();
     working.set(null);
     show(state, text);
   }
@@ -100,25 +105,29 @@ export function enableChecking(section) {
 
   /** @returns {Promise<void>} */
   async function resume() {
-    if (isAskedToCheck.get()) {
-      isAskedToCheck.set(false);
-      return start();
-    }
-    // The page before the reload may hold the lock for another moment.
+    const isAsked = isAskedToCheck.get();
+    isAskedToCheck.set(false);
     const earlier = working.get();
-    if (!earlier || !(await claim(earlier.id, 3)) || client) return;
-    identity = earlier;
-    await start();
+    // The page before this one may hold the lock for another moment. A copy of a working tab never gets it.
+    if (earlier && (await claim(earlier.id, 3))) identity ??= earlier;
+    if (client) return;
+    if (identity || isAsked) await start();
+    else working.set(null);
   }
 
   on(part("check"), "click", async () => (client ? stop("stopped", "Stopped.") : start()));
   document.addEventListener("click", ({ target }) => {
     if (!client && target instanceof Element && target.closest("[data-starts-checking]")) part("check").click();
   });
+  document.addEventListener("signingout", () => stop("stopped", "Stopped."));
   addEventListener("pageswap", event => {
-    isReloading = /** @type {any} */ (event).activation?.entry?.url === location.href;
+    // The browser names the next page only if it has the same origin.
+    const next = /** @type {any} */ (event).activation?.entry?.url;
+    isStayingInConsole = Boolean(next) && /^\/(dashboard\/|$)/.test(new URL(next).pathname);
   });
-  // After a reload the client finds its leases again, but not the private ones.
-  addEventListener("pagehide", () => (isReloading ? worker?.giveBack() : stop("stopped", "Stopped.")));
+  // On the next page the client finds its leases again, but not the private ones.
+  addEventListener("pagehide", () => (isStayingInConsole ? worker?.giveBack() : pause()));
+  // A page from the browser's cache does not know what the pages after it have done.
+  addEventListener("pageshow", ({ persisted }) => persisted && (identity || working.get()) && location.reload());
   resume().catch(fail);
 }

@@ -29,7 +29,7 @@ export class ColumnChoice {
     const usual = further.filter(column => column.isOwn).slice(0, usualOwnColumns);
     const shown = further.filter(column => this.#switched.get(column.heading) ?? usual.includes(column));
     const switches = further.map(({ heading, label }) =>
-      element("label", { className: "check" }, element("input", { type: "checkbox", value: heading }), label),
+      element("label", { className: "check" }, element("input", { type: "checkbox", value: heading }), element("bdi", {}, label)),
     );
     update(part("columns"), element("div", { id: "columns" }, ...switches));
     for (const box of part("columns").querySelectorAll("input")) box.checked = shown.some(column => column.heading === box.value);

@@ -1,6 +1,6 @@
 // The console's script. It brings to life the parts that the page has.
 
-import { enableButtons, enableInvites, enableRules, enableSignIn } from "./actions.js";
+import { enableButtons, enableInvites, enableRules, enableSignIn, guardAgainstSpaceBar } from "./actions.js";
 import { enableAnswers } from "./answers.js";
 import { enableChanges, enableSchedule } from "./changes.js";
 import { enableChecking } from "./checking.js";
@@ -43,4 +43,5 @@ enableParts();
 document.addEventListener("refreshed", enableParts);
 for (const link of document.querySelectorAll("nav a")) if (link.getAttribute("href") === location.pathname) link.ariaCurrent = "page";
 enableButtons();
+guardAgainstSpaceBar();
 if (document.querySelector("[data-live]")) keepUpToDate();

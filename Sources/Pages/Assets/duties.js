@@ -1,6 +1,6 @@
 // Removing a person, downloading a backup, and adding an organiser.
 
-import { ask, call, idInPath, input, on, part, tell } from "./api.js";
+import { ask, call, idInPath, input, on, part, reveal, tell } from "./api.js";
 import { makeBackup } from "./backup.js";
 import { element, number } from "./common.js";
 import { refresh } from "./live.js";
@@ -62,6 +62,7 @@ export function enableBackup(button) {
     element("a", { href, download: file.name }).click();
     setTimeout(() => URL.revokeObjectURL(href), 600_000);
     say(`${file.name} is verified, and has ${number(file.size / 1000)} kB. The command “dmcheck restore” brings it back.`);
+    reveal("backup-state");
     // The backup is whole without it. It only feeds the metric of the last backup's age.
     await call("POST", "/v1/backup/done").catch(() => {});
   });
@@ -74,6 +75,7 @@ export function enableNewOrganiser(form) {
     input("organiser-token").value = token;
     input("organiser-link").value = "";
     part("keys").hidden = false;
+    reveal("keys");
     const { link } = await call("POST", "/v1/sign-in-links", { token });
     input("organiser-link").value = link;
     const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(link).hostname);

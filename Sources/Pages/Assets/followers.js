@@ -1,7 +1,7 @@
 // "Check my followers" on a later visit: it finds the dataset of the earlier one, and checks that again.
 
 import { ask, call } from "./api.js";
-import { counted } from "./words.js";
+import { counted, isolated } from "./words.js";
 
 /** @typedef {{ name: string, title: string, source?: string, sources?: string[], from?: string[], fromIDs?: string[], contacted?: number }} Dataset */
 
@@ -39,7 +39,8 @@ export async function checkFollowersAgain(address, [owner, ...others]) {
   }
   const onX = (await call("GET", `${path}/waits`)).byPlatform.x;
   const isWanted =
-    !onX || (await ask(`“${dataset.title}” also has ${counted(onX, "account")} on X, where each check costs money.`, "Check again"));
+    !onX ||
+    (await ask(`“${isolated(dataset.title)}” also has ${counted(onX, "account")} on X, where each check costs money.`, "Check again"));
   if (isWanted) await call("POST", `${path}/rechecks`, { body: {} });
   return dataset.name;
 }

@@ -2,7 +2,7 @@
 
 import { Bluesky, hasOptedOut, isDID, nameOf } from "./bluesky.js";
 import { fetchJSON, number } from "./common.js";
-import { counted } from "./words.js";
+import { counted, isolated } from "./words.js";
 
 /**
  * @typedef {{ file: File, title: string, remarks: string[], groups?: Group[], optedOut?: number, isCutShort?: boolean }} Source
@@ -281,7 +281,7 @@ async function readGroups(links, setting) {
       [seen, before] = [seen + count - before, count];
       setting.say(`Reading from Bluesky: ${number(seen)}${size > seen ? ` of about ${number(size)}` : ""}…`);
     });
-    const outcome = await reading.catch(error => Promise.reject(isOne ? error : new Error(`“${group.title}”: ${error.message}`)));
+    const outcome = await reading.catch(error => Promise.reject(isOne ? error : new Error(`“${isolated(group.title)}”: ${error.message}`)));
     return { group, members, ...outcome };
   };
   const readings = await Promise.all(groups.map(read));
@@ -303,7 +303,7 @@ async function readGroups(links, setting) {
     shared > 0 ? `${counted(shared, "of them is", "of them are")} in more than one group. Each gets one row.` : "",
     optedOut > 0 ? `${number(optedOut)} more left out, because they ask not to be shown to logged-out visitors.` : "",
     ...readings.map(({ group, members, ...outcome }) =>
-      `${isOne ? "" : `“${group.title}”: ${counted(members.length, "member")}.`} ${lackOf(group, outcome)}`.trim(),
+      `${isOne ? "" : `“${isolated(group.title)}”: ${counted(members.length, "member")}.`} ${lackOf(group, outcome)}`.trim(),
     ),
   ];
   // Only in an answer table is the column `groups` dmcheck's, so several groups become one without answers.

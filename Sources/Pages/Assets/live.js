@@ -1,11 +1,15 @@
 // Keeps a page up to date. It reads the page again and changes only what differs, so the focus and selections stay.
 
-import { part, tell } from "./api.js";
+import { part } from "./api.js";
 import { sleep } from "./common.js";
 
 const refreshSeconds = 3;
-const outdated = "This page cannot be updated right now.";
+// A node that hangs refuses nothing, so a page also counts as old while its reading takes this long.
+const patienceSeconds = 10;
 let latestRequest = 0;
+let readAt = new Date();
+let isLeaving = false;
+addEventListener("pageshow", () => (isLeaving = false));
 
 /** @param {Node} one @param {Node} other @returns {boolean} */
 const isSamePlace = (one, other) =>
@@ -37,25 +41,47 @@ export function update(shown, fresh) {
   for (const node of rest) node.remove();
 }
 
+/** Says since when the page is old, and links to the same page on the other nodes. The next update takes that back. @returns {void} */
+function markStale() {
+  if (!document.getElementById("stale")?.hidden) return;
+  const time = readAt.toISOString().slice(0, 19).replace("T", " ");
+  part("stale-since").textContent = `This page cannot be updated. It shows the state of ${time} UTC.`;
+  for (const link of part("stale").querySelectorAll("a")) link.href = link.origin + location.pathname + location.search;
+  part("stale").hidden = false;
+}
+
 /** Reads the page once. Afterwards the document gets the event `refreshed`. @returns {Promise<void>} */
 export async function refresh() {
   const request = ++latestRequest;
   const options = { headers: { Accept: "text/html" }, signal: AbortSignal.timeout(30_000) };
+  const late = setTimeout(() => request === latestRequest && markStale(), 1000 * patienceSeconds);
   const response = await fetch(location.href, options).catch(() => null);
   const text = response?.ok ? await response.text().catch(() => "") : "";
-  if (request !== latestRequest) return;
+  clearTimeout(late);
+  if (request !== latestRequest || isLeaving) return;
   const shown = document.querySelector("main");
   // The session has ended, or what the page was about is gone.
   if (response && [401, 404].includes(response.status)) return location.reload();
   const fresh = new DOMParser().parseFromString(text, "text/html").querySelector("main");
-  if (!shown || !fresh) {
-    // The news that something has failed matters more.
-    if (!part("notice").matches("[data-state=failed]:not(:empty)")) tell(outdated, "waiting");
-    return;
-  }
-  if (part("notice").textContent === outdated) tell("");
+  if (!shown || !fresh) return markStale();
+  readAt = new Date();
   update(shown, fresh);
   document.dispatchEvent(new Event("refreshed"));
+}
+
+/**
+ * Removes what the page needs, and goes to another. An update in between would find it gone, and reload the page instead.
+ * @param {() => Promise<unknown>} remove @param {string} address @returns {Promise<void>}
+ */
+export async function leaveAfter(remove, address) {
+  isLeaving = true;
+  try {
+    await remove();
+  } catch (error) {
+    isLeaving = false;
+    throw error;
+  }
+  location.assign(address);
 }
 
 /** @returns {Promise<never>} */

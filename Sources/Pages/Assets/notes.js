@@ -59,7 +59,7 @@ export class Notes {
 
   /** @param {string} id @param {string} account @returns {HTMLElement[]} */
   noteCell(id, account) {
-    const properties = { name: `note ${id}`, rows: 1, maxLength: noteLength, placeholder: "Add a note" };
+    const properties = { name: `note ${id}`, rows: 1, dir: "auto", maxLength: noteLength, placeholder: "Add a note" };
     const others = (this.#contacts.of(id).elsewhere ?? []).filter(entry => entry.note);
     return [
       control("textarea", { ...properties, ariaLabel: `Note about ${account}` }, { id, account }),
@@ -72,7 +72,7 @@ export class Notes {
   #otherText(id) {
     const { note } = this.#contacts.of(id);
     const box = element("div", { className: "two-texts", role: "alert" }, `A colleague has ${note ? "changed" : "erased"} this note.`);
-    if (note) box.append(element("blockquote", {}, note));
+    if (note) box.append(element("blockquote", { dir: "auto" }, note));
     if (!this.#drafts.get(id)?.isChanged) return box;
     const buttons = Object.keys(settlements).map(textContent =>
       control("button", { type: "button", className: "quiet", textContent }, { id }),

@@ -2,7 +2,7 @@
 // import stands on one line, and the three files share no name.
 
 import { layOut } from "./layout.js";
-import { canWriteWords, counted, profileLink, verdictWords } from "./words.js";
+import { canWriteWords, counted, isolated, profileLink, verdictWords } from "./words.js";
 
 /**
  * @typedef {{ name: string, accountID?: string, verdict?: string, canWrite?: string, followers?: number, hasSkippedList?: boolean,
@@ -228,7 +228,7 @@ export class Picture {
     const colours = coloursOf((words ? Object.keys(words) : largestFirst).filter(Boolean).slice(0, palette.length));
     this.#key = [...colours]
       .filter(([value]) => counts.has(value))
-      .map(([value, colour]) => ({ label: `${words?.[value] ?? value} (${counts.get(value)})`, colour }));
+      .map(([value, colour]) => ({ label: `${words?.[value] ?? isolated(value)} (${counts.get(value)})`, colour }));
     const others = values.filter(value => !colours.has(value)).length;
     if (others > 0) this.#key.push({ label: `${words?.[""] ?? "Other or empty"} (${others})`, colour: grey });
     const swatch = (/** @type {string} */ fill) =>

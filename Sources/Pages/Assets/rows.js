@@ -91,7 +91,8 @@ export const rowsOf = table =>
 const pill = (text, isGood) => element("span", { className: isGood ? "pill good" : "pill" }, text);
 
 /** A line below a cell's first, if there is a text. @param {string | undefined} text @param {string} [className] @returns {HTMLElement[]} */
-const line = (text, className = "") => (text ? [element("small", { className, title: text.length > longCell ? text : "" }, text)] : []);
+const line = (text, className = "") =>
+  text ? [element("small", { className, dir: "auto", title: text.length > longCell ? text : "" }, text)] : [];
 
 /** @param {string} kind The plain name of an added column. @param {string} text @returns {string} */
 function inWords(kind, text) {
@@ -101,22 +102,24 @@ function inWords(kind, text) {
   return /^\d+$/.test(text) ? number(Number(text)) : text;
 }
 
-/** @param {Row} row @param {string} written The owner's cell. @returns {(Node | string)[]} */
-function accountCell({ account, added: { accountID, currentName = "", displayName, bio, flags = "" } }, written) {
-  if (!account) return [written];
+/** @param {Row} row @param {string} written The owner's cell. @param {HTMLElement[]} answer Follows the name. @returns {(Node | string)[]} */
+function accountCell({ account, added: { accountID, currentName = "", displayName, bio, flags = "" } }, written, answer) {
+  if (!account) return [element("bdi", {}, written), " ", ...answer];
   const hasOtherName = currentName && (flags.split(" ").includes("renamed") || !written.toLowerCase().includes(currentName));
   const link = profileLink("", account, accountID);
   link.append(...handle(written || account));
   return [
     link,
-    ...(hasOtherName ? [element("small", {}, "now ", ...handle(currentName))] : []),
-    ...(displayName || bio ? [element("small", { className: "profile" }, ...line(displayName, "name"), " ", ...line(bio, "bio"))] : []),
+    ...(hasOtherName ? [element("small", { className: "now" }, "now ", ...handle(currentName))] : []),
+    ...line(displayName, "name"),
+    ...answer,
+    ...line(bio, "bio"),
     // Bluesky has no such address. The profile has the button there.
     ...(/^\d+$/.test(accountID ?? "") ? [outsideLink("New conversation", `https://x.com/messages/compose?recipient_id=${accountID}`)] : []),
   ];
 }
 
-/** @param {Row} row @param {Ticks} ticks @returns {(Node | string)[]} */
+/** @param {Row} row @param {Ticks} ticks @returns {HTMLElement[]} */
 function answerCell({ account, added: { accountID = "", canWrite, why, via, verdict, flags = "" } }, ticks) {
   if (!account) return [];
   if (ticks.isTicked(accountID, "doNotContact")) return [element("span", { className: "pill bad" }, whyWords.doNotContact)];
@@ -136,14 +139,29 @@ function answerCell({ account, added: { accountID = "", canWrite, why, via, verd
   ];
 }
 
+/** What a row with a verdict still lacks. @param {Row} row @returns {string} */
+function missingParts({ added: { canWrite, why, followings, followers } }) {
+  const parts = [
+    canWrite === "" && !why && "follows and blocks with you",
+    followings === "" && "whom they follow",
+    followers === "" && "their followers",
+  ];
+  return parts.filter(Boolean).join(" and ") || "a newer answer";
+}
+
+/** The flags about gaps do not say which question is open, so beside a verdict they would seem to deny it. @type {Record<string, string>} */
+const gapWords = { notChecked: "still to read", failed: "could not read" };
+
 /** @param {Row} row @returns {string} */
-const remarks = ({ added: { flags = "", canWrite, why } }) =>
-  flags
+function remarks(row) {
+  const { flags = "", canWrite, why, verdict } = row.added;
+  return flags
     .split(" ")
     .filter(flag => flag !== "conditional" && !flagsInTicks.includes(flag))
     .filter(flag => canWrite === undefined || !why || !flagsInReason.includes(flag))
-    .map(flag => flagWords[flag] ?? flag)
+    .map(flag => (verdict && flag in gapWords ? `${gapWords[flag]}: ${missingParts(row)}` : (flagWords[flag] ?? flag)))
     .join(", ");
+}
 
 /** Whether a cell is empty, or only repeats the account of its row. @param {string} text @param {Row} row @returns {boolean} */
 const saysNothing = (text, { account, added }) => ["", account, added.accountID].includes(text.trim().replace(/^@/, "").toLowerCase());
@@ -159,8 +177,11 @@ function mayAccept({ added: { accountID = "", canWrite, why = "", verdict = "", 
 /** @param {Table} table @param {string} heading @returns {string} */
 const labelOf = ({ headings }, heading) => heading || `column ${headings.indexOf(heading) + 1}`;
 
-/** The columns that are always shown. @param {Table} table @param {Row[]} rows @param {Ticks} ticks @param {Notes} notes @returns {Column[]} */
-export function mainColumns(table, rows, ticks, notes) {
+/**
+ * The columns that are always shown. In a work list the answer goes without saying, so it has no column, and only its reason is given.
+ * @param {Table} table @param {Row[]} rows @param {Ticks} ticks @param {Notes} notes @param {boolean} isWorkList @returns {Column[]}
+ */
+export function mainColumns(table, rows, ticks, notes, isWorkList) {
   const { accountColumn, added } = table;
   /** @type {(key: string, label: string, heading: string | undefined, content: Column["content"]) => Column} */
   const column = (key, label, heading, content) => ({ key, label, heading, className: key, content });
@@ -178,13 +199,15 @@ export function mainColumns(table, rows, ticks, notes) {
     contactColumn("own-note", "Note", added.note, (id, account) => notes.noteCell(id, account)),
     contactColumn("never", "Do not contact", undefined, (id, account) => ticks.markCell(id, account)),
   ];
-  const answer = column("answer", added.verdict ? "Answer" : "Remarks", added.canWrite ?? added.verdict ?? added.flags, row => [
-    ...answerCell(row, ticks),
-    ...line(remarks(row), "remarks"),
-  ]);
+  const answerOf = (/** @type {Row} */ row) => [...answerCell(row, ticks), ...line(remarks(row), "remarks")];
+  const reasonOf = (/** @type {Row} */ row) =>
+    isWorkList ? [element("span", { className: "answer" }, ...answerOf(row).filter(part => !part.matches(".pill.good")))] : [];
+  const answer = column("answer", added.verdict ? "Answer" : "Remarks", added.canWrite ?? added.verdict ?? added.flags, answerOf);
   return [
-    column("account", labelOf(table, accountColumn), accountColumn, row => accountCell(row, row.cells.get(accountColumn) ?? "")),
-    ...(added.verdict || rows.some(remarks) ? [answer] : []),
+    column("account", labelOf(table, accountColumn), accountColumn, row =>
+      accountCell(row, row.cells.get(accountColumn) ?? "", reasonOf(row)),
+    ),
+    ...(!isWorkList && (added.verdict || rows.some(remarks)) ? [answer] : []),
     ...(rows.some(row => row.added.accountID || row.added.contactedAt || row.added.note) ? contactColumns : []),
   ];
 }
@@ -197,7 +220,7 @@ export function furtherColumns(table, rows) {
     if (rows.every(row => saysNothing(text(row), row))) return [];
     const hasCounts = rows.every(row => /^\d*$/.test(row.cells.get(heading) ?? ""));
     const content = (/** @type {Row} */ row) => [
-      text(row) && element("span", { title: text(row).length > longCell ? text(row) : "" }, text(row)),
+      text(row) && element("span", { dir: "auto", title: text(row).length > longCell ? text(row) : "" }, text(row)),
     ];
     return [{ key, label, heading, hasCounts, isOwn: !(key in laterColumns), className: `other ${key}`, content }];
   };

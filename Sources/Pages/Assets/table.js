@@ -9,7 +9,10 @@ import { Notes } from "./notes.js";
 import { furtherColumns, mainColumns, rowsOf } from "./rows.js";
 import { Ticks } from "./ticks.js";
 
-/** @typedef {import("./rows.js").Table} Table */
+/**
+ * @typedef {import("./rows.js").Table} Table
+ * @typedef {{ sort: string | null, isDescending: boolean, isWorkList: boolean }} Layout
+ */
 
 /** What tells a link, a button or a field of the table from the others. @param {Element} control @returns {string | null} */
 const keyOf = control => control.getAttribute("name") ?? control.getAttribute("href");
@@ -17,8 +20,8 @@ const keyOf = control => control.getAttribute("name") ?? control.getAttribute("h
 export class ShownRows {
   /** @type {Table | undefined} */
   #table;
-  /** @type {{ sort: string | null, isDescending: boolean }} */
-  #order = { sort: null, isDescending: false };
+  /** @type {Layout} */
+  #layout = { sort: null, isDescending: false, isWorkList: false };
   #isReading = false;
   #path;
   #place;
@@ -40,7 +43,7 @@ export class ShownRows {
     this.#columns = new ColumnChoice(path, () => this.#draw());
     place.addEventListener("click", ({ target }) => {
       const { heading, counts } = target instanceof HTMLElement ? target.dataset : {};
-      if (heading !== undefined) onSort(heading, heading === this.#order.sort ? !this.#order.isDescending : counts === "true");
+      if (heading !== undefined) onSort(heading, heading === this.#layout.sort ? !this.#layout.isDescending : counts === "true");
     });
     // The table scrolls sideways in its own box, where `position: sticky` cannot follow the page.
     addEventListener("scroll", () => this.#keepHeadingsInSight(), { passive: true });
@@ -71,10 +74,10 @@ export class ShownRows {
     return this.#contacts.saving;
   }
 
-  /** @param {Table} table @param {number} askedAt When its reading began. @param {{ sort: string | null, isDescending: boolean }} [order] @returns {void} */
-  show(table, askedAt, order = this.#order) {
+  /** @param {Table} table @param {number} askedAt When its reading began. @param {Layout} [layout] @returns {void} */
+  show(table, askedAt, layout = this.#layout) {
     this.#table = table;
-    this.#order = order;
+    this.#layout = layout;
     for (const { contact, added } of rowsOf(table)) {
       const inCells = { contactedAt: added.contactedAt || null, note: added.note ?? "" };
       if (added.accountID) this.#contacts.learn(added.accountID, contact ?? inCells, askedAt);
@@ -101,8 +104,8 @@ export class ShownRows {
   #head({ key, label, heading, hasCounts = false }) {
     const cell = element("th", { id: `head-${key}`, scope: "col" });
     if (heading === undefined) return Object.assign(cell, { textContent: label });
-    if (heading === this.#order.sort) cell.ariaSort = this.#order.isDescending ? "descending" : "ascending";
-    const button = cell.appendChild(element("button", { type: "button", className: "plain", name: `sort ${heading}` }, label));
+    if (heading === this.#layout.sort) cell.ariaSort = this.#layout.isDescending ? "descending" : "ascending";
+    const button = cell.appendChild(element("button", { type: "button", className: "plain", dir: "auto", name: `sort ${heading}` }, label));
     Object.assign(button.dataset, { heading, counts: hasCounts });
     return cell;
   }
@@ -112,13 +115,15 @@ export class ShownRows {
     if (!this.#table) return;
     const rows = rowsOf(this.#table);
     const columns = [
-      ...mainColumns(this.#table, rows, this.#ticks, this.#notes),
+      ...mainColumns(this.#table, rows, this.#ticks, this.#notes, this.#layout.isWorkList),
       ...this.#columns.offer(furtherColumns(this.#table, rows)),
     ];
     const body = rows.map(row => {
       const id = `row-${row.number}-${row.added.accountID ?? ""}`;
       const cells = columns.map(({ key, label, className, content }) => {
         const cell = element("td", { id: `${id}-${key}`, className }, ...content(row).filter(Boolean));
+        // It takes the focus from its button.
+        if (key === "write") cell.tabIndex = -1;
         // A phone shows the label before the cell.
         cell.dataset.label = label;
         return cell;
@@ -126,7 +131,7 @@ export class ShownRows {
       return element("tr", { id }, ...cells);
     });
     const head = element("thead", {}, element("tr", {}, ...columns.map(column => this.#head(column))));
-    const table = element("table", {}, head, element("tbody", {}, ...body));
+    const table = element("table", { className: this.#layout.isWorkList ? "worklist" : "" }, head, element("tbody", {}, ...body));
     const focused = this.#place.contains(document.activeElement) ? document.activeElement : null;
     if (rows.length > 0 && this.#place.firstChild) update(this.#place.firstChild, table);
     else this.#place.replaceChildren(...(rows.length > 0 ? [table] : []));

@@ -11,7 +11,7 @@ function row({ name, results, active }, _, all) {
   if (active) tags.push(" ", element("span", { className: "tag good" }, "active"));
   return element("tr", {},
     element("td", {}, number(1 + all.findIndex(other => other.results === results))),
-    element("th", { scope: "row" }, name, ...tags),
+    element("th", { scope: "row" }, element("bdi", {}, name), ...tags),
     element("td", { className: "bar", ariaHidden: "true" }, element("progress", { value: results / all[0].results })),
     element("td", {}, number(results)));
 }

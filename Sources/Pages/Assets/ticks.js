@@ -44,6 +44,8 @@ export class Ticks {
       if (target instanceof HTMLInputElement) this.#setBox(id, account, /** @type {Box} */ (box), target.checked);
       // "Undo" takes the place of "Write", so the second half of a double click must not count.
       if (detail > 1) return;
+      // For the same reason the button gives up the focus. The next key must not press its successor.
+      if (does === "write" || does === "undo") target.closest("td")?.focus({ preventScroll: true });
       if (does === "write") this.#write(id, account);
       if (does === "undo") this.#setBox(id, account, "contacted", false);
       if (does === "takeBack") attempt(() => this.#takeBack(id, account, dataset));
@@ -66,12 +68,13 @@ export class Ticks {
 
   // The cells. Their boxes get their values from `fill`.
 
-  /** The text is no label of the box, because a click on it would erase the contact. @param {string} id @param {string} account @param {Box} box @param {string} label @param {(Node | string)[]} text @returns {HTMLElement} */
+  /** The text is outside the label, because a click on the date must not erase the contact. @param {string} id @param {string} account @param {Box} box @param {string} label @param {(Node | string)[]} text @returns {HTMLElement} */
   #box(id, account, box, label, text) {
     const name = `${box} ${id}`;
     const field = control("input", { type: "checkbox", name, ariaLabel: `${label}: ${account}` }, { id, account, box });
     const words = this.#clicks.get(name)?.hasFailed ? [element("span", { className: "warning" }, "Not saved yet")] : text;
-    return element("div", { className: "check" }, field, element("small", {}, ...words));
+    const target = element("label", {}, field, element("span", {}, label));
+    return element("div", { className: "check" }, target, element("small", {}, ...words));
   }
 
   /** @param {string} id @param {string} account @param {boolean} canWrite @returns {HTMLElement[]} */

@@ -1,12 +1,12 @@
 // The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
-import { ask, call, find, input, on, Problem, part, queryText, textTable } from "./api.js";
+import { ask, call, find, input, on, Problem, part, queryText, reveal, textTable } from "./api.js";
 import { isAskedToCheck } from "./checking.js";
 import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
 import { rememberSenders, typedSenders } from "./senders.js";
-import { counted } from "./words.js";
+import { counted, isolated } from "./words.js";
 
 /**
  * @typedef {{ sheet?: string, otherSheets: string[], encoding?: string, idColumn?: string, remarks: string[],
@@ -49,7 +49,7 @@ async function freeName(title) {
 /** What its owner should know about how a file is read. @param {Reading} reading @returns {string[]} */
 function findings({ sheet, otherSheets, encoding, remarks, emptyCells, invalidCells, firstInvalid, doubtfulCells, firstDoubtful, hints }) {
   const [cells, doubts] = [firstInvalid, firstDoubtful ?? []].map(list =>
-    list.map(({ line, value }) => `“${value}” in row ${line}`).join(", "),
+    list.map(({ line, value }) => `“${isolated(value)}” in row ${line}`).join(", "),
   );
   return [
     otherSheets.length > 0 ? `Only the sheet “${sheet}” is read. These have rows too: ${otherSheets.join(", ")}.` : "",
@@ -139,7 +139,7 @@ class UploadForm {
   /** @param {AbortSignal} signal @returns {import("./group.js").Setting} */
   #groupSetting(signal) {
     const { bluesky = "", shortLinks = "" } = this.#setting;
-    return { bluesky, shortLinks, signal, say: words => signal.aborted || this.#say(words) };
+    return { bluesky, shortLinks, signal, say: words => signal.aborted || part("reading").replaceChildren(words) };
   }
 
   /** Checks those of the first sender, in the dataset that has them already or in a new one. @returns {Promise<void>} */
@@ -247,13 +247,15 @@ class UploadForm {
     const about = scale > 1 ? "about " : "";
     this.#hasBluesky = onBluesky > 0;
     this.#showCost(onX, about);
+    const isNew = part("preview").hidden;
     part("preview").hidden = false;
+    if (isNew) reveal("preview");
     if (!isChosen) return this.#say("It is not clear which column has the accounts. Please choose it.", "waiting");
     const counts = [
       onBluesky > 0 ? `${about}${counted(onBluesky, "account")} on Bluesky` : "",
       onX > 0 ? `${about}${counted(onX, "account")} on X` : "",
     ];
-    this.#say(`The column “${headings[column - 1]}” names ${counts.filter(Boolean).join(" and ") || "no account"}.`);
+    this.#say(`The column “${isolated(headings[column - 1])}” names ${counts.filter(Boolean).join(" and ") || "no account"}.`);
   }
 
   /** Fills an empty field with the senders of an answer table, once. Returns a sentence about them. @param {string[]} senders @returns {string} */
@@ -288,6 +290,7 @@ class UploadForm {
   #say(text, state = "") {
     part("reading").dataset.state = state;
     part("reading").textContent = text;
+    if (text) reveal("reading");
   }
 
   /** @param {string} name A dataset's. @param {boolean} hasBluesky @returns {void} */

@@ -46,3 +46,6 @@ export const handle = name =>
 
 /** @param {number} count @param {string} one @param {string} [many] @returns {string} */
 export const counted = (count, one, many = `${one}s`) => `${count.toLocaleString("en")} ${count === 1 ? one : many}`;
+
+/** Somebody's text as a part of a sentence. If it runs from right to left, the words and numbers around it stay in their places. @param {string} text @returns {string} */
+export const isolated = text => (/[\u0590-\u08ff]/.test(text) ? `\u2068${text}\u2069` : text);

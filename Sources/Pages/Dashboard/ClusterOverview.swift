@@ -39,14 +39,17 @@ struct ClusterOverview {
     }
 
     private var sections: [HTML] {
-        let heads: [String] = [
-            "name", "state", "health", "version", "shards", "leads", "arriving", "leaving", "on disk", "clock", "zone",
-            "address",
-        ]
-        return [ring, .section("Nodes", .table(heads, report.members, row: row)), .section("Shards", shards)]
+        let heads: [String] = ["name", "version", "clock", "zone", "address"]
+        let machines: HTML = .table(heads, report.members) { member in
+            [
+                "\(member.name)", "\(member.version ?? "–")", Self.clock(member),
+                member.zone.isEmpty ? "–" : "\(member.zone)", "\(member.http)",
+            ]
+        }
+        return [ring, .section("Machines", machines), .section("Shards", shards)]
     }
 
-    /// The words stand beside the picture, so that it stays in its place when they change.
+    /// The status and the nodes stand beside the picture, so that it stays in its place when they change.
     private var ring: HTML {
         let picture: RingPicture = RingPicture(report)
         let advice: HTML = report.advice.map { "<p><strong>What to do:</strong> \($0).</p>" } ?? ""
@@ -55,23 +58,24 @@ struct ClusterOverview {
             ("failures that it survives", cluster.survivesFailures.map(HTML.number) ?? "–"),
             ("state version", HTML.number(cluster.stateVersion)),
         ])
+        let heads: [String] = ["node", "health", "shards", "leads", "arriving", "leaving", "on disk"]
         return """
-            <section id="ring" class="card"><div class="diagnosis \(report.status.colour)">\
-            <p role="status"><b>\(report.status.rawValue):</b> \(report.explanation)</p>\(advice)<ul>\(notes)</ul></div>\
-            \(picture.drawing)<div class="ring-key">\(picture.key)\(figures)</div></section>
+            <section id="ring" class="card"><div class="verdict"><div class="diagnosis \(report.status.colour)">\
+            <p role="status"><b>\(report.status.rawValue):</b> \(report.explanation)</p>\(advice)</div>\
+            <div id="nodes">\(HTML.table(heads, report.members, row: row))</div><ul class="notes">\(notes)</ul>\(figures)</div>\
+            <div class="drawn">\(picture.drawing)<div class="ring-key">\(picture.key)</div></div></section>
             """
     }
 
     private func row(_ member: Cluster.Member) -> [HTML] {
         let health: String = ["alive": "good", "suspect": "busy"][member.health] ?? "bad"
+        let state: HTML = member.state == "active" ? "" : " \(HTML.pill(member.state, "busy"))"
+        let since: HTML = member.downSince.map { " <small>since \(HTML.time($0))</small>" } ?? ""
         return [
-            "\(member.name)", member.state == "active" ? "active" : .pill(member.state, "busy"),
-            .pill(member.diskStalled == true ? "disk stalled" : member.health, health),
-            "\(member.version ?? "–")", "\(member.shards)", "\(member.leaders)",
-            "\(report.arriving(at: member.name))", "\(report.leaving(member.name))",
-            "\(member.bytesOnDisk.map(Wording.bytes) ?? "–")", Self.clock(member),
-            member.zone.isEmpty ? "–" : "\(member.zone)",
-            "\(member.http)",
+            "\(member.name)\(state)",
+            "\(HTML.pill(member.diskStalled == true ? "disk stalled" : member.health, health))\(since)",
+            "\(member.shards)", "\(member.leaders)", "\(report.arriving(at: member.name))",
+            "\(report.leaving(member.name))", "\(member.bytesOnDisk.map(Wording.bytes) ?? "–")",
         ]
     }
 

@@ -2,6 +2,17 @@ import API
 import HTTPServer
 import Values
 
+/// Another member of the cluster, as a browser calls it.
+package struct OtherNode: Sendable {
+    package let name: String
+    package let origin: String
+
+    package init(name: String, origin: String) {
+        self.name = name
+        self.origin = origin
+    }
+}
+
 /// What the console must know about its node.
 package struct ConsoleSetup: Sendable {
     /// Where the pages look accounts up, and where they resolve short links.
@@ -11,17 +22,31 @@ package struct ConsoleSetup: Sendable {
     let hasOwnVolunteer: Bool
     /// The node's data folder, for the commands that the pages show.
     let dataFolder: String?
+    /// Where a reader can go on if this node fails.
+    let otherNodes: @Sendable () -> [OtherNode]
 
-    package init(bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool, dataFolder: String? = nil) {
+    package init(
+        bluesky: WebAddress, shortLinks: WebAddress, hasOwnVolunteer: Bool, dataFolder: String? = nil,
+        otherNodes: @escaping @Sendable () -> [OtherNode] = { [] }
+    ) {
         self.bluesky = bluesky
         self.shortLinks = shortLinks
         self.hasOwnVolunteer = hasOwnVolunteer
         self.dataFolder = dataFolder
+        self.otherNodes = otherNodes
     }
 
     /// These settings as `data-` attributes, for the page's scripts.
     var attributes: HTML {
         "data-bluesky=\"\(bluesky.base)\" data-short-links=\"\(shortLinks.base)\" data-node-works=\"\(String(hasOwnVolunteer))\""
+    }
+
+    /// It is shown while this tab checks. Every page has it, so that `checking.js` goes on there.
+    var checking: HTML {
+        """
+        <section id="checking" aria-label="Checking in this tab" data-own hidden \(attributes)>\
+        <p id="status" role="status" data-state="stopped"></p><button id="check" type="button" class="quiet">Stop</button></section>
+        """
     }
 }
 
@@ -35,21 +60,31 @@ package enum Dashboard {
         let clientState = QueryParameter(
             "state", .text(.oneOf(ClientRoster.State.allCases.map(\.rawValue))), "all if not given")
         let replace = QueryParameter("replace", .text(.length(1...32)), "the dataset whose file is corrected")
-        let groupHosts: [WebAddress] = [setup.bluesky, setup.shortLinks]
+        func page(
+            _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
+            content: @escaping @Sendable (Visit) async throws -> DashboardPage
+        ) -> WebPage {
+            // Each paged section has a parameter of its own.
+            let cursors: [QueryParameter] = cursors.map {
+                QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section")
+            }
+            return WebPage(path: path, summary: summary, query: query + cursors) {
+                try await answer($0, setup, content)
+            }
+        }
         return [
-            page("/", "The dashboard", cursors: ["datasets"], asking: groupHosts) { try await overview($0, setup) },
+            page("/", "The dashboard", cursors: ["datasets"]) { try await overview($0, setup) },
             page("/dashboard/cluster", "Nodes, shards and storage") { try await ClusterOverview.page($0) },
             page(
                 "/dashboard/datasets", "The datasets, and a form for a new one", query: [replace],
-                cursors: ["datasets"], asking: groupHosts
+                cursors: ["datasets"]
             ) { visit in
                 guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
                 guard let name = visit.query["replace"] else { return try await overview(visit, setup) }
                 return try await DatasetPages(visit: visit, setup: setup).correction(of: name)
             },
             page(
-                "/dashboard/datasets/{name}", "A dataset's progress and answers", query: DatasetPages.viewParameters,
-                asking: groupHosts
+                "/dashboard/datasets/{name}", "A dataset's progress and answers", query: DatasetPages.viewParameters
             ) {
                 try await DatasetPages(visit: $0, setup: setup).dataset($0.path())
             },
@@ -83,29 +118,20 @@ package enum Dashboard {
         ]
     }
 
-    /// - Parameters:
-    ///   - cursors: a query parameter for each paged section.
-    ///   - hosts: those that the page may call besides its node.
-    private static func page(
-        _ path: RoutePath, _ summary: String, query: [QueryParameter] = [], cursors: [String] = [],
-        asking hosts: [WebAddress] = [],
-        content: @escaping @Sendable (Visit) async throws -> DashboardPage
-    ) -> WebPage {
-        let cursors: [QueryParameter] = cursors.map {
-            QueryParameter($0, QueryParameter.cursor.form, "the cursor of this section")
+    private static func answer(
+        _ visit: Visit, _ setup: ConsoleSetup, _ content: (Visit) async throws -> DashboardPage
+    ) async throws -> Answer {
+        var (status, page): (Int, DashboardPage) = (200, DashboardPage(title: "Not found", sections: [], isLive: false))
+        do {
+            page = try await visit.source.isOperator ? content(visit) : pageWithoutToken(visit)
+        } catch let problem as HTTPProblem where problem.slug == .notFound {
+            status = 404
+            page.sections = [.note(problem.detail)]
         }
-        return WebPage(path: path, summary: summary, query: query + cursors) { visit in
-            var (status, page): (Int, DashboardPage) = (
-                200, DashboardPage(title: "Not found", sections: [], isLive: false)
-            )
-            do {
-                page = try await visit.source.isOperator ? content(visit) : pageWithoutToken(visit)
-            } catch let problem as HTTPProblem where problem.slug == .notFound {
-                status = 404
-                page.sections = [.note(problem.detail)]
-            }
-            return page.answer(status, menu: await Menu(for: visit), asking: hosts)
-        }
+        if visit.source.isOperator { page.otherNodes = setup.otherNodes() }
+        guard visit.source.isSignedIn else { return page.answer(status, menu: await Menu(for: visit)) }
+        if !page.hasChecking { page.labels.append(setup.checking) }
+        return page.answer(status, menu: await Menu(for: visit), asking: [setup.bluesky, setup.shortLinks])
     }
 
     private static func pageWithoutToken(_ visit: Visit) async throws -> DashboardPage {

@@ -13,6 +13,9 @@ struct DashboardPage {
     var labels: [HTML] = []
     var sections: [HTML]
     var isLive: Bool = true
+    /// Whether the sections contain ``ConsoleSetup/checking``.
+    var hasChecking: Bool = false
+    var otherNodes: [OtherNode] = []
 
     /// - Parameters:
     ///   - menu: `nil` for a page that does not know its visitor.
@@ -30,6 +33,16 @@ struct DashboardPage {
         .with("Referrer-Policy", "same-origin")
     }
 
+    /// `live.js` shows it while the page cannot be read again. The links must be there already, because the node is gone by then.
+    private var stale: HTML {
+        guard isLive else { return "" }
+        let links: [HTML] = otherNodes.sorted { ClusterReport.precedes($0.name, $1.name) }.map {
+            " <a href=\"\($0.origin)\">\($0.name)</a>"
+        }
+        let others: HTML = links.isEmpty ? "" : " Open it on another node:\(links)"
+        return "<p id=\"stale\" role=\"alert\" hidden><b id=\"stale-since\"></b>\(others)</p>"
+    }
+
     private func html(menu: HTML) -> HTML {
         """
         <!doctype html><html lang="en"><head><meta charset="utf-8">
@@ -40,7 +53,7 @@ struct DashboardPage {
         <script type="module" src="/assets/console.js"></script></head>
         <body><header><span class="brand"><img src="/assets/icon.svg" alt="">dmcheck</span>\(menu)</header>
         <main\(isLive ? " data-live" : "")><div class="title"><h1>\(title)</h1>\(labels)</div>
-        <p id="notice" role="alert" data-own></p>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>
+        <div id="messages"><p id="notice" role="alert" data-own></p>\(stale)</div>\(sections)</main><footer class="note">\(isLive ? "Times in tables are in UTC." : "")</footer></body></html>
 
         """
     }

@@ -8,7 +8,7 @@ struct DatasetPages {
     /// The query parameters that hold a table's filters and sort order. Only `answers.js` reads them.
     static let viewParameters: [QueryParameter] = [
         "only", "flags", "changed", "q", "cells", "sort", "descending", "by", "page", "worklist", "via", "leftSince",
-        "group", "after",
+        "group", "after", "contacted",
     ].map { QueryParameter($0, .text(.length(0...4000)), "a part of the view") }
 
     let visit: Visit
@@ -35,7 +35,12 @@ struct DatasetPages {
         guard visit.source.isSignedIn else { throw HTTPProblem.unauthenticated }
         async let waits = visit.ask(.datasetWaits(name.text))
         let dataset: Dataset = try await visit.ask(.dataset(name.text))
-        let progress = ProgressSections(dataset: dataset, waits: try await waits, setup: setup)
+        // The page is of use without the names.
+        let volunteers: Page<Client>? =
+            dataset.waiting > 0
+            ? try? await visit.ask(Call<Page<Client>>.clients.asking("limit", CommonLimits.pageItems)) : nil
+        let progress = ProgressSections(
+            dataset: dataset, waits: try await waits, setup: setup, volunteers: volunteers, now: visit.now)
         let invitations: HTML = try await InviteSections(visit: visit).form()
         let tabs: [Tab] = [
             Tab(name: "people", label: "People", content: "\(Self.answers(of: dataset))\(Self.counts)"),
@@ -46,13 +51,13 @@ struct DatasetPages {
         ]
         let about: HTML = dataset.about.isEmpty ? "" : "<p class=\"lead\">\(dataset.about)</p>"
         let head: HTML = """
-            <div id="head">\(progress.sentence)\(Self.senders(of: dataset))\(lastCheck(progress))\(checking)</div>
+            <div id="head">\(progress.sentence)\(Self.senders(of: dataset))\(lastCheck(progress))\(setup.checking)</div>
             """
         let sections: [HTML] = [about, head, progress.line, progress.advice, Self.unsaved]
         let buttons: [HTML] = tabs.map(\.button)
         return DashboardPage(
             title: dataset.title, labels: ["<div id=\"tabs\" role=\"tablist\" data-own>\(buttons)</div>"],
-            sections: sections + tabs.map(\.panel))
+            sections: sections + tabs.map(\.panel), hasChecking: true)
     }
 
     /// `tabs.js` chooses one, and `dataset.css` shows its panel.
@@ -141,12 +146,21 @@ struct DatasetPages {
         let unlessAsked: String = dataset.questions.contains("dm") ? "" : " hidden"
         let unlessSeveralSenders: String = (dataset.from?.count ?? 0) > 1 ? "" : " hidden"
         let path: String = "/v1/datasets/\(dataset.name)"
+        func view(_ name: String, _ label: String, _ attributes: String = "") -> HTML {
+            """
+            <label\(attributes)><input id="view-\(name)" type="radio" name="view" value="\(name)">\(label) \
+            <b id="count-\(name)"></b></label>
+            """
+        }
+        let views: [HTML] = [
+            view("worklist", "To write", unlessAsked), view("contacted", "Contacted"), view("all", "All"),
+        ]
         return """
             <section id="answers" class="card" aria-label="Answers" data-own data-path="\(path)" data-name="\(dataset.name)">
             <form id="filter" role="search">
-            <input id="search" type="search" maxlength="200" aria-label="Search" placeholder="Search for words, or &quot;a phrase&quot;">
-            <label class="check"\(unlessAsked)><input id="worklist" type="checkbox">\
-            Only those I can write to and have not contacted</label>
+            <div id="views" role="radiogroup" aria-label="View">\(views)</div>
+            <input id="search" type="search" dir="auto" maxlength="200" aria-label="Search" \
+            placeholder="Words, &quot;a phrase&quot; or a profile's link">
             <details id="more-filters"><summary>More filters</summary><div class="fields">
             <div\(unlessAsked)><label for="answer">Answer</label><select id="answer"></select></div>
             <div\(unlessSeveralSenders)><label for="via">Sender</label><select id="via"></select></div>
@@ -155,7 +169,7 @@ struct DatasetPages {
             <label class="check"\(unlessAsked)><input id="changed" type="checkbox">\
             Only \(dataset.from == nil ? "answers" : "settings") that changed at the last check</label></details>
             <details id="more-columns"><summary>Columns</summary><div id="columns"></div></details></form>
-            <div class="summary"><p id="found" role="status"></p><button id="clear" type="button" class="plain" hidden>Show all</button>
+            <div class="summary"><p id="found" role="status"></p><button id="clear" type="button" class="plain" hidden>Clear the filters</button>
             <p id="all-rows" class="links">All rows: \
             <a href="\(path)/export?format=xlsx" download="\(dataset.name)-answers.xlsx">Download for Excel</a>
             <a href="\(path)/export?format=csv" download="\(dataset.name)-answers.csv">CSV</a></p></div>
@@ -260,14 +274,6 @@ struct DatasetPages {
             <p id="group" class="none">Each check reads \(subject) again, \
             and shows who is new and who has left.\(read)</p>\(list)<p>\(stop)</p>
             """
-    }
-
-    /// It is shown while this tab checks. The advice about accounts that nobody checks has the button that starts it.
-    private var checking: HTML {
-        """
-        <section id="checking" aria-label="Checking in this tab" data-own hidden \(setup.attributes)>\
-        <p id="status" role="status" data-state="stopped"></p><button id="check" type="button" class="quiet">Stop</button></section>
-        """
     }
 
     private static func duties(of dataset: Dataset) -> HTML {

@@ -7,6 +7,14 @@ struct ProgressSections {
     let dataset: Dataset
     let waits: DatasetWaits
     let setup: ConsoleSetup
+    /// The cluster's first volunteers, if accounts wait.
+    let volunteers: Page<Client>?
+    let now: Timestamp
+
+    /// A volunteer holds no lease for a moment between two, so it counts as working for this long after a call.
+    private static let presenceSeconds: Int = 15
+    private static let namesShown: Int = 3
+    private static let startButton: HTML = #"<button type="button" data-starts-checking>Check in this tab</button>"#
 
     private var path: String { "/v1/datasets/\(dataset.name)" }
     private var accountsOnX: Int { waits.byPlatform[Platform.x.rawValue] ?? 0 }
@@ -64,8 +72,35 @@ struct ProgressSections {
         return """
             <span><b>\(dataset.shareAnswered)</b> done, \(dataset.waiting) waiting</span>\
             \(HTML.bar([("done", dataset.answered.count)], of: dataset.answered.total))\(shown)\
-            <span id="time-left">Time left: \(left)</span>
+            <span id="time-left">Time left: \(left)</span>\(workers)\(offersTab ? Self.startButton : "")
             """
+    }
+
+    /// Who is at work in the cluster.
+    private var workers: HTML {
+        guard let volunteers else { return "" }
+        let isUnattended: Bool = hasWait(for: [.noVolunteer, .noVouchedVolunteer])
+        let recently: Date = now.adding(seconds: -Self.presenceSeconds).date
+        let working: [Client] = volunteers.items.filter {
+            $0.state == "active" && ($0.statistics.bucketsHeld > 0 || !isUnattended && $0.lastAccessAt > recently)
+        }
+        let names: [String] = Set(working.map(\.name)).sorted()
+        guard !names.isEmpty else { return "" }
+        let shown: [HTML] = names.prefix(Self.namesShown).enumerated().map { "\($0 == 0 ? "" : ", ")<bdi>\($1)</bdi>" }
+        let more: Int = names.count - shown.count
+        let rest: String =
+            volunteers.nextCursor != nil ? " and perhaps others" : more > 0 ? " and \(HTML.number(more)) more" : ""
+        return "<span id=\"workers\">Working now: <a href=\"/dashboard/clients\">\(shown)\(rest)</a></span>"
+    }
+
+    /// Whether the line has the button that starts this tab. Some advice has that button itself.
+    private var offersTab: Bool {
+        !setup.hasOwnVolunteer && accountsOnX < dataset.accounts
+            && !hasWait(for: [.noVolunteer, .noVouchedVolunteer, .unconfirmed])
+    }
+
+    private func hasWait(for reasons: [DatasetWaits.Reason]) -> Bool {
+        waits.waits.contains { $0.platform == Platform.bluesky.rawValue && reasons.map(\.rawValue).contains($0.reason) }
     }
 
     /// How much of each kind of list has been read.
@@ -125,8 +160,7 @@ struct ProgressSections {
             "\(PlainWords.count(wait.accounts, "account", "accounts")) on \(platform.definition.title) "
             + (wait.accounts == 1 ? "waits" : "wait")
         let question: String = PlainWords.service(wait.service ?? "")
-        let inThisTab: HTML =
-            setup.hasOwnVolunteer ? "" : #"<button type="button" data-starts-checking>Check in this tab</button>"#
+        let inThisTab: HTML = setup.hasOwnVolunteer ? "" : Self.startButton
         let client: String = wait.client ?? ""
         let end: String =
             wait.until.map { String(Timestamp($0).text.prefix(19)).replacing("T", with: " ") + " UTC" } ?? ""

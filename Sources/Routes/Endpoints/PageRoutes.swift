@@ -13,7 +13,8 @@ extension Endpoints {
     func dashboard(reading operations: RouteTable) -> [Route] {
         let setup = ConsoleSetup(
             bluesky: environment.bluesky, shortLinks: environment.shortLinks,
-            hasOwnVolunteer: environment.hasOwnVolunteer, dataFolder: environment.operatorsFolder)
+            hasOwnVolunteer: environment.hasOwnVolunteer, dataFolder: environment.operatorsFolder,
+            otherNodes: { [environment] in environment.otherNodes })
         let pages: [Route] = Dashboard.pages(setup).map { page in
             Route(page, access: .operatorUnlessLoopback, problems: [.unauthenticated, .forbidden, .notFound]) { call in
                 // A token must be an operator's, also on loopback. After that the node reads as `Caller.node`.

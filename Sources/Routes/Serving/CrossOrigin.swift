@@ -1,6 +1,7 @@
 import Coordinator
 import HTTPServer
 import NIOHTTP1
+import Pages
 import ShardMessages
 import Values
 
@@ -11,21 +12,23 @@ import Values
 extension HTTPEnvironment {
     private static let pathsOfVolunteers: [String] = ["/v1/clients/", "/v1/leases", "/volunteer/figures"]
 
-    /// The origins of the other members' public pages. Behind a proxy there are none, because the proxy chooses the node.
-    var otherOrigins: [String] {
-        guard settings().publicPage, address.proxy == nil, let members = registry()?.members, members.count > 1 else {
-            return []
-        }
+    /// The origins of the other members' public pages.
+    var otherOrigins: [String] { settings().publicPage ? otherNodes.map(\.origin) : [] }
+
+    /// Where a browser finds the other members. Behind a proxy there are none, because the proxy chooses the node.
+    var otherNodes: [OtherNode] {
+        guard address.proxy == nil, let members = registry()?.members, members.count > 1 else { return [] }
         let own: String = address.origin
         let isSecure: Bool = own.hasPrefix("https:")
-        return members.compactMap { member -> String? in
+        return members.compactMap { member -> OtherNode? in
             // A content security policy cannot name an IPv6 address.
             guard let node = HostPort(member.http), node.port != 0,
                 node.host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "-") })
             else { return nil }
             let port: String = node.port == (isSecure ? 443 : 80) ? "" : ":\(node.port)"
-            return "\(isSecure ? "https" : "http")://\(node.host.lowercased())\(port)"
-        }.filter { $0 != own }
+            let origin: String = "\(isSecure ? "https" : "http")://\(node.host.lowercased())\(port)"
+            return origin == own ? nil : OtherNode(name: member.name, origin: origin)
+        }
     }
 
     /// The request's origin, if another member's page makes a volunteer's call.

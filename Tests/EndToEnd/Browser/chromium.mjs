@@ -121,6 +121,25 @@ class Tab {
     }
   }
 
+  async press(key, windowsVirtualKeyCode, text) {
+    await this.send("Input.dispatchKeyEvent", { type: "keyDown", key, windowsVirtualKeyCode, text });
+    await this.send("Input.dispatchKeyEvent", { type: "keyUp", key, windowsVirtualKeyCode });
+  }
+
+  resize(width, height) {
+    return this.send("Emulation.setDeviceMetricsOverride", { width, height, deviceScaleFactor: 1, mobile: false });
+  }
+
+  /** Whether the whole element is in the window, and a click on its middle would reach it. */
+  isInSight(selector) {
+    return this.evaluate(`{
+      const found = document.querySelector(${JSON.stringify(selector)});
+      const { left, top, right, bottom } = found.getBoundingClientRect();
+      left >= 0 && top >= 0 && right <= innerWidth && bottom <= innerHeight
+        && found.contains(document.elementFromPoint((left + right) / 2, (top + bottom) / 2));
+    }`);
+  }
+
   async fill(selector, text) {
     await until(`${selector} is there`, () => this.evaluate(`document.readyState === "complete" && !!document.querySelector(${JSON.stringify(selector)})`));
     await this.evaluate(`{
@@ -169,7 +188,7 @@ class Tab {
   /** Checks that the page fits a wide and a narrow window, and that axe finds nothing. Saves pictures if `prefix` is a path. */
   async checkLayout(prefix) {
     for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
-      await this.send("Emulation.setDeviceMetricsOverride", { width, height: 800, deviceScaleFactor: 1, mobile: false });
+      await this.resize(width, 800);
       assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width);
       assert.deepEqual(await this.evaluate(
         "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);

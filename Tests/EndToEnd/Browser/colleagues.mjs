@@ -35,7 +35,8 @@ await ann.click("#followers");
 await ann.shows("#sentence", sentenceAbout(followers));
 await ann.shows("#opted-out", /^[1-9]\d* members are left out/);
 await untilDone(ann);
-await ann.shows(row(written), /You can write/);
+await ann.shows(row(written), /Write/);
+assert.deepEqual(await texts(ann, "#rows .pill"), []);
 assert.deepEqual(await texts(ann, "#state svg"), []);
 assert.deepEqual(await texts(ann, "nav > a, nav summary"), ["Datasets", "Do not contact", "More"]);
 const place = selector => ann.evaluate(`document.querySelector("${selector}").getBoundingClientRect().toJSON()`);
@@ -43,7 +44,7 @@ for (const [width, height] of [
   [360, 640],
   [1280, 800],
 ]) {
-  await ann.send("Emulation.setDeviceMetricsOverride", { width, height, deviceScaleFactor: 1, mobile: false });
+  await ann.resize(width, height);
   assert.ok((await place("#rows .answer")).bottom < height, `the first row is below the screen at ${width} by ${height}`);
 }
 await ann.evaluate("scrollTo(0, 800)");
@@ -107,12 +108,12 @@ const take = async () => JSON.parse(await call("POST", "leases", { service: "dmc
 const results = [{ screenName: "on_x", accountID: "12", verdict: "dm", followsChecker: true }];
 await call("POST", `leases/${(await until("there is a lease", take)).id}/results`, { results }, `7.${secret}`);
 await ben.shows("#sentence", /^You can write to 4 of 5\. 1 more is on X/);
-await ben.click("#clear");
+await ben.click("#view-all");
 await ben.shows(row(written), /Contacted in followers-of-me-example, \S+ by ben[\s\S]*Sent the <b>release<\/b>/);
 await ben.shows(row(onlyFriend), /You can write\s+As friend\.example/);
 await ben.shows(row({ accountID: "-12" }), /Accepts messages\s+From the account that checked/);
 await checkLayout(ben, "second-campaign");
-await ben.click("#worklist");
+await ben.click("#view-worklist");
 await showsOnly(ben, [...ids([fresh, onlyFriend]), "12"]);
 await ben.shows("#found", /Left out: 1 contacted, 1 contacted in other datasets, 1 with “do not contact”/);
 await ben.fill("#via", "me.example");
@@ -122,6 +123,15 @@ await ben.fill("#search", '"climate journalist"');
 await ben.shows("#found", /^0 of 6 rows match/);
 await ben.fill("#search", "journalist climate");
 await showsOnly(ben, [fresh.accountID]);
+
+step("a profile's address finds somebody who has refused, and the search stays when the view changes");
+await ben.fill("#search", `https://bsky.app/profile/${refusing.accountID}`);
+await ben.shows("#views", /^To write 0\s+Contacted 1\s+All 1$/);
+await ben.click("#view-contacted");
+await showsOnly(ben, [refusing.accountID]);
+await ben.click("#clear");
+await showsOnly(ben, ids([written, refusing, inFile]));
+await ben.shows("#views", /^To write 3\s+Contacted 3\s+All 6$/);
 
 step("next month, the same button leads to the same dataset, which says who is new and who has left");
 await steer("month");
@@ -142,7 +152,7 @@ await showsOnly(ann, ids(joined));
 await ann.click("#news a + a");
 await showsOnly(ann, ids(left));
 await ann.click("#clear");
-await ann.click("#worklist");
+await ann.click("#view-worklist");
 const members = [...ids(followers), ...ids(joined)].map(id => now.find(({ accountID }) => accountID === id));
 const offered = members.filter(({ canWrite, accountID }) => canWrite === "yes" && !ids([written, refusing, inFile]).includes(accountID));
 await ann.shows("#found", new RegExp(`^${offered.length} of ${members.length} rows match`));

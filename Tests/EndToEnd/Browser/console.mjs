@@ -61,6 +61,12 @@ const release = bluesky.hold();
 await tab.click("#start");
 await tab.shows("#status", /Checking accounts/);
 assert.doesNotMatch(await tab.evaluate("document.body.innerText"), /nobody is checking/);
+await tab.shows("#workers", /^Working now: organiser$/);
+const datasetPage = await tab.evaluate("location.href");
+for (const address of [`${bases[0]}/dashboard/duties`, datasetPage]) {
+  await tab.go(address);
+  await tab.shows("#status", /Checking accounts/);
+}
 await tab.click("#check");
 await tab.shows("#waiting", /nobody is checking them/);
 release();
@@ -84,7 +90,8 @@ await cluster.shows("main", /\sbalanced[\s\S]*\s1\s+failures that it survives/);
 await until("the replicas are in place", () => cluster.evaluate("!/not balanced|under-replicated/.test(document.body.innerText)"));
 await cluster.shows("#ring", /healthy:[\s\S]*3 of 3 nodes up/);
 await checkLayout(cluster, "cluster");
-await cluster.close();
+await cluster.resize(1366, 680);
+for (const part of [".diagnosis", "#nodes", ".ring"]) assert.ok(await cluster.isInSight(part), part);
 
 step("two tabs and a terminal check it, a node is killed, and the page keeps its focus");
 await tab.click("#tab-people");
@@ -97,6 +104,7 @@ const ben = await takePart(await browser.open(link, "", true), "ben");
 for (const friend of [anna, ben]) await friend.shows("#recent", /list read/);
 nodes[2].kill("SIGKILL");
 await tab.shows("#time-left", /min/);
+await tab.shows("#workers", /Anna Müller|ben/);
 const terminal = run("work", binary, ["work", link, "--display-name", "Carla at home"]);
 await checkLayout(tab, "dataset-running");
 await untilDone(tab);
@@ -104,6 +112,14 @@ assert.equal(await tab.evaluate("document.activeElement.id"), "search");
 await anna.shows("#totals", new RegExp(`about ${people.length} accounts`));
 terminal.kill();
 await until("the terminal sums up", () => /thank you for .* of work[\s\S]*users checked/.test(readFileSync(`${folder}/work.log`, "utf8")));
+
+step("the dead node's page says that it is old, and leads to a node that says since when it is down");
+await cluster.shows("#stale", /the state of [-\d]+ [:\d]+ UTC\. Open it on another node: n0 n1$/);
+assert.doesNotMatch(await cluster.evaluate("document.body.innerText"), /healthy/);
+await checkLayout(cluster, "cluster-stale");
+await cluster.click("#stale a");
+await cluster.shows("#nodes", /n2\s+dead since [-\d]+ [:\d]+/);
+await cluster.close();
 
 step("the downloads equal the truth");
 async function download(name) {

@@ -75,7 +75,7 @@ await tab.click("#start");
 await tab.shows("#sentence", sentenceAbout(first.members));
 assert.deepEqual(cells(await table()), cells(first.members));
 assert.deepEqual(await texts(tab, "#sources a"), titles);
-await tab.click("#clear");
+await tab.click("#view-all");
 await tab.shows("#found", /^\d+ rows\./);
 await tab.shows("#rows .groups", /"Sun", wind/);
 assert.deepEqual(

@@ -12,11 +12,6 @@ const ids = rows => rows.map(({ accountID }) => accountID).sort();
 const note = '<img src=x onerror=alert(1)> "asked" for a call';
 const shownIDs = () => tab.evaluate("[...document.querySelectorAll('#rows .account a')].map(link => link.pathname.split('/').pop())");
 
-async function press(key, windowsVirtualKeyCode, text) {
-  await tab.send("Input.dispatchKeyEvent", { type: "keyDown", key, windowsVirtualKeyCode, text });
-  await tab.send("Input.dispatchKeyEvent", { type: "keyUp", key, windowsVirtualKeyCode });
-}
-
 /** The truth about everybody who has ever been among the followers, in the order in which they came. */
 let members = [];
 async function readTruth() {
@@ -36,8 +31,8 @@ await tab.shows("#sentence", sentenceAbout(members));
 await tab.shows("#group", /Each check reads the group again/);
 assert.equal(JSON.parse(await call("GET", dataset)).source, "https://bsky.app/profile/did:plc:me/followers");
 await showsWorklist();
-await tab.shows("#rows .account", /^friend\.example\s+FRIEND\s+The bio of friend$/);
-const headings = "account|Answer|Message|Contacted|Note|Do not contact";
+await tab.shows("#rows .account", /^friend\.example\s*FRIEND\s*(Follows you|Open to anybody)\s+The bio of friend$/);
+const headings = "account|Message|Contacted|Note|Do not contact";
 const further = "Follows you|You follow|Followers|Follows|Posts|Checked (UTC)";
 assert.deepEqual(await texts(tab, "#columns label"), further.split("|"));
 assert.deepEqual(await texts(tab, "#rows th"), headings.split("|"));
@@ -46,13 +41,13 @@ step("three people are ticked by keyboard, and one gets a note");
 await tab.send("Emulation.setFocusEmulationEnabled", { enabled: true });
 await tab.evaluate("document.querySelector('#rows .account a').focus()");
 for (const [place, { accountID }] of toWrite().slice(0, 3).entries()) {
-  await press("Tab", 9);
-  await press("Tab", 9);
-  await press(" ", 32, " ");
-  await press("Tab", 9);
+  await tab.press("Tab", 9);
+  await tab.press("Tab", 9);
+  await tab.press(" ", 32, " ");
+  await tab.press("Tab", 9);
   if (place === 1) await tab.send("Input.insertText", { text: note });
-  await press("Tab", 9);
-  await press("Tab", 9);
+  await tab.press("Tab", 9);
+  await tab.press("Tab", 9);
   contacted.add(accountID);
 }
 const [, noted] = contacted;
@@ -108,7 +103,7 @@ for (const month of ["second", "third"]) {
   }
 
   await tab.click("#tab-people");
-  await tab.click("#clear");
+  await tab.click("#view-all");
   for (const [flag, accounts, words] of [
     ["new", joined, /new in the group/],
     ["left", left, /has left the group/],
@@ -122,7 +117,7 @@ for (const month of ["second", "third"]) {
   await tab.shows("#rows tbody", new RegExp(`^\\S+\\s+now ${month}\\.example`));
   assert.equal(await tab.evaluate("document.querySelector('#rows textarea').value"), note);
   await tab.click("#clear");
-  await tab.click("#worklist");
+  await tab.click("#view-worklist");
   await showsWorklist();
   contacted.add(toWrite()[0].accountID);
   await tab.click("#rows [type=checkbox]");

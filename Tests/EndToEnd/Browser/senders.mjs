@@ -40,8 +40,11 @@ assert.deepEqual(await read("none"), { found: expected, hasFailed: false });
 for (const fault of ["sender", "database"]) assert.deepEqual(await read(fault), { found: {}, hasFailed: true });
 
 step("the sender is remembered, and its followers are checked without a file");
+await tab.resize(683, 340);
 await tab.click("#followers");
 await tab.shows("#reading", /enter your account/);
+assert.ok(await tab.isInSight("#reading"));
+await tab.resize(1280, 800);
 await tab.fill("#senders", "@me.example");
 await tab.reload();
 await until("the sender is remembered", () => tab.evaluate("document.querySelector('#senders').value === '@me.example'"));
@@ -70,6 +73,10 @@ assert.match(heard, /p0\.example/);
 assert.doesNotMatch(heard, /\b(me|friend)\.example|did(:|%3A)plc(:|%3A)(me|friend)|private-leases/);
 await volunteer.close();
 await tab.shows("#noVouchedVolunteer-bluesky", /Only this tab, or a volunteer that you vouch for/);
+await tab.click("#view-all");
+await tab.shows("#rows", /still to read: follows and blocks with you/);
+assert.doesNotMatch(await tab.evaluate("document.querySelector('#rows').innerText"), /not checked yet/);
+await tab.click("#view-worklist");
 
 step("the tab reads the ties with two senders, and one that cannot be read is not a no");
 const truth = await people("me.example,friend.example");
@@ -95,7 +102,7 @@ const reasons = {
   gone: "The account is gone",
   optedOut: "Hidden from logged-out visitors",
 };
-await tab.click("#clear");
+await tab.click("#view-all");
 await tab.click("#more-filters summary");
 for (const [why, words] of Object.entries(reasons)) {
   await tab.fill("#answer", `why=${why}`);
@@ -134,12 +141,11 @@ await tab.click("#senders-form button");
 await tab.shows("#writer summary", /Writing as friend\.example/);
 await tab.shows("#sentence", sentenceAbout(await people("friend.example")));
 
-step("the network is coloured by the answer");
+step("the tab goes on checking on another page, and the network is coloured by the answer");
 const few = truth.slice(0, 8);
 await call("PUT", "datasets/few?from=me.example,friend.example&ask=followings", few.map(({ accountID }) => accountID).join("\n"));
 await tab.send("Page.navigate", { url: `${base}/dashboard/datasets/few` });
 await tab.shows("h1", /few/);
-await tab.click("[data-starts-checking]");
 await untilDone(tab);
 await tab.click("#tab-graph");
 await tab.shows("#network-legend", new RegExp(`^You can write \\(${count(few, "canWrite", "yes")}\\)\\s+You cannot write`));

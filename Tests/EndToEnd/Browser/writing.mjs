@@ -35,7 +35,7 @@ async function checkFirstScreen() {
 step("the page opens on those to write to, with six rows on its first screen");
 const followers = (await steer("truth?from=me.example")).filter(one => one.isFollower);
 const people = followers.filter(one => one.canWrite === "yes").map(one => one.accountID);
-await tab.send("Emulation.setDeviceMetricsOverride", { width: 1280, height: 800, deviceScaleFactor: 1, mobile: false });
+await tab.resize(1280, 800);
 await tab.send("Emulation.setFocusEmulationEnabled", { enabled: true });
 await tab.send("Network.enable");
 await tab.fill("#senders", "me.example");
@@ -53,6 +53,37 @@ for (const id of people.slice(0, 20)) {
   await closeProfile(id);
 }
 assert.deepEqual(await contacted(), people.slice(0, 20));
+
+step("the space bar scrolls, and erases no contact");
+const last = people[19];
+const showsUndo = () => tab.shows(row(last), /Undo/);
+async function scrollWithSpaceBar() {
+  const before = await tab.evaluate("scrollBy(0, -200), scrollY");
+  // A key that comes while the profile's tab closes can be lost.
+  await until("the page has scrolled", () => tab.press(" ", 32, " ").then(() => tab.evaluate(`scrollY > ${before}`)));
+  assert.ok(await tab.evaluate(`document.querySelector('${control("contacted", last)}').checked`));
+}
+await showsUndo();
+await scrollWithSpaceBar();
+await tab.point(control("undo", last));
+await tab.shows(row(last), /Write/);
+await tab.point(control("contacted", last));
+await showsUndo();
+await scrollWithSpaceBar();
+
+step("“Do not contact” is within reach at 200 % zoom, on half a screen and on a phone, and a note runs from right to left");
+for (const [width, height] of [
+  [683, 340],
+  [1025, 680],
+  [390, 844],
+]) {
+  await tab.resize(width, height);
+  await tab.evaluate(`scrollBy(0, document.querySelector("${row(last)} .never").getBoundingClientRect().top - 150)`);
+  assert.ok(await tab.isInSight(`${row(last)} .never label`), `${width} by ${height}`);
+}
+await tab.resize(1280, 800);
+await tab.fill(control("note", last), "שלום, dmcheck!");
+assert.ok(await tab.evaluate(`document.querySelector('${control("note", last)}').matches(":dir(rtl)")`));
 
 step("a colleague was first, and “Undo” removes only one's own contact");
 const [undone, renewed, taken, marked, failed, ticked] = people.slice(18);
@@ -80,7 +111,7 @@ await tab.point(control("write", failed));
 await tab.shows(row(failed), /Recording failed/);
 await tab.point(control("contacted", ticked));
 await tab.fill(control("note", ticked), "By mail");
-await tab.shows("#notice", /cannot be updated/);
+await tab.shows("#stale", /cannot be updated/);
 await tab.shows("#unsaved", /“Contacted” for \S+ is not saved yet[\s\S]*The note about/);
 await tab.shows(row(ticked), /Not saved yet/);
 await checkLayout(tab, "writing");
@@ -119,7 +150,7 @@ await tab.choose("#file", `${folder}/whole.csv`);
 await tab.shows("#findings", /was checked for me\.example/);
 await tab.click("#start");
 await tab.shows("#sentence", sentenceAbout(followers.map(one => (one.accountID === marked ? { canWrite: "no" } : one))));
-await tab.click("#clear");
+await tab.click("#view-all");
 await tab.click(`${row(people[0])} .elsewhere button`);
 await tab.click("dialog button");
 await until("it is taken back", async () => JSON.parse(await call("GET", `datasets/whole/notes/${people[0]}`)).elsewhere.length === 0);

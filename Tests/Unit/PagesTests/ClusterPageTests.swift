@@ -1,4 +1,5 @@
 import API
+import Foundation
 import Testing
 
 @Suite("The Cluster page and its ring")
@@ -14,6 +15,7 @@ struct ClusterPageTests {
     func deadNode() async throws {
         var cluster: Cluster = .madeUp(nodes: 4, shards: 3)
         cluster.members[1].health = "dead"
+        cluster.members[1].downSince = Date(timeIntervalSince1970: 86_400 + 3723)
         cluster.members[0].bytesOnDisk = 5_432_000_000
         (cluster.underReplicated, cluster.survivesFailures) = (2, 0)
         for index in [0, 1] { cluster.shards[index].underReplicated = true }
@@ -27,6 +29,7 @@ struct ClusterPageTests {
         #expect(page.contains("What to do:</strong> start n2 again"))
         #expect(page.contains("n4 (leader), n2 (dead), n3"))
         #expect(page.contains("<td>5.4 GB</td>"))
+        #expect(page.contains("dead</span> <small>since 1970-01-02 01:02:03</small>"))
         #expect(!page.contains("healthy"))
         #expect(ClusterReport(cluster).arriving(at: "n2") == 0)
     }
