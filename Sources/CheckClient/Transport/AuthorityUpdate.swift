@@ -161,7 +161,7 @@ package struct AuthorityUpdate: Sendable {
             }
         }
         let request = HTTPClientRequest(url: "\(alias?.url ?? node.description)/authority")
-        return try await Connections(configuration).use { pool in
+        return try await Connections(configuration, on: EventLoops.group(for: node, by: proxy)).use { pool in
             try await withDeadline(seconds: Limits.attemptSeconds) { try await read(request, pool.http) }
         }
     }

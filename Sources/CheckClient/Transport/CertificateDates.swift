@@ -34,7 +34,7 @@ struct CertificateDates: Error {
         }
         let request = HTTPClientRequest(url: route.alias?.url ?? route.node.description)
         do {
-            _ = try await Connections(configuration).use {
+            _ = try await Connections(configuration, on: route.connections.group).use {
                 try await $0.http.execute(request, timeout: .seconds(Int64(Limits.attemptSeconds)))
             }
             return nil

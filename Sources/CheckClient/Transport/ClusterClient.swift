@@ -139,7 +139,7 @@ struct NodeRoute: Sendable {
         configuration.timeout.connect = .seconds(Int64(node.connectSeconds(by: proxy)))
         self.node = node
         self.proxy = proxy
-        connections = Connections(configuration)
+        connections = Connections(configuration, on: EventLoops.group(for: node, by: proxy))
     }
 }
 

@@ -13,8 +13,8 @@ final class Connections: Sendable {
         let http: HTTPClient
         private let answered: Atomic<Bool> = Atomic(false)
 
-        fileprivate init(_ configuration: HTTPClient.Configuration) {
-            http = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        fileprivate init(_ configuration: HTTPClient.Configuration, on group: any EventLoopGroup) {
+            http = HTTPClient(eventLoopGroup: group, configuration: configuration)
         }
 
         deinit { close() }
@@ -42,11 +42,13 @@ final class Connections: Sendable {
     }
 
     let configuration: HTTPClient.Configuration
+    let group: any EventLoopGroup
     private let state: Mutex<State>
 
-    init(_ configuration: HTTPClient.Configuration) {
+    init(_ configuration: HTTPClient.Configuration, on group: any EventLoopGroup = EventLoops.shared) {
         self.configuration = configuration
-        state = Mutex(State(current: Pool(configuration)))
+        self.group = group
+        state = Mutex(State(current: Pool(configuration, on: group)))
     }
 
     /// Whether the next request may go over a connection that an earlier one has opened.
@@ -71,7 +73,7 @@ final class Connections: Sendable {
         state.withLock { state in
             guard state.current === pool, !state.isClosed else { return }
             state.replaced = state.replaced.filter { $0.pool != nil } + [Replaced(pool: pool)]
-            state.current = Pool(configuration)
+            state.current = Pool(configuration, on: group)
         }
     }
 

@@ -128,7 +128,8 @@ final class LongCall: Sendable {
 
     private static func answers(_ question: HTTPClientRequest, _ route: NodeRoute, within seconds: Double) async -> Bool
     {
-        let response: HTTPClientResponse? = try? await Connections(route.connections.configuration).use {
+        let fresh = Connections(route.connections.configuration, on: route.connections.group)
+        let response: HTTPClientResponse? = try? await fresh.use {
             try await $0.http.execute(question, timeout: .milliseconds(Int64(seconds * 1000)))
         }
         return response != nil

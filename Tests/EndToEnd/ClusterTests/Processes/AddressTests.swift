@@ -2,6 +2,7 @@ import Foundation
 import LocalCluster
 import Logging
 import NIOCore
+import NIOPosix
 import Node
 import PeerNetwork
 import TestSupport
@@ -13,6 +14,14 @@ extension RealNodes {
     final class AddressTests {
         private let folder: String = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID().uuidString)"
         private let nodes: [NodeProcess]
+
+        /// A link-local address of this machine with its interface, such as `fe80::1%eth0`.
+        private static let linkLocal: String? = ((try? System.enumerateDevices()) ?? []).lazy.compactMap { device in
+            guard let address = device.address, address.isOnThisMachine, let text = address.ipAddress else {
+                return nil
+            }
+            return text.hasPrefix("fe80:") ? "\(text)%\(device.name)" : nil
+        }.first
 
         init() throws {
             try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -90,6 +99,78 @@ extension RealNodes {
             let expected = nodes.prefix(2).map { "asked \(peer($0)): it sees a healthy majority for 2 shards" }
             #expect(replies.map(\.description) == expected)
             for node in running { try await node.stop() }
+        }
+
+        @Test("a recovery passes over a foreign node at a member's address, and says so if there is no other")
+        func I18_foreignNode() async throws {
+            let (member, stopped) = (nodes[0], nodes[1])
+            try member.launch(["--shards", "1", "--advertise", "localhost"])
+            var token = ""
+            try await eventually("there is a join token") {
+                token = try await run("join-token create --data \(member.data)").output
+                return !token.isEmpty
+            }
+            try stopped.launch(NodeProcess.joinOptions(peers: [member.peer], token: token, file: "\(folder)/token"))
+            try await eventually(within: .seconds(120), "the second node is a member") {
+                let text = try await list(at: member)
+                return text.ranges(of: " active ").count == 2 && text.hasSuffix("healthy, balanced\n")
+                    && Files.exists("\(stopped.data)/node.peers")
+            }
+            let foreign = nodes[2]
+            try foreign.launch(["--shards", "1"])
+            try await eventually("the foreign node serves") { try await list(at: foreign).contains("healthy") }
+            stopped.kill()
+            // A damaged file must not keep the question from being asked.
+            try Files.write(["{\"localhost"], to: "\(stopped.data)/node.addresses")
+
+            func replies(from hosts: [NodeProcess]) async throws -> [String] {
+                let addresses = try hosts.map { try SocketAddress(ipAddress: "127.0.0.1", port: $0.port + 1) }
+                let book = AddressBook(lookUp: { _ in .success(addresses) })
+                return try await MajorityProbe.ask(around: stopped.data, addressBook: book).map(\.description)
+            }
+            async let both = replies(from: [foreign, member])
+            async let foreignOnly = replies(from: [foreign])
+            let asked = "asked localhost:\(member.port + 1)"
+            let reply = try await both.joined()
+            #expect(reply.hasPrefix("\(asked): it sees a healthy majority for"))
+            #expect(try await foreignOnly == ["\(asked): no answer (another node has taken that address)"])
+        }
+
+        @Test("a command reaches a node by its name while the look-up of an earlier name hangs")
+        func I18_hangingNameInCommand() async throws {
+            let node = nodes[0]
+            try node.launch(["--shards", "1", "--advertise", "localhost"])
+            try await eventually("it serves") { try await list(at: node).contains("healthy") }
+
+            var environment = try await MadeUpNames.environment(in: folder)
+            let urls = [MadeUpNames.hanging, "localhost"].map { "https://\($0):\(node.port)" }
+            environment["DMCHECK_URL"] = urls.joined(separator: ",")
+            environment["no_proxy"] = "*"
+            // With more event loops, the two names might not meet.
+            environment["NIO_SINGLETON_GROUP_LOOP_COUNT"] = "1"
+            let counts = try await run(
+                "counts --ca \(node.authority) --token-file \(node.data)/operator.token", environment: environment)
+            #expect(counts.errorOutput == "dmcheck: \(urls[0]) does not answer; trying the other nodes\n")
+            #expect(counts.status == 0)
+        }
+
+        @Test(
+            "a node listens on a link-local address in --peer, which is given as it is or by a name",
+            .enabled(if: linkLocal != nil, "needs an interface with IPv6"), arguments: [false, true])
+        func linkLocalPeer(byName: Bool) async throws {
+            let address = try #require(Self.linkLocal)
+            let peer = HostPort(host: byName ? MadeUpNames.known : address, port: nodes[0].port + 1)
+            let node = NodeProcess(name: "n1", folder: nodes[0].folder, port: nodes[0].port, peer: "\(peer)")
+            defer { node.kill() }
+            let variables = try await MadeUpNames.environment(in: folder, address: address).map { "\($0)=\($1)" }
+            try node.launch(["--shards", "1"], command: ["env"] + variables + [NodeProcess.program])
+            try await node.wait(until: "serving", within: .seconds(60)) { try await list(at: node).contains("healthy") }
+
+            let addresses = try AddressBook.askSystem(for: HostPort(host: address, port: peer.port)).get()
+            let loop = MultiThreadedEventLoopGroup.singleton.any()
+            let channel = try await Connecting.connect(to: addresses, on: loop, within: .seconds(10)) { $0 }.get()
+            #expect(channel.remoteAddress == addresses.first)
+            try await channel.close()
         }
 
         @Test("a node that once ran alone says that --join leads to another cluster, and DMCHECK_URL says that it wins")
