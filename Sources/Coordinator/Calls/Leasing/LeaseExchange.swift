@@ -1,0 +1,389 @@
+import HashRing
+import ShardMessages
+import Values
+
+/// Executes a ``LeaseOrder``: queue, count, reserve, fill, answer (see the Protocols page).
+///
+/// The home shard commits the reservation first. Then the slots are filled in parallel, each at the shard that it
+/// names. The client is answered as soon as the grants are committed; the home shard records them shortly afterwards.
+/// One pass through these steps is an *attempt*.
+///
+/// Nothing that the client sends influences which shards are asked, in which order, or which bucket is drawn.
+struct LeaseExchange: Operation {
+    typealias Answer = LeaseAnswer
+
+    /// What the request waits for.
+    enum Phase: Sendable {
+        /// The end of another request with the same key.
+        case queued
+        /// The home shard's check, which commits nothing. With `thenReserves`, the attempt goes on if the check passes.
+        case checking(thenReserves: Bool)
+        /// Room for so many users in the network's budget.
+        case counting(wanted: Int)
+        /// The home shard's commit of the reservation.
+        case reserving
+        /// The delivery of pending events to the home shard. The cap seems to be reached, but leases may have just ended.
+        case draining
+        /// The slots that are not decided yet.
+        case asking([SlotFilling])
+        /// New work, or the end of the long poll.
+        case waiting
+    }
+
+    enum Step {
+        case checked, counted, reserved, drained, due
+        /// A command for the slot at this position has an outcome.
+        case slot(Int)
+        /// The shard has said whether it granted the slot's lease to an earlier request.
+        case recalled(Int)
+    }
+
+    let client: ClientID
+    let home: ShardID
+    let secret: SecretHash
+    let order: LeaseOrder
+
+    /// Nothing is in flight but what the phase names, and the timer of the long poll.
+    private var phase: Phase = .queued
+    /// Its deadline is set when the request begins.
+    private var poll: LongPoll = LongPoll(until: .zero)
+    /// Holds nothing while the request is queued or waits.
+    private var budget: BudgetHold = BudgetHold()
+    /// Starts anew when new work wakes the request.
+    private var search: ShardSearch
+    /// The attempts whose slots were all decided since the request began or was woken. At most `Limits.reserveRounds`.
+    private var rounds: Int = 0
+    /// Whether pending events were delivered to the home shard since the request began or was woken. That happens once.
+    private var hasDrained: Bool = false
+    /// The home shard's latest answer to a check or a reservation.
+    private var homeAnswer: ReserveAnswer?
+    /// The number of leases that the client held at the first committed reservation. It is set once.
+    private var outstanding: Int?
+    /// The leases of finished attempts. Once there is one, the request no longer waits, and a failed reservation only
+    /// ends the attempts.
+    private var taken: [LeaseRecord] = []
+    /// Whether the client is being unregistered. It then gets no lease, even a granted one. It is never reset.
+    private var isEnding: Bool = false
+    /// Whether the caller has given up. Open slots are still filled, but the request no longer waits. It is never reset.
+    private var isAbandoned: Bool = false
+
+    init(client: ClientID, home: ShardID, secret: SecretHash, order: LeaseOrder) {
+        self.client = client
+        self.home = home
+        self.secret = secret
+        self.order = order
+        search = ShardSearch(for: order.service)
+    }
+
+    var delivery: DeliveryOutcome {
+        switch phase {
+        case .queued, .checking, .counting, .draining, .waiting: .notApplied
+        case .reserving, .asking: .unknown
+        }
+    }
+    var extraTime: Duration { .seconds(order.waitSeconds) }
+
+    mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .checked: handleCheck(reply, in: &node)
+        case .counted: handleRoom(reply, in: &node)
+        case .reserved: handleReserve(reply, in: &node)
+        case .drained: attempt(in: &node)
+        case .due: becameDue(in: &node)
+        case .slot(let position): handleOutcome(reply, ofSlot: position, in: &node)
+        case .recalled(let position): advanceSlot(position, by: SlotFilling.Event(recallReply: reply), in: &node)
+        }
+    }
+
+    mutating func handle(_ notice: Notice, in node: inout NodeContext) {
+        switch notice {
+        case .ready: becameReady(in: &node)
+        case .shuttingDown: becameDue(in: &node)
+        case .ending:
+            isEnding = true
+            if isIdle { leave(with: .failure(.unauthenticated), in: &node) }
+        case .abandoned:
+            isAbandoned = true
+            if isIdle { leave(with: .failure(.timeout(.notApplied)), in: &node) }
+        }
+    }
+
+    /// Whether the request has no command, query or call in flight.
+    private var isIdle: Bool {
+        switch phase {
+        case .queued, .waiting: true
+        case .checking, .counting, .reserving, .draining, .asking: false
+        }
+    }
+
+    // MARK: Queue
+
+    mutating func begin(in node: inout NodeContext) {
+        poll = LongPoll(until: node.now.monotonic + .seconds(order.waitSeconds))
+        if node.leasing.enterQueue(of: client, key: order.key?.key) { attempt(in: &node) }
+    }
+
+    private mutating func becameReady(in node: inout NodeContext) {
+        switch phase {
+        case .queued: attempt(in: &node)
+        case .waiting:
+            search = ShardSearch(for: order.service)
+            rounds = 0
+            hasDrained = false
+            attempt(in: &node)
+        case .checking, .counting, .reserving, .draining, .asking: break
+        }
+    }
+
+    /// Starts one attempt: a reservation if the hints show work, otherwise only a read-only check.
+    private mutating func attempt(in node: inout NodeContext) {
+        search.beginAttempt(in: &node.leasing)
+        poll.beginAttempt(inRound: node.leasing.workRound(of: order.service))
+        budget.beginAttempt()
+        // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
+        let isKnown = homeAnswer?.slots.isEmpty == false || node.leasing.isAdmitted(reservation, at: home)
+        if search.isEmpty {
+            check(thenReserves: false, in: &node)
+        } else if isKnown, budget.room > 0 {
+            reserve(in: &node)
+        } else if isKnown, order.count == 1 {
+            count(node.registry.service(order.service)?.settings.bucketSize ?? 1, in: &node)
+        } else {
+            // Network usage is logged, so an unknown caller is authenticated first. A request for several leases asks
+            // the home shard for its maximum size, so that it reserves no more of the budget than needed.
+            check(thenReserves: true, in: &node)
+        }
+    }
+
+    // MARK: Count
+
+    private mutating func check(thenReserves: Bool, in node: inout NodeContext) {
+        phase = .checking(thenReserves: thenReserves)
+        var question = reservation
+        question.room = nil
+        node.ask(.mayLease(question), of: home, then(.checked))
+    }
+
+    private mutating func handleCheck(_ reply: Reply, in node: inout NodeContext) {
+        guard case .checking(let thenReserves) = phase else { return }
+        guard case .answer(.mayLease(let answer)) = reply else { return handleFailure(reply, in: &node) }
+        homeAnswer = answer
+        if let replay = answer.replay { return fill(replay.map(SlotFilling.init(replaying:)), in: &node) }
+        // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
+        let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
+        guard isCounted || thenReserves && answer.users > 0 else { return concludeEmpty(in: &node) }
+        node.leasing.noteAdmitted(reservation, at: home)
+        if isCounted || budget.room > 0 { reserve(in: &node) } else { count(answer.users, in: &node) }
+    }
+
+    /// Reserves `users` in the network's budget.
+    private mutating func count(_ users: Int, in node: inout NodeContext) {
+        phase = .counting(wanted: users)
+        node.leasing.requestRoom(for: users, from: order.source, then(.counted))
+    }
+
+    /// Handles the room reserved in the network's budget. Without room the home shard is still queried, because the
+    /// request may be a replay or be refused for another reason.
+    private mutating func handleRoom(_ reply: Reply, in node: inout NodeContext) {
+        guard case .counting(let wanted) = phase else { return }
+        let counted: Int? = if case .room(let users) = reply { users } else { nil }
+        if isEnding || isAbandoned {
+            budget.receive(counted ?? 0)
+            return concludeEmpty(in: &node)
+        }
+        budget.receive(counted ?? node.leasing.roomWithoutCount(for: wanted, from: order.source))
+        if budget.isExhausted { check(thenReserves: false, in: &node) } else { reserve(in: &node) }
+    }
+
+    /// Returns reserved room to the network's budget, except for `kept` users.
+    private mutating func releaseRoom(keeping kept: Int = 0, in node: inout NodeContext) {
+        let released = budget.release(keeping: kept)
+        if released > 0 { node.leasing.note(SourceTally(source: order.source, returned: released)) }
+    }
+
+    // MARK: Reserve
+
+    private var reservation: Reservation {
+        var reservation = Reservation(
+            client: client, secret: secret, service: order.service,
+            count: min(order.count, Limits.leasesPerRequest) - taken.count, key: order.key, urgentShards: search.urgent,
+            normalShards: search.normal, slotsConfirmed: hasDrained || !taken.isEmpty)
+        reservation.continues = !taken.isEmpty
+        reservation.room = budget.room
+        return reservation
+    }
+
+    private mutating func reserve(in node: inout NodeContext) {
+        phase = .reserving
+        node.admit(.reserve(reservation), to: home, then(.reserved))
+    }
+
+    private mutating func handleReserve(_ reply: Reply, in node: inout NodeContext) {
+        guard case .outcome(.reserved(let answer)) = reply else {
+            return taken.isEmpty ? handleFailure(reply, in: &node) : handOut(in: &node)
+        }
+        homeAnswer = answer
+        if outstanding == nil { outstanding = answer.outstanding }
+        if let replay = answer.replay { return fill(replay.map(SlotFilling.init(replaying:)), in: &node) }
+        guard !answer.slots.isEmpty else { return concludeEmpty(in: &node) }
+        releaseRoom(keeping: answer.slots.reduce(0) { $0 + $1.allowance }, in: &node)
+        fill(answer.slots.map { SlotFilling($0) }, in: &node)
+    }
+
+    /// Handles a check or a reservation that the home shard has refused or not answered.
+    private mutating func handleFailure(_ reply: Reply, in node: inout NodeContext) {
+        guard reply.refusal == .confirmSlots, !hasDrained else {
+            return leave(with: .failure(reply.failure), in: &node)
+        }
+        hasDrained = true
+        phase = .draining
+        node.drain(toward: home, then(.drained))
+    }
+
+    // MARK: Fill
+
+    private mutating func fill(_ slots: [SlotFilling], in node: inout NodeContext) {
+        phase = .asking(slots)
+        for (position, slot) in slots.enumerated() {
+            if let action = slot.firstAction { perform(action, for: slot.ask, at: position, in: &node) }
+        }
+        concludeIfDecided(slots, in: &node)
+    }
+
+    private mutating func handleOutcome(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {
+        guard case .asking(let slots) = phase else { return }
+        let event = SlotFilling.Event(commandReply: reply) {
+            isEnding ? [] : search.remaining(in: slots[position].ask.lane, by: node.leasing)
+        }
+        advanceSlot(position, by: event, in: &node)
+    }
+
+    private mutating func advanceSlot(_ position: Int, by event: SlotFilling.Event, in node: inout NodeContext) {
+        guard case .asking(var slots) = phase else { return }
+        let action = slots[position].handle(event)
+        phase = .asking(slots)
+        if let action { perform(action, for: slots[position].ask, at: position, in: &node) }
+        concludeIfDecided(slots, in: &node)
+    }
+
+    private mutating func perform(
+        _ action: SlotFilling.Action, for ask: SlotAsk, at position: Int, in node: inout NodeContext
+    ) {
+        let shard = ask.lease.shard
+        switch action {
+        case .grant: node.propose(.grant(grantOrder(for: ask, in: node)), to: shard, then(.slot(position)))
+        case .fence: node.propose(.fence(ask.lease, client: client), to: shard, then(.slot(position)))
+        case .recall: node.ask(.leaseAsGranted(ask.lease, client), of: shard, then(.recalled(position)))
+        case .move(let next):
+            search.noteRefusal(of: ask)
+            node.propose(.ask(slot: ask.slot, after: ask.lease, shard: next), to: home, then(.slot(position)))
+        case .giveUp:
+            search.noteRefusal(of: ask)
+            node.propose(.exhausted(slot: ask.slot, lease: ask.lease), to: home)
+        case .take(let lease):
+            budget.spend(lease.users.count)
+            node.leasing.settle(slot: ask.slot, granted: lease, at: home)
+        case .settle(let lease): node.leasing.settle(slot: ask.slot, granted: lease, at: home)
+        case .settleLater:
+            // The lease may have been granted, so its users count as shown.
+            budget.spend(ask.allowance)
+            node.start(SlotSettlement(client: client, ask: ask))
+        case .fail(let refusal): leave(with: .failure(refusal), in: &node)
+        }
+    }
+
+    private func grantOrder(for ask: SlotAsk, in node: NodeContext) -> GrantOrder {
+        var grant = GrantOrder(
+            lease: ask.lease, client: client, secret: secret, service: order.service, lane: ask.lane,
+            allowance: min(ask.allowance, order.maxUsers ?? .max), home: home, slot: ask.slot,
+            notAfter: node.now.wall.adding(seconds: Int(Limits.requestTimeout.components.seconds)),
+            isProven: homeAnswer?.isProven ?? false, network: order.source.network,
+            isByID: homeAnswer?.isByID ?? false)
+        if node.registry.stateVersion >= StateVersion.shortLeases { grant.seconds = order.leaseSeconds }
+        return grant
+    }
+
+    // MARK: Answer
+
+    /// Once every slot is decided, answers or starts another attempt.
+    private mutating func concludeIfDecided(_ slots: [SlotFilling], in node: inout NodeContext) {
+        guard slots.allSatisfy(\.isDecided) else { return }
+        if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
+        taken += slots.compactMap(\.lease)
+        rounds += 1
+        if taken.isEmpty {
+            if mayTryAgain(in: node) { attempt(in: &node) } else { concludeEmpty(in: &node) }
+        } else if hasRoomLeft(after: slots), mayTryAgain(in: node) {
+            // The home shard must know the real sizes of the buckets first.
+            node.leasing.sendSettlements(of: home)
+            attempt(in: &node)
+        } else {
+            handOut(in: &node)
+        }
+    }
+
+    private func mayTryAgain(in node: NodeContext) -> Bool {
+        rounds < Limits.reserveRounds && search.mayFindMore(by: node.leasing)
+    }
+
+    /// Whether the usage window cut the reservation short, and the buckets were smaller than it assumed.
+    private func hasRoomLeft(after slots: [SlotFilling]) -> Bool {
+        let unused = slots.reduce(0) { $0 + $1.unusedAllowance }
+        return homeAnswer?.more == true && unused > 0 && taken.count < order.count
+    }
+
+    private mutating func handOut(in node: inout NodeContext) {
+        let answer = LeaseAnswer(
+            requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: outstanding ?? 0, leases: taken,
+            retryAfterSeconds: nil)
+        leave(with: .success(answer), in: &node)
+    }
+
+    /// Ends an attempt without grants. A long poll waits if new work could help. Otherwise the answer has a retry delay.
+    private mutating func concludeEmpty(in node: inout NodeContext) {
+        if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
+        if !taken.isEmpty { return handOut(in: &node) }
+        if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
+        guard secondsUntilLimitEnds == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
+            node.leasing.wait(for: order.service, triedIn: poll.triedRound)
+        else { return leave(with: .success(emptyAnswer(in: node)), in: &node) }
+        releaseRoom(in: &node)
+        phase = .waiting
+        let wait = poll.beginWait(at: node.now.monotonic, inRound: node.leasing.workRound(of: order.service))
+        if let delay = wait.timer { node.wake(after: delay, then(.due)) }
+        if wait.wakesNext { node.leasing.wakeNextWaiter(order.service) }
+    }
+
+    private mutating func becameDue(in node: inout NodeContext) {
+        guard case .waiting = phase, poll.isOver(at: node.now.monotonic, isDraining: node.isDraining) else { return }
+        leave(with: .success(emptyAnswer(in: node)), in: &node)
+    }
+
+    /// When to ask again if a limit has stopped the attempt: the usage window, the cap or the network's budget.
+    private var secondsUntilLimitEnds: Int? {
+        if let seconds = homeAnswer?.retryAfterSeconds { return seconds }
+        if let homeAnswer, homeAnswer.outstanding >= homeAnswer.cap { return Limits.capRetrySeconds }
+        return budget.isExhausted ? Limits.sourceRetrySeconds : nil
+    }
+
+    private func emptyAnswer(in node: NodeContext) -> LeaseAnswer {
+        var answer = LeaseAnswer(
+            requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: homeAnswer?.outstanding ?? 0, leases: [],
+            retryAfterSeconds: secondsUntilLimitEnds ?? Limits.emptyRetrySeconds)
+        answer.refusingShards = search.refusingShards
+        let others = node.registry.services.filter { $0.name != order.service && $0.state == .active }
+        answer.servicesWithWork = others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
+        return answer
+    }
+
+    /// Replies, and wakes the next request with the same key.
+    private mutating func leave(with answer: Result<LeaseAnswer, Refusal>, in node: inout NodeContext) {
+        if case .waiting = phase, !node.leasing.stopWaiting(for: order.service) {
+            // This request was woken but ends without trying, so wake another one.
+            node.leasing.wakeNextWaiter(order.service)
+        }
+        releaseRoom(in: &node)
+        finish(with: answer, in: &node)
+        node.leasing.leaveQueue(of: client, key: order.key?.key)
+    }
+}

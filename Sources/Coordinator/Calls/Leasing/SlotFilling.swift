@@ -1,0 +1,165 @@
+import HashRing
+import ShardMessages
+import Values
+
+/// One slot of a lease request, from its first ask until it has a lease or is closed.
+///
+/// Until the slot is decided, exactly one command or query is in flight for it. Its reply is the next event. The slot
+/// moves to another shard only after the previous one has committed a permanent refusal, so it never gets two leases.
+package struct SlotFilling: Equatable, Sendable {
+    package enum State: Equatable, Sendable {
+        /// The grant is in flight.
+        case granting
+        /// The grant's outcome is unknown, so the lease id is being fenced.
+        case fencing
+        /// The home shard is committing an ask at the next shard.
+        case moving
+        /// The lease of an earlier request with the same key is being read. If `isUndecided`, the home shard does not
+        /// know whether it was granted.
+        case recalling(isUndecided: Bool)
+        case granted(LeaseRecord)
+        /// Without a bucket, or left to another operation.
+        case closed
+    }
+
+    package enum Event: Equatable, Sendable {
+        /// The shard has granted the ask, now or before the fence.
+        case granted(LeaseRecord)
+        /// The shard will never grant the ask. The slot may try the `alternatives`, in this order.
+        case refused(alternatives: [ShardID])
+        /// The home shard has committed the slot's next ask.
+        case moved(SlotAsk)
+        /// A command had any other outcome.
+        case declined
+        /// The outcome of a command is unknown.
+        case lost
+        /// The shard has said which lease it granted to the earlier request, if any.
+        case recalled(LeaseRecord?)
+        /// The shard could not be asked about that lease.
+        case recallFailed(Refusal)
+    }
+
+    /// What the exchange must do for the slot's current ask.
+    package enum Action: Equatable, Sendable {
+        case grant
+        case fence
+        case recall
+        /// Tell the home shard that the ask was refused, and that this shard is next.
+        case move(to: ShardID)
+        /// Tell the home shard that the ask was refused, and that no shard is left.
+        case giveUp
+        /// Count a new lease's users against the network's budget, and tell the home shard of the grant.
+        case take(LeaseRecord)
+        /// Tell the home shard of a grant to the earlier request, which has counted its users.
+        case settle(LeaseRecord)
+        /// Let a ``SlotSettlement`` find out whether the ask was granted.
+        case settleLater
+        /// End the whole request.
+        case fail(Refusal)
+    }
+
+    /// The latest ask that the home shard has committed. All earlier asks of the slot were refused.
+    package private(set) var ask: SlotAsk
+    package private(set) var state: State
+    /// The shards that have refused this slot during this request.
+    private var refusers: [ShardID] = []
+
+    /// A slot that the home shard has just opened.
+    package init(_ ask: SlotAsk) {
+        self.ask = ask
+        state = .granting
+    }
+
+    /// A slot of an earlier request with the same key.
+    package init(replaying slot: ReplayedSlot) {
+        ask = slot.ask
+        state = slot.granted || slot.undecided ? .recalling(isUndecided: slot.undecided) : .closed
+    }
+
+    /// What a slot that was just created begins with.
+    package var firstAction: Action? {
+        switch state {
+        case .granting: .grant
+        case .recalling: .recall
+        case .fencing, .moving, .granted, .closed: nil
+        }
+    }
+
+    var isDecided: Bool {
+        switch state {
+        case .granted, .closed: true
+        case .granting, .fencing, .moving, .recalling: false
+        }
+    }
+
+    var lease: LeaseRecord? {
+        if case .granted(let lease) = state { lease } else { nil }
+    }
+
+    /// How many users the granted bucket has fewer than the slot allowed.
+    var unusedAllowance: Int { lease.map { ask.allowance - $0.users.count } ?? 0 }
+
+    package mutating func handle(_ event: Event) -> Action? {
+        switch (state, event) {
+        case (.granting, .granted(let lease)), (.fencing, .granted(let lease)):
+            return enter(.granted(lease), with: .take(lease))
+        case (.granting, .refused(let alternatives)), (.fencing, .refused(let alternatives)):
+            refusers.append(ask.lease.shard)
+            let next = alternatives.first { !refusers.contains($0) }
+            guard let next else { return enter(.closed, with: .giveUp) }
+            return enter(.moving, with: .move(to: next))
+        case (.granting, .lost), (.granting, .declined), (.granting, .moved):
+            return enter(.fencing, with: .fence)
+        case (.fencing, .lost), (.fencing, .declined), (.fencing, .moved), (.moving, .lost):
+            return enter(.closed, with: .settleLater)
+
+        case (.moving, .moved(let next)):
+            ask = next
+            return enter(.granting, with: .grant)
+        case (.moving, .declined), (.moving, .granted), (.moving, .refused):
+            // The slot has a newer ask or the client is ending. Another operation is responsible for it.
+            return enter(.closed, with: nil)
+
+        case (.recalling(let isUndecided), .recalled(let lease?)):
+            return enter(.granted(lease), with: isUndecided ? .settle(lease) : nil)
+        case (.recalling(let isUndecided), .recalled(nil)):
+            return isUndecided ? enter(.granting, with: .grant) : enter(.closed, with: nil)
+        case (.recalling, .recallFailed(let refusal)):
+            return .fail(refusal)
+
+        // No such reply is awaited.
+        case (.granting, .recalled), (.granting, .recallFailed), (.fencing, .recalled), (.fencing, .recallFailed),
+            (.moving, .recalled), (.moving, .recallFailed), (.recalling, .granted), (.recalling, .refused),
+            (.recalling, .moved), (.recalling, .declined), (.recalling, .lost), (.granted, _), (.closed, _):
+            return nil
+        }
+    }
+
+    private mutating func enter(_ next: State, with action: Action?) -> Action? {
+        state = next
+        return action
+    }
+}
+
+extension SlotFilling.Event {
+    /// The event for the reply to a grant, a fence or a move.
+    init(commandReply reply: Reply, alternatives: () -> [ShardID]) {
+        self =
+            switch reply {
+            case .outcome(.granted(let lease)), .outcome(.fenced(.some(let lease))): .granted(lease)
+            case .outcome(.nothingToGrant), .outcome(.fenced(.none)): .refused(alternatives: alternatives())
+            case .outcome(.asked(let ask)): .moved(ask)
+            case .outcome: .declined
+            default: .lost
+            }
+    }
+
+    init(recallReply reply: Reply) {
+        self =
+            switch reply {
+            case .lost(let loss): .recallFailed(loss.refusal)
+            case .answer(.lease(let lease)): .recalled(lease)
+            default: .recalled(nil)
+            }
+    }
+}
