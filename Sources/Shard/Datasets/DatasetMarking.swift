@@ -242,7 +242,7 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
                     case let findings = try observations.findings(of: user, on: question),
                     [.done, .unmarked].contains(findings.state),
                     try needs.parts(asking: question, about: user).contains(where: {
-                        try $0.terms != nil && needs.wants(question, about: user, with: findings, in: $0)
+                        try $0.terms != nil && needs.reasonToAsk(question, about: user, with: findings, in: $0) != nil
                     })
                 else { continue }
                 _ = try queue(question, about: &user, with: findings, lane: .normal)
@@ -270,7 +270,9 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
                 try users.mark(user.uid, .ordered(question))
             }
             let isOld: Bool = findings.decision.flatMap { last in moment.map { last.at <= $0 } } ?? false
-            guard try isOld || needs.wants(question, about: user, with: findings, in: part) else { continue }
+            guard try isOld || needs.reasonToAsk(question, about: user, with: findings, in: part) != nil else {
+                continue
+            }
             effect = min(effect, try queue(question, about: &user, with: findings, lane: lane))
         }
         return effect

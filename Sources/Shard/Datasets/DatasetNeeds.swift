@@ -19,27 +19,59 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
         user.name.flatMap { context.service(answering: question, on: $0.platform) }
     }
 
-    func wants(_ question: Question, about user: UserRow, with findings: Findings, in part: DatasetPart) throws -> Bool
+    /// Why a dataset wants a question asked about a user.
+    enum Reason {
+        case noAnswer
+        /// A check has been started or has failed, and the dataset has no terms under which an older answer would do.
+        case unfinishedCheck
+        /// A newer result is unconfirmed, disputed or conditional.
+        case answerInDoubt
+        case answerTooOld
+        /// The list was skipped as too long, under a lower limit than this dataset's.
+        case skippedUnderLowerLimit
+        /// An alias has skipped the list since, because it did not know this dataset's higher limit.
+        case skippedByAlias
+        /// A row waits for a check of who owns its name now.
+        case unboundRow
+        case missingProfile
+        /// Only a new check can tell whether the account has left the group or is gone.
+        case missingFromGroup
+        case backWithoutProfile
+    }
+
+    /// The first reason that applies; `nil` if the user's answer meets the dataset's terms.
+    func reasonToAsk(_ question: Question, about user: UserRow, with findings: Findings, in part: DatasetPart) throws
+        -> Reason?
     {
-        guard let last = findings.decision else { return true }
+        guard let last = findings.decision else { return .noAnswer }
         guard let terms = part.terms, let service = service(for: question, about: user) else {
-            return findings.state != .done
+            return findings.state == .done ? nil : .unfinishedCheck
         }
-        let isInDoubt: Bool =
-            findings.state != .done && !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional])
-        return try isInDoubt
-            || !terms.freshness(for: question, on: service.platform, recheckedUpTo: part.staleUpTo, by: context.clocks)
-                .accepts(last.at)
-            || last.row.isSkipped(butFits: terms.maxConnections(in: service))
-            // An alias skipped the list as too long, because it did not know this dataset's higher limit.
-            || last.row.list != nil
-                && identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
-            || datasets.tables.unboundRows(of: user).contains { $0.dataset == part.id }
-            || expectsProfile(with: last, to: question, in: part) && datasets.profiles.profile(of: user.uid) == nil
-                && !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
-            || question == part.questions.first && service.platform == .bluesky
-                && GroupMembers(stores: stores).needsCheck(user.uid, after: last, in: part)
-            || isBackWithoutProfile(user, after: last, to: question, in: part)
+        if findings.state != .done, !findings.flags.isDisjoint(with: [.unconfirmed, .disputed, .conditional]) {
+            return .answerInDoubt
+        }
+        let freshness = terms.freshness(
+            for: question, on: service.platform, recheckedUpTo: part.staleUpTo, by: context.clocks)
+        if !freshness.accepts(last.at) { return .answerTooOld }
+        if last.row.isSkipped(butFits: terms.maxConnections(in: service)) { return .skippedUnderLowerLimit }
+        if last.row.list != nil,
+            try identities.aliasAnswer(about: user, to: question, after: last.at)?.verdict == .skipped
+        {
+            return .skippedByAlias
+        }
+        if try datasets.tables.unboundRows(of: user).contains(where: { $0.dataset == part.id }) { return .unboundRow }
+        if expectsProfile(with: last, to: question, in: part), try datasets.profiles.profile(of: user.uid) == nil,
+            try !ProfileKeeping(stores: stores).hasLeft(user, since: last.at)
+        {
+            return .missingProfile
+        }
+        if question == part.questions.first, service.platform == .bluesky,
+            try GroupMembers(stores: stores).needsCheck(user.uid, after: last, in: part)
+        {
+            return .missingFromGroup
+        }
+        if try isBackWithoutProfile(user, after: last, to: question, in: part) { return .backWithoutProfile }
+        return nil
     }
 
     /// Whether a check of an alias shows that the account has returned since its profile was erased. The user then
@@ -131,7 +163,9 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
             // started.
             let isOrdered: Bool =
                 user.marks.contains(.ordered(question)) && ![.failed, .unmarked].contains(findings.state)
-            if findings.state != .done, try isOrdered || wants(question, about: user, with: findings, in: part) {
+            if findings.state != .done,
+                try isOrdered || reasonToAsk(question, about: user, with: findings, in: part) != nil
+            {
                 if findings.state == .failed {
                     standing.noteFailure(of: question, inDetail: context.version.includes(.jobs))
                 } else {
@@ -150,7 +184,7 @@ struct DatasetNeeds: UsesObservations, UsesDatasets, UsesGraph, UsesIdentities {
             if question == .dm { standing.verdict = newer?.verdict ?? findings.decision?.row.verdict }
             guard context.version.includes(.jobs) else { continue }
             if let at = newer?.checkedAt ?? findings.decision?.at, at < part.terms?.asked(question) ?? at,
-                try !wants(question, about: user, with: findings, in: part)
+                try reasonToAsk(question, about: user, with: findings, in: part) == nil
             {
                 figures.noteReuse(ofAnswerAt: at)
             }

@@ -41,7 +41,8 @@ struct UnwantedTasks: UsesUsers, UsesTasks, UsesObservations, UsesDatasets {
     private func isWanted(_ question: Question, about user: UserRow) throws -> Bool {
         guard !user.marks.contains(.ordered(question)) else { return true }
         return try needs.parts(asking: question, about: user).contains {
-            try needs.wants(question, about: user, with: observations.findings(of: user, on: question), in: $0)
+            let findings = try observations.findings(of: user, on: question)
+            return try needs.reasonToAsk(question, about: user, with: findings, in: $0) != nil
         }
     }
 }
