@@ -115,8 +115,9 @@ final class ClientStore {
         switch try admission(reservation) {
         case .refused(let refusal): return .refused(refusal)
         case .replay(let answer), .nothing(let answer): return .mayLease(answer)
-        case .open(_, let service, var answer, let slots, let room):
-            answer.users = min(room, slots * service.settings.bucketSize)
+        case .open(let claim, let slots, let room):
+            var answer = claim.answer
+            answer.users = min(room, slots * claim.service.settings.bucketSize)
             return .mayLease(answer)
         }
     }

@@ -4,6 +4,17 @@ import ShardMessages
 import Values
 
 extension ClientStore {
+    /// A reservation of an authenticated client, with what its home shard knows about it.
+    struct Claim {
+        let reservation: Reservation
+        let client: HomeClient
+        let service: Service
+        /// The client's open slots, of all services.
+        let openSlots: [Slot]
+        /// The client's cap and outstanding leases, without new slots.
+        let answer: ReserveAnswer
+    }
+
     /// The decision about a reservation. Computing it changes nothing.
     enum Admission {
         case refused(CheckRefusal)
@@ -11,7 +22,7 @@ extension ClientStore {
         /// No slots: the cap, the usage window or the network's budget is exhausted, or the service is paused.
         case nothing(ReserveAnswer)
         /// At most `slots`, with `room` users left in the window.
-        case open(HomeClient, Service, ReserveAnswer, slots: Int, room: Int)
+        case open(Claim, slots: Int, room: Int)
     }
 
     func admission(_ reservation: Reservation) throws -> Admission {
@@ -28,8 +39,9 @@ extension ClientStore {
         var answer = ReserveAnswer(cap: cap, outstanding: outstanding, slots: [])
         answer.isProven = client.isProven
         answer.isByID = client.capability.byID
+        let claim = Claim(reservation: reservation, client: client, service: service, openSlots: open, answer: answer)
         if let key = reservation.key, let known = try earlierRequest(key, of: client.id) {
-            guard !reservation.continues else { return try continuing(client, service, reservation, answer, open) }
+            guard !reservation.continues else { return continuing(claim) }
             guard known.body == key.body else { return .refused(.idempotencyMismatch) }
             answer.replay = known.replay
             // Report the count from before the original request, without the slots that it opened.
@@ -46,26 +58,23 @@ extension ClientStore {
             let wait = (until.milliseconds - context.now.milliseconds + 999) / 1000
             return .refused(.throttled(retryAfterSeconds: max(1, Int(wait))))
         }
-        return room(client, service, reservation, answer, open)
+        return room(for: claim)
     }
 
     /// Decides a later round of an admitted request that the usage window limited.
-    private func continuing(
-        _ client: HomeClient, _ service: Service, _ reservation: Reservation, _ answer: ReserveAnswer, _ open: [Slot]
-    ) throws -> Admission {
-        service.state == .active && client.status == .active
-            ? room(client, service, reservation, answer, open) : .nothing(answer)
+    private func continuing(_ claim: Claim) -> Admission {
+        claim.service.state == .active && claim.client.status == .active ? room(for: claim) : .nothing(claim.answer)
     }
 
-    private func room(
-        _ client: HomeClient, _ service: Service, _ reservation: Reservation, _ answer: ReserveAnswer, _ open: [Slot]
-    ) -> Admission {
-        var answer = answer
-        if service.state == .paused { return .nothing(answer) }
+    private func room(for claim: Claim) -> Admission {
+        let client = claim.client
+        let reservation = claim.reservation
+        var answer = claim.answer
+        if claim.service.state == .paused { return .nothing(answer) }
         guard answer.outstanding < answer.cap else {
             return reservation.slotsConfirmed ? .nothing(answer) : .refused(.confirmSlots)
         }
-        let pending = open.reduce(0) { $1.state == .asking ? $0 + $1.allowance : $0 }
+        let pending = claim.openSlots.reduce(0) { $1.state == .asking ? $0 + $1.allowance : $0 }
         let used = client.window.users(within: client.capability.windowSeconds, at: context.now)
         let room = client.capability.usersPerWindow - used - pending
         guard room > 0 else {
@@ -74,7 +83,7 @@ extension ClientStore {
             if used < client.capability.usersPerWindow, !reservation.slotsConfirmed { return .refused(.confirmSlots) }
             answer.retryAfterSeconds = client.window.secondsUntilRoom(
                 for: client.capability,
-                pending: open.filter { $0.state == .asking }.map {
+                pending: claim.openSlots.filter { $0.state == .asking }.map {
                     UsageWindow.Bin(first: $0.requestedAt, last: $0.requestedAt, users: $0.allowance)
                 }, at: context.now)
             return .nothing(answer)
@@ -82,7 +91,7 @@ extension ClientStore {
         // An exhausted network budget is not this client's fault and does not count against it.
         guard reservation.room != 0 else { return .nothing(answer) }
         let slots = min(max(1, reservation.count), answer.cap - answer.outstanding, Limits.slotsPerReserve)
-        return .open(client, service, answer, slots: slots, room: min(room, reservation.room ?? room))
+        return .open(claim, slots: slots, room: min(room, reservation.room ?? room))
     }
 
     /// The slots of an earlier request with this key. `nil` if the key has expired or no slot was, or may still be,
@@ -111,18 +120,19 @@ extension ClientStore {
             context.note(.openedNothing(reservation.client))
             if answer.retryAfterSeconds != nil { try countRefusal(reservation.client, cap: answer.cap) }
             return .reserved(answer)
-        case .open(let client, let service, let answer, let count, let room):
-            try reputations.noteVisit(of: client.id, to: service.name)
-            if service.settings.trust == .sampled { try reputations.noteWork(of: client.id, isAsking: true) }
-            return .reserved(try open(count, room: room, for: client, service, reservation, answer))
+        case .open(let claim, let count, let room):
+            try reputations.noteVisit(of: claim.client.id, to: claim.service.name)
+            if claim.service.settings.trust == .sampled {
+                try reputations.noteWork(of: claim.client.id, isAsking: true)
+            }
+            return .reserved(try open(slots: count, room: room, for: claim))
         }
     }
 
-    private func open(
-        _ count: Int, room: Int, for client: HomeClient, _ service: Service, _ reservation: Reservation,
-        _ answer: ReserveAnswer
-    ) throws -> ReserveAnswer {
-        var answer = answer
+    private func open(slots count: Int, room: Int, for claim: Claim) throws -> ReserveAnswer {
+        let client = claim.client
+        let reservation = claim.reservation
+        var answer = claim.answer
         var room = room
         for position in 0..<count where room > 0 {
             guard
@@ -130,10 +140,10 @@ extension ClientStore {
                     urgentWaits: !reservation.urgentShards.isEmpty, normalWaits: !reservation.normalShards.isEmpty)
             else { break }
             let shards = lane == .urgent ? reservation.urgentShards : reservation.normalShards
-            let allowance = min(service.settings.bucketSize, room)
+            let allowance = min(claim.service.settings.bucketSize, room)
             let id = slots.makeID()
             let slot = Slot(
-                id: id, client: client.id, service: service.name, lane: lane,
+                id: id, client: client.id, service: claim.service.name, lane: lane,
                 lease: LeaseNaming.lease(context.seed, slot: id, ask: 1, at: shards[position % shards.count]),
                 allowance: allowance, requestedAt: context.now, isKeyed: reservation.key != nil)
             slots.save(slot)
