@@ -289,7 +289,7 @@ struct DatasetMarking: UsesUsers, UsesQueues, UsesObservations, UsesDatasets, Us
         {
             try graph.lists.add(graph.ownerID(user.uid, service.name), depth: ListOwner.outsideCrawl)
         }
-        let outdated: UserRow.Marks = isNew ? [.ordered(question), .leftBehind(question)] : .leftBehind(question)
+        let outdated: UserMarks = isNew ? [.ordered(question), .leftBehind(question)] : .leftBehind(question)
         if !user.marks.isDisjoint(with: outdated) { try users.mark(user.uid, outdated, false) }
         user = try users.find(uid: user.uid) ?? user
         return isNew ? .requeued : .running

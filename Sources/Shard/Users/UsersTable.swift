@@ -13,35 +13,8 @@ struct UserRow {
     /// The user's latest task, of any service.
     var last: TaskKey?
     var generation: Int64
-    var marks: Marks
+    var marks: UserMarks
     var past: UserPast = UserPast()
-
-    /// The bits are stored: never move them.
-    struct Marks: OptionSet {
-        let rawValue: Int
-
-        /// A result named another account id.
-        static let mismatch: Marks = Marks(rawValue: 1)
-        /// The id is from a check, so a revert can take it back.
-        static let foundID: Marks = Marks(rawValue: 2)
-        /// The last check found another name than ``UserRow/ownName``.
-        static let renamed: Marks = Marks(rawValue: 4)
-        /// Other users have the same id.
-        static let aliases: Marks = Marks(rawValue: 8)
-        fileprivate static let past: Marks = Marks(rawValue: 16)
-        /// Only lists have given the id, so a revert can take it back.
-        static let listedID: Marks = Marks(rawValue: 32)
-        /// One of its tasks was withdrawn, now or earlier.
-        static let withdrawn: Marks = Marks(rawValue: 64)
-        /// An operator has asked for a recheck of this user, so a revert does not withdraw its task.
-        static let rechecked: Marks = Marks(rawValue: 128)
-        /// The user may have rows that are ``RowBinding/unbound``.
-        static let unboundRows = Marks(rawValue: 0x100)
-        /// An operator or a crawl has asked for its latest task, so that no dataset withdraws it.
-        static func ordered(_ question: Question) -> Marks { Marks(rawValue: 0x200 << question.number) }
-        /// The user's task was leased when the last dataset that needed it was removed.
-        static func leftBehind(_ question: Question) -> Marks { Marks(rawValue: 0x1000 << question.number) }
-    }
 
     var possiblyRenamed: Bool { marks.contains(.mismatch) }
     var reference: UserReference? { name.map { UserReference(screenName: $0, accountID: account) } }
@@ -207,7 +180,7 @@ final class UsersTable {
         totals.possiblyRenamed += isSet ? 1 : -1
     }
 
-    func mark(_ uid: Int64, _ marks: UserRow.Marks, _ isSet: Bool = true) throws {
+    func mark(_ uid: Int64, _ marks: UserMarks, _ isSet: Bool = true) throws {
         try sql.run(
             "UPDATE users SET flags = flags & ~? | ? WHERE uid = ?", marks.rawValue, isSet ? marks.rawValue : 0, uid)
     }
@@ -238,7 +211,7 @@ final class UsersTable {
         var user: UserRow = try UserRow(
             uid: row[0], name: row[1], account: row[2], added: row[3],
             last: row.column(4).integer == 0 ? nil : queues.key(in: row, at: 4), generation: row[5],
-            marks: UserRow.Marks(rawValue: row.count(6)))
+            marks: UserMarks(rawValue: row.count(6)))
         guard user.marks.contains(.past) else { return user }
         let past: UserPast? = try sql.first("SELECT past FROM user_pasts WHERE uid = ?", user.uid) { try $0.record(0) }
         try row.require(past != nil, at: 6)
