@@ -86,7 +86,10 @@ package struct Registry: Hashable, Sendable {
     package internal(set) var time = Timestamp(milliseconds: 0)
 
     /// A registry before the founding.
-    package init(services: [Service] = []) { self.services = services }
+    package init(services: [Service] = [], stateVersion: UInt32 = 1) {
+        self.services = services
+        self.stateVersion = stateVersion
+    }
 
     /// The service with this name. A linear search is enough for at most a few hundred services.
     package func service(_ name: ServiceName) -> Service? { services.first { $0.name == name } }

@@ -4,6 +4,7 @@ import HashRing
 import Routes
 import ShardMessages
 import Synchronization
+import Testing
 import Values
 
 /// A stand-in for the coordinator that knows one client and one operator. It records the requests that it gets.
@@ -16,6 +17,7 @@ final class StandInCoordinator: CallPerforming {
     /// The age bound that it gives for stale reads.
     static let staleness = 7
 
+    let registry: Registry
     private let recorded = Mutex<[any CoordinatorCall]>([])
     /// The shards have no leaders now.
     let isLeaderless = Mutex(false)
@@ -31,6 +33,10 @@ final class StandInCoordinator: CallPerforming {
 
     /// Each long poll as it begins.
     let longPolls = AsyncStream<Void>.makeStream()
+
+    init(stateVersion: UInt32 = StateVersion.newest) {
+        registry = Registry(services: Self.services, stateVersion: stateVersion)
+    }
 
     /// The received requests, in order.
     var requests: [any CoordinatorCall] { recorded.withLock { $0 } }
@@ -48,7 +54,8 @@ final class StandInCoordinator: CallPerforming {
         guard let order = request as? LeaseOrder, order.waitSeconds > 0 else {
             return Result { () throws(Refusal) in
                 try authorize(request, by: submission.caller)
-                return AnyServed(try answer(to: request), staleSeconds: submission.isStale ? Self.staleness : 0)
+                let answer = try typedAnswer(to: request)
+                return AnyServed(answer, staleSeconds: submission.isStale ? Self.staleness : 0)
             }
         }
         longPolls.continuation.yield()
@@ -98,6 +105,16 @@ final class StandInCoordinator: CallPerforming {
         guard wanted == .either || wanted == role else { throw .forbidden("This call is not for you.") }
     }
 
+    /// An answer of the wrong type would end the process, and with it all tests.
+    private func typedAnswer<Call: CoordinatorCall>(to call: Call) throws(Refusal) -> any Sendable {
+        let answer = try answer(to: call)
+        guard answer is Call.Answer else {
+            Issue.record("the stand-in has no answer for a \(Call.self)")
+            throw .internalError("no answer")
+        }
+        return answer
+    }
+
     private func answer(to call: any CoordinatorCall) throws(Refusal) -> any Sendable {
         let now = Timestamp(milliseconds: 1_767_225_600_000)
         let details = details.withLock { $0 }
@@ -121,6 +138,8 @@ final class StandInCoordinator: CallPerforming {
         case is QueryCall<(records: [DatasetRecord], hasMore: Bool)>:
             return (records: [DatasetRecord](), hasMore: false)
         case is QueryCall<[DatasetProgress?]>: return [DatasetProgress?]()
+        case is QueryCall<[DatasetFigures]>: return [DatasetFigures]()
+        case is QueryCall<[DatasetTally]>: return [DatasetTally]()
         case is WorkCountCall: return WorkCounts()
         case is QueryCall<VerdictOrigin>: return StandInRecords.origin(details)
         case let call as AddUsersCall: return try add(call.users, isMarked: call.marking != nil)
@@ -137,7 +156,7 @@ final class StandInCoordinator: CallPerforming {
         case is CountsCall, is QueryCall<ClusterStatistics>:
             if isLeaderless.withLock({ $0 }) { throw .unavailable(.notApplied, retryAfterSeconds: 1) }
             return call is CountsCall ? StandInRecords.counts : ClusterStatistics(totals: ShardStatistics(), at: now)
-        case is RegistryReadCall: return Registry(services: Self.services)
+        case is RegistryReadCall: return registry
         case is RegistryCall<Upserted<Service>>: return Upserted(Self.services[0], isNew: false)
         case is RegistryCall<Service>: return Self.services[0]
         case is RegistryCall<ClusterSettings>: return ClusterSettings()

@@ -25,10 +25,10 @@ struct TestServer {
         protectsPages: Bool = false, pauseDetector: PauseDetector = .never, forwardedCalls: ForwardedCalls? = nil,
         forward: @escaping @Sendable (ForwardedCall, RouteTimeout) async -> ForwardedAnswer = { _, _ in .notExecuted },
         forwardingRetryTime: Duration = .milliseconds(1200), answers: [String: Answer] = [:],
-        log: any LogHandler = SwiftLogNoOpLogHandler(),
+        log: any LogHandler = SwiftLogNoOpLogHandler(), stateVersion: UInt32 = StateVersion.newest,
         _ body: @escaping @Sendable (TestServer) async throws -> Value
     ) async throws -> Value {
-        let coordinator = StandInCoordinator()
+        let coordinator = StandInCoordinator(stateVersion: stateVersion)
         let settings = Mutable(ClusterSettings())
         // Rate limits have their own tests.
         settings.set { $0.requestsPerSecondPerClient = 1_000_000 }
@@ -37,6 +37,7 @@ struct TestServer {
             performer: coordinator, settings: { settings.value }, now: { Timestamp(milliseconds: 1_767_225_600_000) },
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(),
             logger: Logger(label: "test") { _ in log })
+        environment.registry = { coordinator.registry }
         environment.leaders = { LeaderTable([coordinator.leader.withLock { $0 }]) }
         environment.forward = { call, _, _, timeout in await forward(call, timeout) }
         environment.forwardingRetryTime = forwardingRetryTime
