@@ -44,7 +44,8 @@ struct DatasetCalls: UsesUsers, UsesDatasets, UsesIdentities {
                 }
             return .dataset(step)
         } catch let refusal as CheckRefusal {
-            // Every step validates before it writes, so a refusal leaves nothing half done.
+            // Every step validates before it writes, so a refusal leaves nothing half done. The tests check that
+            // for every command (`RefusalCheck`).
             return .refused(refusal)
         }
     }

@@ -1,6 +1,7 @@
 import HashRing
 import PlantedFaults
 import Shard
+import ShardChecks
 import ShardMessages
 import Values
 
@@ -43,7 +44,7 @@ package final class MachineShards: SimulatedShardStore {
         let machine =
             try contents.map { try ShardMachine(snapshot: $0, shard: shard, keys: Self.keys) }
             ?? ShardMachine(path: nil, shard: shard, keys: Self.keys)
-        if let fault { machine.follow(fault) }
+        if let fault { machine.follow(fault) } else { machine.follow(RefusalCheck()) }
         return machine
     }
 }

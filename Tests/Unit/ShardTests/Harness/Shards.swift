@@ -2,6 +2,7 @@ import Coding
 import HashRing
 import SeededRandom
 import Shard
+import ShardChecks
 import ShardMessages
 import Testing
 import Values
@@ -46,11 +47,13 @@ final class Shards {
     func open(_ id: ShardID) throws {
         machines[id] = nil
         machines[id] = try ShardMachine(path: path(id), shard: id, keys: Self.keys)
+        machines[id]?.follow(RefusalCheck())
     }
 
     /// Replaces a shard by an earlier copy, as a restore does.
     func load(_ snapshot: [UInt8], into id: ShardID) throws {
         machines[id] = try ShardMachine(snapshot: snapshot, shard: id, keys: Self.keys)
+        machines[id]?.follow(RefusalCheck())
     }
 
     func close() { machines = [:] }
