@@ -67,8 +67,9 @@ package struct Coordinator: Sendable {
     /// The registry as this node has applied it.
     package var registry: Registry { context.node.registry }
 
-    /// The peers' time at the last input; `nil` if this node's clock agrees with it.
-    package var correctedTime: Moment? { context.node.isClockSkewed ? context.node.now : nil }
+    /// The peers' time at the last input; `nil` if this node's clock agrees with it. It is stored, because a
+    /// computed property would copy the whole coordinator.
+    package private(set) var correctedTime: Moment?
 
     /// The shard's placement on this node's ring.
     package func placement(of shard: ShardID) -> [NodeID] { context.node.ring.placement(of: shard) }
@@ -112,6 +113,7 @@ package struct Coordinator: Sendable {
         context.leasing.node.peers.sendPosted(in: &context.leasing.node.agenda)
         let effects = context.node.agenda.takeEffects()
         nextDeadline = context.node.agenda.nextDeadline
+        correctedTime = context.node.agenda.clocks.isSkewed ? context.node.agenda.now : nil
         return leaders.update(from: context.node) ? [.leadersChanged(leaders)] + effects : effects
     }
 }

@@ -8,13 +8,14 @@ extension NodeState {
     /// Updates the group's leader state from its Raft role.
     mutating func updateLeaderState(of position: Int) {
         if groups[position].keepsLeadership() { return }
+        if groups[position].keepsFollowing() { return followLeader(of: position) }
         guard let status = groups[position].raft?.status else {
             if groups[position].leaderState != .following { stepDown(at: position) }
             groups[position].loseProposed(in: &agenda)
             return
         }
         let leads = status.role == .leader
-        if !leads { followLeader(of: position, status) }
+        if !leads { followLeader(of: position) }
         if groups[position].leaderState != .following, !leads || isStale(groups[position].leaderState, in: status.term)
         {
             stepDown(at: position)

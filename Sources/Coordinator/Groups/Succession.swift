@@ -4,10 +4,21 @@ import HashRing
 // How a leadership lasts, is passed on, and is taken up when the leader is gone.
 
 extension HostedGroup {
-    /// Whether an established leader still leads in its term. It is `mutating` only so that the group is not copied.
+    // These three run at every flush. They are `mutating` only so that the group is not copied.
+
+    /// Whether an established leader still leads in its term.
     mutating func keepsLeadership() -> Bool {
         guard let term = leaderState.leadership?.term else { return false }
         return raft?.term == term && raft?.isLeader == true
+    }
+
+    /// Whether a replica that did not lead still does not.
+    mutating func keepsFollowing() -> Bool { leaderState == .following && raft?.isLeader == false }
+
+    /// The leader that this replica knows, unless it has been silent for too long.
+    mutating func activeLeader(at now: Duration) -> (id: ReplicaID, term: Term)? {
+        guard let leader = raft?.leaderID, let term = raft?.term, !isSilent(at: now) else { return nil }
+        return (leader, term)
     }
 
     /// Starts a transfer, unless Raft refuses it. The caller tries again later.

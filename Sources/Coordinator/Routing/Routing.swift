@@ -41,11 +41,11 @@ extension NodeState {
     }
 
     /// Updates the route from the leader that the local replica follows.
-    mutating func followLeader(of position: Int, _ status: Status) {
-        guard let leader = status.leader, let node = registry.node(of: leader, in: groups[position].key),
-            node != identity.node, !groups[position].isSilent(at: now.monotonic)
+    mutating func followLeader(of position: Int) {
+        guard let leader = groups[position].activeLeader(at: agenda.now.monotonic),
+            let node = registry.node(of: leader.id, in: groups[position].key), node != identity.node
         else { return }
-        noteLeader(node, term: status.term.rawValue, of: position)
+        noteLeader(node, term: leader.term.rawValue, of: position)
     }
 
     /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.

@@ -13,7 +13,8 @@ struct ObservationRow: Equatable {
 
     var position: Int
     var details = ResultDetails()
-    @Boxed private var rare: Rare?
+    /// As a property wrapper, its initialiser would look up generic metadata for each row.
+    private var box: Boxed<Rare> = .absent
     var checkedAt: Timestamp?
     var verdict: Verdict
     var followsChecker: Bool
@@ -22,6 +23,11 @@ struct ObservationRow: Equatable {
     /// Whether it makes a verdict alone, whatever the redundancy is: its client is vouched for.
     var isFinal: Bool = false
     private var hasOwnName: Bool = false
+
+    private var rare: Rare? {
+        get { box.wrappedValue }
+        set { box.wrappedValue = newValue }
+    }
 
     @inline(__always)
     init(_ result: ReportedResult, at position: Int) {
@@ -39,7 +45,7 @@ struct ObservationRow: Equatable {
         set { changeRare { $0.ignored = newValue } }
     }
 
-    var hasIgnored: Bool { _rare.isPresent && !ignored.isEmpty }
+    var hasIgnored: Bool { box.isPresent && !ignored.isEmpty }
 
     /// Set if the verdict is `listed`.
     var list: ListSummary? {
@@ -54,15 +60,15 @@ struct ObservationRow: Equatable {
     }
 
     var foundName: FoundName? {
-        get { hasOwnName ? .own : _rare.isPresent ? rare?.otherName.map(FoundName.other) : nil }
+        get { hasOwnName ? .own : box.isPresent ? rare?.otherName.map(FoundName.other) : nil }
         set {
             hasOwnName = newValue == .own
-            if newValue?.other != nil || _rare.isPresent { changeRare { $0.otherName = newValue?.other } }
+            if newValue?.other != nil || box.isPresent { changeRare { $0.otherName = newValue?.other } }
         }
     }
 
     /// Whether it says something that the user's row does not: an id, or a new name.
-    @inline(__always) var identifies: Bool { _rare.isPresent && (rare?.account != nil || rare?.otherName != nil) }
+    @inline(__always) var identifies: Bool { box.isPresent && (rare?.account != nil || rare?.otherName != nil) }
 
     private mutating func changeRare(_ change: (inout Rare) -> Void) {
         var parts: Rare = rare ?? Rare()
@@ -75,7 +81,7 @@ struct ObservationRow: Equatable {
 
     /// Whether two clients found the same.
     func agrees(with other: ObservationRow) -> Bool {
-        if _rare.isPresent, let account, let found = other.account, account != found { return false }
+        if box.isPresent, let account, let found = other.account, account != found { return false }
         return verdict == other.verdict && verdict.schema.kind.agree(self, other)
     }
 }
@@ -138,8 +144,8 @@ extension ObservationRow {
     private func write(to writer: inout ByteWriter, at time: Timestamp) {
         let more =
             More.needsSecond.when(needsSecond) | More.isFinal.when(isFinal) | More.hasIgnored.when(hasIgnored)
-            | More.hasFields.when(details.hasFields) | More.hasAccount.when(_rare.isPresent && account != nil)
-            | More.hasOwnName.when(hasOwnName) | More.hasOtherName.when(_rare.isPresent && rare?.otherName != nil)
+            | More.hasFields.when(details.hasFields) | More.hasAccount.when(box.isPresent && account != nil)
+            | More.hasOwnName.when(hasOwnName) | More.hasOtherName.when(box.isPresent && rare?.otherName != nil)
         var head = verdict.rawValue & Head.verdict | verdict.rawValue << 3 & Head.fourthVerdictBit
         head |= Head.followsChecker.when(followsChecker) | Head.hasTime.when(checkedAt != nil)
         head |= Head.hasNote.when(details.hasNote) | Head.hasMore.when(more != 0)
