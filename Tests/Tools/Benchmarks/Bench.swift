@@ -27,6 +27,9 @@ struct Bench: AsyncParsableCommand {
     @Option(help: "The redis-server program. Without it, the node is not compared with Redis.")
     var redis: String?
 
+    @Option(help: "The folder of PostgreSQL's programs. Without it, the cluster is not compared with PostgreSQL.")
+    var postgres: String?
+
     @Flag(help: "Measure only throughput and, for one node, the latencies at half load; or use small files.")
     var quick = false
 
@@ -118,7 +121,7 @@ struct Bench: AsyncParsableCommand {
             var measured = ClusterRun(run: run)
             var rebooted = RebootRun(run: run, megabytes: rebootMegabytes ?? Limits.rebootMegabytes)
             let outcome = await outcome {
-                if !reboots { try await measured.measure(quick: quick) }
+                if !reboots { try await measured.measure(postgres: postgres, quick: quick) }
                 if !quick { measured.figures += try await rebooted.measure() }
             }
             try show(measured.figures, outcome)

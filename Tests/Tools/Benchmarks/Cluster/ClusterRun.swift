@@ -2,7 +2,7 @@ import Foundation
 import LocalCluster
 import NIOCore
 
-/// Measures a cluster: throughput compared with one node, idle cost, growth, and the outage after a fault.
+/// Measures a cluster: throughput compared with one node and PostgreSQL, idle cost, growth, and the outage after a fault.
 struct ClusterRun {
     var run: Run
     /// The nodes that run, by name.
@@ -13,13 +13,15 @@ struct ClusterRun {
 
     var names: [String] { nodes.keys.sorted() }
 
-    mutating func measure(quick: Bool) async throws {
+    /// - Parameter postgres: the folder of PostgreSQL's programs, if it is installed.
+    mutating func measure(postgres: String?, quick: Bool) async throws {
         defer { for node in nodes.values { node.kill() } }
         let one = try await throughputOfOne()
+        let database = try await postgres.map { PostgresBaseline(run: run, programs: $0) }?.measure(users: compared)
         try await found()
         let operating = try await connection()
         try await importAndMark(operating)
-        try await throughput(operating, against: one)
+        try await throughput(operating, against: one, and: database)
         await operating.close()
         if quick { return }
         try await rest()
@@ -88,7 +90,7 @@ struct ClusterRun {
             program: run.program, folder: run.folder, port: run.port, users: 2 * compared,
             group: run.group, note: { _ in })
         try await small.importAndMark(node, operating)
-        let rate = try await rate([try run.endpoint(of: node)], node, operating)
+        let rate = try await load([node], operating).rate
         await operating.close()
         figures.append(Figure("oneNode", rate, "users/s", "lease and submit, one node alone"))
         return rate
@@ -97,14 +99,17 @@ struct ClusterRun {
     /// Users checked for the comparison. Some are left over, so the search for the last ones is not measured.
     private var compared: Int { min(Limits.comparedUsers, run.users / 2) }
 
-    private func rate(_ endpoints: [Endpoint], _ node: NodeProcess, _ operating: OperatorConnection) async throws
-        -> Double
-    {
-        let volunteers = try await run.enrol(node, operating)
+    /// Runs the volunteers at full speed, spread over these nodes.
+    private func load(_ servers: [NodeProcess], _ operating: OperatorConnection) async throws -> Throughput {
+        func processorSeconds() -> Double { servers.reduce(0) { $0 + $1.figures().processorSeconds } }
+        let volunteers = try await run.enrol(servers[0], operating)
+        let before = processorSeconds()
         let outcome = try await run.volunteer(
-            volunteers, at: endpoints, users: compared, usersPerSecond: nil)
+            volunteers, at: servers.map(run.endpoint(of:)), users: compared, usersPerSecond: nil)
         guard outcome.users > 0 else { throw LocalFailure("the volunteers were given no users") }
-        return Double(outcome.users) / outcome.seconds
+        return Throughput(
+            rate: Double(outcome.users) / outcome.seconds, users: outcome.users,
+            processorSeconds: processorSeconds() - before)
     }
 
     mutating func importAndMark(_ operating: OperatorConnection) async throws {
@@ -116,13 +121,26 @@ struct ClusterRun {
         }
     }
 
-    mutating func throughput(_ operating: OperatorConnection, against one: Double) async throws {
-        guard let node = nodes["n1"] else { return }
+    mutating func throughput(_ operating: OperatorConnection, against one: Double, and postgres: Throughput?)
+        async throws
+    {
         run.note("volunteers at \(Limits.nodes) nodes")
-        let rate = try await rate(try names.map { try endpoint($0) }, node, operating)
+        let cluster = try await load(names.map(node), operating)
         figures += [
-            Figure("cluster", rate, "users/s", "the same, \(Limits.nodes) nodes that share the machine"),
-            Figure("clusterShare", 100 * rate / one, "%", goal: .atLeast(30), "the same, as a share of one node's"),
+            Figure("cluster", cluster.rate, "users/s", "the same, \(Limits.nodes) nodes that share the machine"),
+            Figure(
+                "clusterShare", 100 * cluster.rate / one, "%", goal: .atLeast(30), "the same, as a share of one node's"),
+            Figure(
+                "clusterProcessor", cluster.secondsPerMillion, "s", "processor time of all nodes for a million users"),
+        ]
+        guard let postgres else { return }
+        figures += [
+            Figure("postgres", postgres.rate, "users/s", "the same job in PostgreSQL with two standbys, no TLS"),
+            Figure(
+                "postgresProcessor", postgres.secondsPerMillion, "s", "its servers' processor time for a million users"),
+            Figure(
+                "postgresShare", 100 * cluster.rate / postgres.rate, "%",
+                "the cluster's rate, as a share of PostgreSQL's"),
         ]
     }
 
@@ -139,9 +157,12 @@ struct ClusterRun {
         }
         run.note("idle for \(Limits.idleSeconds) s")
         let syncs = try await fsyncs()
+        let receivedBefore = try await receivedByAll()
+        let began = ContinuousClock.now
         let before = nodes.mapValues { $0.figures().processorSeconds }
         try await run.pause(.seconds(Int64(Limits.idleSeconds)))
         let used = nodes.map { $1.figures().processorSeconds - (before[$0] ?? 0) }
+        let bytesPerSecond = try await (receivedByAll() - receivedBefore) / (ContinuousClock.now - began).seconds
         let syncsAfter = try await fsyncs()
         figures += [
             Figure(
@@ -150,6 +171,9 @@ struct ClusterRun {
             Figure(
                 "idleFsyncsOfCluster", syncsAfter - syncs, "", goal: .atMost(0),
                 "fsyncs of all nodes in \(Limits.idleSeconds) s of rest"),
+            Figure(
+                "idleTrafficOfNode", bytesPerSecond * 86_400 / 1e6 / Double(nodes.count), "MB a day",
+                "frames that an idle node receives, without the headers of TLS and TCP"),
         ]
     }
 
@@ -178,14 +202,12 @@ struct ClusterRun {
     mutating func grow() async throws {
         let name = Self.newcomer
         run.note("adding \(name)")
-        var before = 0.0
-        for member in names { before += try await received(member) }
+        let before = try await receivedByAll()
         let began = ContinuousClock.now
         try await join(name)
         try await settled()
         let seconds = (ContinuousClock.now - began).seconds
-        var moved = -before
-        for member in names { moved += try await received(member) }
+        let moved = try await receivedByAll() - before
         let share = Double(nodes[name]?.diskBytes().shards ?? 0)
         guard share > 0 else { throw LocalFailure("\(name) has no shards") }
         figures += [
@@ -193,6 +215,12 @@ struct ClusterRun {
             Figure("addNodeBytes", moved / 1e6, "MB", "bytes between the nodes for that"),
             Figure("addNodeBytesShare", moved / share, "", "the same, against the files that the new node has"),
         ]
+    }
+
+    private func receivedByAll() async throws -> Double {
+        var sum = 0.0
+        for name in names { sum += try await received(name) }
+        return sum
     }
 
     func received(_ name: String) async throws -> Double {
