@@ -11,7 +11,7 @@ struct LongPollWaitTests {
         #expect(poll.isOver(at: .seconds(1), isDraining: true))
     }
 
-    @Test("the first wait sets the timer, and a request that was woken in vain wakes the next one")
+    @Test("the first wait sets the timer, and a request that was woken but got nothing wakes the next one")
     func twoWaits() {
         var poll = LongPoll(until: .seconds(30))
         poll.beginAttempt(inRound: 1)

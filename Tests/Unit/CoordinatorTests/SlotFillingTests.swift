@@ -12,7 +12,7 @@ struct SlotFillingTests {
     }
 
     enum Input: CaseIterable {
-        case granted, refused, refusedByLastShard, moved, declined, lost, recalled, recalledNothing, recallFailed
+        case granted, refused, refusedByLastShard, moved, otherOutcome, lost, recalled, recalledNothing, recallFailed
     }
 
     enum Expected {
@@ -26,18 +26,20 @@ struct SlotFillingTests {
     private static let record = lease(firstAsk.lease, deadline: Timestamp(milliseconds: 9000))
     private static let failure = Refusal.timeout(.notApplied)
 
-    private static let commandReplies: [Input] = [.granted, .refused, .refusedByLastShard, .moved, .declined, .lost]
+    private static let commandReplies: [Input] = [
+        .granted, .refused, .refusedByLastShard, .moved, .otherOutcome, .lost,
+    ]
     private static let recallReplies: [Input] = [.recalled, .recalledNothing, .recallFailed]
 
     private static let table: [(starts: [Start], inputs: [Input], expected: Expected)] = [
         ([.granting, .fencing], [.granted], .becomes(.granted(record), .take(record))),
         ([.granting, .fencing], [.refused], .becomes(.moving, .move(to: shards[1]))),
         ([.granting, .fencing], [.refusedByLastShard], .becomes(.closed, .giveUp)),
-        ([.granting], [.moved, .declined, .lost], .becomes(.fencing, .fence)),
-        ([.fencing], [.moved, .declined, .lost], .becomes(.closed, .settleLater)),
+        ([.granting], [.moved, .otherOutcome, .lost], .becomes(.fencing, .fence)),
+        ([.fencing], [.moved, .otherOutcome, .lost], .becomes(.closed, .leaveToSettlement)),
         ([.moving], [.moved], .becomes(.granting, .grant)),
-        ([.moving], [.lost], .becomes(.closed, .settleLater)),
-        ([.moving], [.granted, .refused, .refusedByLastShard, .declined], .becomes(.closed, nil)),
+        ([.moving], [.lost], .becomes(.closed, .leaveToSettlement)),
+        ([.moving], [.granted, .refused, .refusedByLastShard, .otherOutcome], .becomes(.closed, nil)),
         ([.recallingGranted], [.recalled], .becomes(.granted(record), nil)),
         ([.recallingGranted], [.recalledNothing], .becomes(.closed, nil)),
         ([.recallingGranted], [.recallFailed], .becomes(.recalling(isUndecided: false), .fail(failure))),
@@ -90,7 +92,7 @@ struct SlotFillingTests {
         case .refused: .refused(alternatives: Self.shards)
         case .refusedByLastShard: .refused(alternatives: [Self.shards[0]])
         case .moved: .moved(Self.nextAsk)
-        case .declined: .declined
+        case .otherOutcome: .otherOutcome
         case .lost: .lost
         case .recalled: .recalled(Self.record)
         case .recalledNothing: .recalled(nil)

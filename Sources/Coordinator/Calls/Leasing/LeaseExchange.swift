@@ -24,8 +24,8 @@ struct LeaseExchange: Operation {
         case reserving
         /// The delivery of pending events to the home shard. The cap seems to be reached, but leases may have just ended.
         case draining
-        /// The slots that are not decided yet.
-        case asking([SlotFilling])
+        /// The outcome of each slot. Decided slots stay, because a reply names its slot by position.
+        case filling([SlotFilling])
         /// New work, or the end of the long poll.
         case waiting
     }
@@ -43,7 +43,7 @@ struct LeaseExchange: Operation {
     let secret: SecretHash
     let order: LeaseOrder
 
-    /// Nothing is in flight but what the phase names, and the timer of the long poll.
+    /// No reply is awaited except those that the phase names, and the timer of the long poll.
     private var phase: Phase = .queued
     /// Its deadline is set when the request begins.
     private var poll: LongPoll = LongPoll(until: .zero)
@@ -52,9 +52,9 @@ struct LeaseExchange: Operation {
     /// Starts anew when new work wakes the request.
     private var search: ShardSearch
     /// The attempts whose slots were all decided since the request began or was woken. At most `Limits.reserveRounds`.
-    private var rounds: Int = 0
+    private var filledAttempts: Int = 0
     /// Whether pending events were delivered to the home shard since the request began or was woken. That happens once.
-    private var hasDrained: Bool = false
+    private var hasAwaitedEvents: Bool = false
     /// The home shard's latest answer to a check or a reservation.
     private var homeAnswer: ReserveAnswer?
     /// The number of leases that the client held at the first committed reservation. It is set once.
@@ -62,7 +62,8 @@ struct LeaseExchange: Operation {
     /// The leases of finished attempts. Once there is one, the request no longer waits, and a failed reservation only
     /// ends the attempts.
     private var taken: [LeaseRecord] = []
-    /// Whether the client is being unregistered. It then gets no lease, even a granted one. It is never reset.
+    /// Whether the client is being unregistered. Its leases are being cancelled, so no further one is taken. It is never
+    /// reset.
     private var isEnding: Bool = false
     /// Whether the caller has given up. Open slots are still filled, but the request no longer waits. It is never reset.
     private var isAbandoned: Bool = false
@@ -78,7 +79,7 @@ struct LeaseExchange: Operation {
     var delivery: DeliveryOutcome {
         switch phase {
         case .queued, .checking, .counting, .draining, .waiting: .notApplied
-        case .reserving, .asking: .unknown
+        case .reserving, .filling: .unknown
         }
     }
     var extraTime: Duration { .seconds(order.waitSeconds) }
@@ -112,7 +113,7 @@ struct LeaseExchange: Operation {
     private var isIdle: Bool {
         switch phase {
         case .queued, .waiting: true
-        case .checking, .counting, .reserving, .draining, .asking: false
+        case .checking, .counting, .reserving, .draining, .filling: false
         }
     }
 
@@ -128,10 +129,10 @@ struct LeaseExchange: Operation {
         case .queued: attempt(in: &node)
         case .waiting:
             search = ShardSearch(for: order.service)
-            rounds = 0
-            hasDrained = false
+            filledAttempts = 0
+            hasAwaitedEvents = false
             attempt(in: &node)
-        case .checking, .counting, .reserving, .draining, .asking: break
+        case .checking, .counting, .reserving, .draining, .filling: break
         }
     }
 
@@ -207,7 +208,7 @@ struct LeaseExchange: Operation {
         var reservation = Reservation(
             client: client, secret: secret, service: order.service,
             count: min(order.count, Limits.leasesPerRequest) - taken.count, key: order.key, urgentShards: search.urgent,
-            normalShards: search.normal, slotsConfirmed: hasDrained || !taken.isEmpty)
+            normalShards: search.normal, slotsConfirmed: hasAwaitedEvents || !taken.isEmpty)
         reservation.continues = !taken.isEmpty
         reservation.room = budget.room
         return reservation
@@ -232,10 +233,10 @@ struct LeaseExchange: Operation {
 
     /// Handles a check or a reservation that the home shard has refused or not answered.
     private mutating func handleFailure(_ reply: Reply, in node: inout NodeContext) {
-        guard reply.refusal == .confirmSlots, !hasDrained else {
+        guard reply.refusal == .confirmSlots, !hasAwaitedEvents else {
             return leave(with: .failure(reply.failure), in: &node)
         }
-        hasDrained = true
+        hasAwaitedEvents = true
         phase = .draining
         node.drain(toward: home, then(.drained))
     }
@@ -243,7 +244,7 @@ struct LeaseExchange: Operation {
     // MARK: Fill
 
     private mutating func fill(_ slots: [SlotFilling], in node: inout NodeContext) {
-        phase = .asking(slots)
+        phase = .filling(slots)
         for (position, slot) in slots.enumerated() {
             if let action = slot.firstAction { perform(action, for: slot.ask, at: position, in: &node) }
         }
@@ -251,7 +252,7 @@ struct LeaseExchange: Operation {
     }
 
     private mutating func handleOutcome(_ reply: Reply, ofSlot position: Int, in node: inout NodeContext) {
-        guard case .asking(let slots) = phase else { return }
+        guard case .filling(let slots) = phase else { return }
         let event = SlotFilling.Event(commandReply: reply) {
             isEnding ? [] : search.remaining(in: slots[position].ask.lane, by: node.leasing)
         }
@@ -259,9 +260,9 @@ struct LeaseExchange: Operation {
     }
 
     private mutating func advanceSlot(_ position: Int, by event: SlotFilling.Event, in node: inout NodeContext) {
-        guard case .asking(var slots) = phase else { return }
+        guard case .filling(var slots) = phase else { return }
         let action = slots[position].handle(event)
-        phase = .asking(slots)
+        phase = .filling(slots)
         if let action { perform(action, for: slots[position].ask, at: position, in: &node) }
         concludeIfDecided(slots, in: &node)
     }
@@ -284,7 +285,7 @@ struct LeaseExchange: Operation {
             budget.spend(lease.users.count)
             node.leasing.settle(slot: ask.slot, granted: lease, at: home)
         case .settle(let lease): node.leasing.settle(slot: ask.slot, granted: lease, at: home)
-        case .settleLater:
+        case .leaveToSettlement:
             // The lease may have been granted, so its users count as shown.
             budget.spend(ask.allowance)
             node.start(SlotSettlement(client: client, ask: ask))
@@ -310,10 +311,10 @@ struct LeaseExchange: Operation {
         guard slots.allSatisfy(\.isDecided) else { return }
         if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
         taken += slots.compactMap(\.lease)
-        rounds += 1
+        filledAttempts += 1
         if taken.isEmpty {
             if mayTryAgain(in: node) { attempt(in: &node) } else { concludeEmpty(in: &node) }
-        } else if hasRoomLeft(after: slots), mayTryAgain(in: node) {
+        } else if hasWindowLeft(after: slots), mayTryAgain(in: node) {
             // The home shard must know the real sizes of the buckets first.
             node.leasing.sendSettlements(of: home)
             attempt(in: &node)
@@ -323,11 +324,11 @@ struct LeaseExchange: Operation {
     }
 
     private func mayTryAgain(in node: NodeContext) -> Bool {
-        rounds < Limits.reserveRounds && search.mayFindMore(by: node.leasing)
+        filledAttempts < Limits.reserveRounds && search.mayFindMore(by: node.leasing)
     }
 
     /// Whether the usage window cut the reservation short, and the buckets were smaller than it assumed.
-    private func hasRoomLeft(after slots: [SlotFilling]) -> Bool {
+    private func hasWindowLeft(after slots: [SlotFilling]) -> Bool {
         let unused = slots.reduce(0) { $0 + $1.unusedAllowance }
         return homeAnswer?.more == true && unused > 0 && taken.count < order.count
     }

@@ -24,10 +24,10 @@ package struct LongPoll: Sendable {
 
     /// Begins a wait after an attempt that found nothing.
     package mutating func beginWait(at now: Duration, inRound round: UInt64) -> Wait {
-        let wasWokenInVain = hasWaited
+        let wasWoken = hasWaited
         let hasWorkArrived = triedRound < round
         let timer = hasWaited ? nil : deadline - now
         hasWaited = true
-        return Wait(timer: timer, wakesNext: wasWokenInVain || hasWorkArrived)
+        return Wait(timer: timer, wakesNext: wasWoken || hasWorkArrived)
     }
 }

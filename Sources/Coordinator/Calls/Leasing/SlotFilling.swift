@@ -4,7 +4,7 @@ import Values
 
 /// One slot of a lease request, from its first ask until it has a lease or is closed.
 ///
-/// Until the slot is decided, exactly one command or query is in flight for it. Its reply is the next event. The slot
+/// Until the slot is decided or fails the request, it awaits exactly one reply, which is the next event. The slot
 /// moves to another shard only after the previous one has committed a permanent refusal, so it never gets two leases.
 package struct SlotFilling: Equatable, Sendable {
     package enum State: Equatable, Sendable {
@@ -30,7 +30,7 @@ package struct SlotFilling: Equatable, Sendable {
         /// The home shard has committed the slot's next ask.
         case moved(SlotAsk)
         /// A command had any other outcome.
-        case declined
+        case otherOutcome
         /// The outcome of a command is unknown.
         case lost
         /// The shard has said which lease it granted to the earlier request, if any.
@@ -53,12 +53,12 @@ package struct SlotFilling: Equatable, Sendable {
         /// Tell the home shard of a grant to the earlier request, which has counted its users.
         case settle(LeaseRecord)
         /// Let a ``SlotSettlement`` find out whether the ask was granted.
-        case settleLater
+        case leaveToSettlement
         /// End the whole request.
         case fail(Refusal)
     }
 
-    /// The latest ask that the home shard has committed. All earlier asks of the slot were refused.
+    /// The latest ask that this request knows. The home shard has committed it, and all earlier asks were refused.
     package private(set) var ask: SlotAsk
     package private(set) var state: State
     /// The shards that have refused this slot during this request.
@@ -96,7 +96,7 @@ package struct SlotFilling: Equatable, Sendable {
         if case .granted(let lease) = state { lease } else { nil }
     }
 
-    /// How many users the granted bucket has fewer than the slot allowed.
+    /// The allowance minus the granted users; 0 without a lease.
     var unusedAllowance: Int { lease.map { ask.allowance - $0.users.count } ?? 0 }
 
     package mutating func handle(_ event: Event) -> Action? {
@@ -108,15 +108,15 @@ package struct SlotFilling: Equatable, Sendable {
             let next = alternatives.first { !refusers.contains($0) }
             guard let next else { return enter(.closed, with: .giveUp) }
             return enter(.moving, with: .move(to: next))
-        case (.granting, .lost), (.granting, .declined), (.granting, .moved):
+        case (.granting, .lost), (.granting, .otherOutcome), (.granting, .moved):
             return enter(.fencing, with: .fence)
-        case (.fencing, .lost), (.fencing, .declined), (.fencing, .moved), (.moving, .lost):
-            return enter(.closed, with: .settleLater)
+        case (.fencing, .lost), (.fencing, .otherOutcome), (.fencing, .moved), (.moving, .lost):
+            return enter(.closed, with: .leaveToSettlement)
 
         case (.moving, .moved(let next)):
             ask = next
             return enter(.granting, with: .grant)
-        case (.moving, .declined), (.moving, .granted), (.moving, .refused):
+        case (.moving, .otherOutcome), (.moving, .granted), (.moving, .refused):
             // The slot has a newer ask or the client is ending. Another operation is responsible for it.
             return enter(.closed, with: nil)
 
@@ -125,12 +125,13 @@ package struct SlotFilling: Equatable, Sendable {
         case (.recalling(let isUndecided), .recalled(nil)):
             return isUndecided ? enter(.granting, with: .grant) : enter(.closed, with: nil)
         case (.recalling, .recallFailed(let refusal)):
+            // The slot stays undecided, so the request is not answered a second time.
             return .fail(refusal)
 
         // No such reply is awaited.
         case (.granting, .recalled), (.granting, .recallFailed), (.fencing, .recalled), (.fencing, .recallFailed),
             (.moving, .recalled), (.moving, .recallFailed), (.recalling, .granted), (.recalling, .refused),
-            (.recalling, .moved), (.recalling, .declined), (.recalling, .lost), (.granted, _), (.closed, _):
+            (.recalling, .moved), (.recalling, .otherOutcome), (.recalling, .lost), (.granted, _), (.closed, _):
             return nil
         }
     }
@@ -149,7 +150,7 @@ extension SlotFilling.Event {
             case .outcome(.granted(let lease)), .outcome(.fenced(.some(let lease))): .granted(lease)
             case .outcome(.nothingToGrant), .outcome(.fenced(.none)): .refused(alternatives: alternatives())
             case .outcome(.asked(let ask)): .moved(ask)
-            case .outcome: .declined
+            case .outcome: .otherOutcome
             default: .lost
             }
     }
