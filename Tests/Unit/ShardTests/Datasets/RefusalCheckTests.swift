@@ -4,7 +4,7 @@ import ShardMessages
 import Testing
 import Values
 
-/// The harness of these tests and the simulation apply every command under ``RefusalCheck``.
+/// The harness of these tests and the simulation apply the datasets' commands under ``RefusalCheck``.
 @Suite("The check that a refused command has written nothing")
 struct RefusalCheckTests {
     private struct RefusingTooLate: ShardRules {

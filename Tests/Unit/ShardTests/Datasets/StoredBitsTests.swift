@@ -20,6 +20,9 @@ struct StoredBitsTests {
         var used = anyFailure | Standing.countedElsewhere.proxy | Standing.otherAccount.proxy
         used |= bits { $0.noteMissingTies(hasFailed: false) }
         used |= bits { $0.canWrite = true } | bits { $0.canWrite = false }
+        for verdict in Verdict.allCases { used |= bits { $0.verdict = verdict } }
+        for platform in Platform.allCases { used |= Standing(on: platform).proxy }
+        used |= bits { $0.noteWait(for: .dm, isUndecided: true) } ^ bits { $0.noteWait(for: .dm, isUndecided: false) }
         for question in Question.allCases {
             let waits = bits { $0.noteWait(for: question, isUndecided: false) }
             let failed = bits { $0.noteFailure(of: question, inDetail: true) } & ~anyFailure
