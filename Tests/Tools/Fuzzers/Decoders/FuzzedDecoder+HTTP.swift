@@ -104,11 +104,13 @@ extension FuzzedDecoder {
     private static let silence = Logger(label: "fuzzer") { _ in SwiftLogNoOpLogHandler() }
 
     /// All calls of the interface.
-    package static let routes = Endpoints(
-        HTTPEnvironment(
+    package static let routes: RouteTable = {
+        var environment = HTTPEnvironment(
             performer: Unavailable(), settings: { ClusterSettings() }, now: { Timestamp(milliseconds: 0) },
             monotonicMilliseconds: { 0 }, metrics: PrometheusRegistry(), logger: silence)
-    ).table()
+        environment.registry = { Registry(stateVersion: StateVersion.newest) }
+        return Endpoints(environment).table()
+    }()
 }
 
 /// A stand-in for the coordinator. Only well-formed requests reach it.

@@ -67,6 +67,7 @@ struct PublicPagesTests {
                 monotonicMilliseconds: { [milliseconds] in milliseconds.value }, ownCaller: .node,
                 metrics: PrometheusRegistry(), logger: logger)
             environment.bluesky = bluesky
+            environment.registry = { Registry(stateVersion: StateVersion.newest) }
             table = Endpoints(environment).table()
             settings.set { $0.publicPage = true }
         }
