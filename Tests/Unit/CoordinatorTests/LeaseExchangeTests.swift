@@ -36,6 +36,24 @@ struct LeaseExchangeTests {
         #expect(test.script.exchange.last?.shard == test.home)
     }
 
+    @Test("a replay that the home's check finds says how many leases the client held before")
+    func outstandingInReplay() throws {
+        let (test, shard) = try nodeWithWork()
+        let earlier = ask(1, at: shard, secret: 5)
+        var replay = ReserveAnswer(cap: 10, outstanding: 3, slots: [])
+        replay.replay = [ReplayedSlot(ask: earlier, granted: true, undecided: false)]
+        test.script.onQuery = { query, _ in
+            switch query {
+            case .mayLease: .mayLease(replay)
+            case .leaseAsGranted(let id, _): .lease(lease(id, deadline: Timestamp(milliseconds: 9000)))
+            default: nil
+            }
+        }
+        let answer = try test.answer(to: test.order(count: 2, key: "again")).get()
+        #expect(answer.leases.map(\.id) == [earlier.lease])
+        #expect(answer.outstanding == 3)
+    }
+
     @Test("a node that stops writes the grants that it has not settled yet")
     func settledAtShutdown() throws {
         let (test, _) = try nodeWithWork()

@@ -57,7 +57,7 @@ struct LeaseExchange: Operation {
     private var hasAwaitedEvents: Bool = false
     /// The home shard's latest answer to a check or a reservation.
     private var homeAnswer: ReserveAnswer?
-    /// The number of leases that the client held at the first committed reservation. It is set once.
+    /// The number of leases that the client held before the request. The first reservation or replay sets it.
     private var outstanding: Int?
     /// The leases of finished attempts. Once there is one, the request no longer waits, and a failed reservation only
     /// ends the attempts.
@@ -169,7 +169,10 @@ struct LeaseExchange: Operation {
         guard case .checking(let thenReserves) = phase else { return }
         guard case .answer(.mayLease(let answer)) = reply else { return handleFailure(reply, in: &node) }
         homeAnswer = answer
-        if let replay = answer.replay { return fill(replay.map(SlotFilling.init(replaying:)), in: &node) }
+        if let replay = answer.replay {
+            if outstanding == nil { outstanding = answer.outstanding }
+            return fill(replay.map(SlotFilling.init(replaying:)), in: &node)
+        }
         // A refusal for a full usage window is committed so that it is counted, if the malfunction rules are on.
         let isCounted = answer.retryAfterSeconds != nil && node.registry.settings.malfunction.enabled
         guard isCounted || thenReserves && answer.users > 0 else { return concludeEmpty(in: &node) }
