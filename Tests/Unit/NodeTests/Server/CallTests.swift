@@ -5,6 +5,7 @@ import ShardMessages
 import Synchronization
 import TestConditions
 import Testing
+import Values
 
 @Suite("The calls of the interface", .needsRealNodes, .timeLimit(.minutes(1)))
 struct CallTests {
@@ -197,6 +198,18 @@ struct CallTests {
             #expect(answer.status == status)
             #expect(try JSONDocument(parsing: answer.body).root["field"]?.string == field)
             #expect(server.coordinator.requests.isEmpty)
+        }
+    }
+
+    @Test(
+        "a display name is passed on only at a state version that can store it",
+        arguments: [(StateVersion.accounts - 1, nil), (StateVersion.newest, "Ann Lee")] as [(UInt32, String?)])
+    func displayName(stateVersion: UInt32, expected: String?) async throws {
+        try await TestServer.run(stateVersion: stateVersion) { server in
+            let body = #"{"screenName":"a","secret":"\#(StandInCoordinator.clientSecret)","displayName":"Ann Lee"}"#
+            _ = try await server.send("PUT", "/v1/clients/9", body: Array(body.utf8))
+            let call = try #require(server.coordinator.requests.last as? RegistrationCall)
+            #expect(call.registration.displayName == expected)
         }
     }
 
