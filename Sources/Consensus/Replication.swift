@@ -67,8 +67,7 @@ extension RaftGroup {
                 if isWaiting { return }
             case .replicate(let inflight):
                 let isFull = rules.isWindowFull(messages: inflight.count, bytes: inflight.bytes, settings)
-                let hasNewCommit = follower.sentCommit < min(commit, next.previous)
-                guard (hasEntries && !isFull) || hasNewCommit else { return }
+                guard (hasEntries && !isFull) || needsCommitAtOnce(follower) else { return }
                 if isFull || !hasEntries {
                     sendAppend(to: position, previous: next.previous, entries: [], bytes: 0)
                     return
@@ -79,6 +78,13 @@ extension RaftGroup {
                 to: position, previous: next.previous, entries: hasEntries ? shared.entries : [],
                 bytes: hasEntries ? shared.bytes : 0)
         }
+    }
+
+    /// Whether a new commit index is worth an append of its own. The start of a term and the changes of the configuration
+    /// never wait, because elections depend on them.
+    private func needsCommitAtOnce(_ follower: Progress) -> Bool {
+        guard follower.sentCommit < min(commit, follower.next.previous) else { return false }
+        return settings.sendsCommitAtOnce || follower.sentCommit < leader.seal || isChanging
     }
 
     /// A cached slice of the log, shared by followers with the same next index.

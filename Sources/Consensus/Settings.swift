@@ -21,6 +21,9 @@ package struct Settings: Hashable, Sendable {
     package var committedBytes: Int
     /// Maximum committed entries per ``Ready``.
     package var committedEntries: Int
+    /// Whether followers are told at once that a command is committed. Otherwise the next append or heartbeat tells them,
+    /// which saves nearly half of the appends.
+    package var sendsCommitAtOnce: Bool = true
 
     /// The defaults suit replicas in one region. An fsync or a pause can take hundreds of milliseconds, so the election
     /// timeout is a second, or six heartbeats. An append holds two of the largest commands. What is in flight takes

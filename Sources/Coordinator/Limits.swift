@@ -196,8 +196,13 @@ package enum Limits {
     static let heartbeatGrid = Duration.milliseconds(150)
     /// Raft's heartbeat interval. It is below the grid, so that a timer that fires late does not skip the next multiple.
     private static let heartbeatInterval = Duration.milliseconds(100)
-    /// The Raft settings of every replica, whether it was restored or created.
-    static let raftSettings = Consensus.Settings(heartbeatInterval: heartbeatInterval)
+    /// The Raft settings of every replica, whether it was restored or created. Each node acts on its own replica of the
+    /// registry. No request waits for a follower of a shard.
+    static func raftSettings(for group: GroupKey) -> Consensus.Settings {
+        var settings = Consensus.Settings(heartbeatInterval: heartbeatInterval)
+        settings.sendsCommitAtOnce = group == .registry
+        return settings
+    }
     /// The interval of announcements. New work is known on all nodes within a second.
     static let announcementInterval = Duration.milliseconds(900)
     /// A disk has stalled if one job stays first in its queue for this many announcement intervals: about 11 seconds. Any

@@ -146,7 +146,7 @@ struct HostedGroup: Sendable {
         handedOut = restored.restored.applied
         generation = restored.generation
         raft = RaftGroup(
-            id: restored.replica, settings: Limits.raftSettings,
+            id: restored.replica, settings: Limits.raftSettings(for: restored.key),
             restored: restored.restored, seed: seed, now: now, rules: rules)
     }
 

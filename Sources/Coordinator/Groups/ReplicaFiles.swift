@@ -9,7 +9,8 @@ extension HostedGroup {
         // The randomized timeouts differ for each replica.
         let seed = replica.rawValue &* 0x9E37_79B9_7F4A_7C15 ^ UInt64(truncatingIfNeeded: node.rawValue)
         raft = RaftGroup(
-            id: replica, settings: Limits.raftSettings, restored: .joining, seed: seed, now: agenda.now.monotonic,
+            id: replica, settings: Limits.raftSettings(for: key), restored: .joining, seed: seed,
+            now: agenda.now.monotonic,
             rules: rules)
         handedOut = .zero
         generation += 1

@@ -8,10 +8,13 @@ private struct Trio {
     var reads: [ReadState] = []
     var now = Duration.zero
 
-    init(_ configuration: Configuration = Configuration(voters: (1...3).map { ReplicaID($0) })) {
+    init(
+        _ configuration: Configuration = Configuration(voters: (1...3).map { ReplicaID($0) }),
+        settings: Settings = Settings()
+    ) {
         groups = (1...3).map {
             RaftGroup(
-                id: ReplicaID($0), settings: Settings(), restored: .founding(configuration), seed: $0, now: .zero)
+                id: ReplicaID($0), settings: settings, restored: .founding(configuration), seed: $0, now: .zero)
         }
     }
 
@@ -37,6 +40,42 @@ private struct Trio {
 
 @Suite("A group of three voters")
 struct ThreeVoterTests {
+    private func trioWithLateCommits() -> Trio {
+        var settings = Settings()
+        settings.sendsCommitAtOnce = false
+        var trio = Trio(settings: settings)
+        trio.groups[0].campaign(now: .zero)
+        trio.settle()
+        return trio
+    }
+
+    @Test("a command's commit can wait for the next append or heartbeat, but not that of a term's first entry")
+    func lateCommit() throws {
+        var trio = trioWithLateCommits()
+        #expect(trio.groups.map(\.commit.rawValue) == [1, 1, 1])
+        _ = try trio.groups[0].propose([1], now: .zero)
+        trio.settle()
+        #expect(trio.groups.map(\.commit.rawValue) == [2, 1, 1])
+        _ = try trio.groups[0].propose([2], now: .zero)
+        trio.settle()
+        #expect(trio.groups.map(\.commit.rawValue) == [3, 2, 2])
+        trio.now += Settings().heartbeatInterval
+        trio.groups[0].tick(now: trio.now)
+        trio.settle()
+        #expect(trio.groups.map(\.commit.rawValue) == [3, 3, 3])
+    }
+
+    @Test("a change of the configuration ends on every replica without a heartbeat")
+    func changeDoesNotWait() throws {
+        var trio = trioWithLateCommits()
+        try trio.groups[0].changeConfiguration(ConfigurationChange([.demote(ReplicaID(3))]), now: .zero)
+        trio.settle()
+        let leader = trio.groups[0].status
+        #expect(leader.configuration.voters.count == 2)
+        #expect(!leader.isChanging)
+        #expect(trio.groups.map(\.commit) == Array(repeating: leader.lastIndex, count: 3))
+    }
+
     @Test("a voter that has lost acknowledged entries reports it and stops taking part")
     func forgets() throws {
         var trio = Trio()

@@ -58,6 +58,7 @@ struct Plan: Sendable {
             inflightMessages: random.pick([1, 2, 16]), inflightBytes: random.pick([50, 400, 65536]),
             unappliedBytes: random.pick([400, 65536]), unappliedEntries: random.pick([6, 200]),
             committedBytes: random.pick([40, 65536]), committedEntries: random.pick([1, 8, 64]))
+        settings.sendsCommitAtOnce = seed.isMultiple(of: 2)
         let slowest = random.pick([1000, 5000, 20000, 60000] as [Int64])
         network = Network(
             delay: 100...slowest, stragglers: random.pick([0, 10, 40]), loss: random.pick([0, 0, 10, 60, 150]),

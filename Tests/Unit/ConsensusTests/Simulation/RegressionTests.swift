@@ -24,11 +24,18 @@ struct RegressionTests {
         }
 
         func run(_ fault: any RaftRules) -> String? {
-            var plan = Plan(seed: seed).keeping(kept)
+            var plan = RegressionTests.plan(seed: seed).keeping(kept)
             plan.rules = fault
             var simulation = Simulation(plan)
             return simulation.run()
         }
+    }
+
+    /// The files name runs in which every commit is sent at once.
+    static func plan(seed: UInt64) -> Plan {
+        var plan = Plan(seed: seed)
+        plan.settings.sendsCommitAtOnce = true
+        return plan
     }
 
     static func all() throws -> [Regression] {
@@ -62,7 +69,7 @@ struct RegressionTests {
         let only = ProcessInfo.processInfo.environment["CONSENSUS_FAULT"]
         for (name, fault) in Mutation.all where only == nil || only == name {
             for seed in 1...20_000 as ClosedRange<UInt64> {
-                var plan = Plan(seed: seed)
+                var plan = Self.plan(seed: seed)
                 plan.rules = fault
                 var simulation = Simulation(plan)
                 guard let violation = simulation.run() else { continue }
