@@ -105,14 +105,18 @@ public struct Grant: Model {
     public var coolDownUntil: Date?
     /// Set if nothing was given, but other services have work. Ask again with one that the client can check.
     public var servicesWithWork: [String]?
-    /// `true` if nothing was given because an operator has paused the service.
-    public var paused: Bool?
+    /// Why nothing was given: `paused`, `capability`, `cap`, `network` or `noWork`. An older node does not say.
+    public var reason: String?
+
+    package enum Reason: String, Sendable {
+        case paused, capability, cap, network, noWork
+    }
 
     package static let schemaNote =
         "cap: the leases of this service that the client may hold; outstanding: those that it held before this request; "
         + "retryAfterSeconds: when to ask again, if nothing was granted; "
         + "servicesWithWork: the other services that have work, if nothing was granted and there are any; "
-        + "paused: true if nothing was granted because the service is paused; "
+        + "reason: why nothing was granted: paused, capability, cap, network or noWork; "
         + "coolDownUntil: when the client can get the waiting users that it gave back"
     package init() {}
 }

@@ -80,8 +80,6 @@ package enum Limits {
     static let shownWaitSeconds = 10.0
     /// The pause that a node asks for when a service has no work.
     static let idleRetrySeconds: Double = 1
-    /// The pause that a node asks for when the budget of the client's network is used up.
-    static let networkRetrySeconds: Double = 5
     /// How long a clean stop tries to deliver before it leaves the rest to expire.
     static let stopSeconds = 15.0
     /// A second stop signal within this time is treated as a duplicate of the first.

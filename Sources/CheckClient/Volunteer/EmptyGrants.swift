@@ -1,52 +1,32 @@
+import API
 import Values
 
-/// The users that the cluster has lately granted to this process. The cluster counts them against the declared capability.
-///
-/// An empty grant names no limit, and a short wait for the limit looks the same as a lack of work. This count tells them apart.
-struct GrantedUsers: Sendable {
-    let limit: Int
-    let windowSeconds: Double
-    /// Oldest first.
-    private var grants: [(users: Int, at: Double)] = []
-
-    init(_ capability: Capability) {
-        limit = capability.usersPerWindow ?? CommonLimits.lookupsPerWindow
-        windowSeconds = Double(capability.windowSeconds ?? CommonLimits.lookupWindowSeconds)
-    }
-
-    /// The cluster counts a grant for up to a sixtieth longer than the window, and its answer may take a second.
-    private var memorySeconds: Double { windowSeconds + windowSeconds / 60 + 1 }
-
-    mutating func add(_ users: Int, now: Double) {
-        grants.removeFirst(grants.prefix { $0.at + memorySeconds <= now }.count)
-        grants.append((users, now))
-    }
-
-    /// Whether this limit is the reason for an empty grant with this pause.
-    func explains(pause: Double, now: Double) -> Bool {
-        // The cluster has fixed pauses for the other reasons. Any other pause is the wait for the window, which other
-        // processes with this profile may have filled.
-        guard pause <= Limits.idleRetrySeconds || pause == Limits.networkRetrySeconds else { return true }
-        return pause <= windowSeconds && grants.reduce(0) { $1.at + memorySeconds > now ? $0 + $1.users : $0 } >= limit
+extension Grant {
+    /// Why it is empty. For an older node, only the length of the pause tells a limit from a lack of work.
+    var emptyReason: Reason {
+        if let known = reason.flatMap(Reason.init) { return known }
+        if outstanding >= cap { return .cap }
+        return retryAfterSeconds ?? 0 > Limits.idleRetrySeconds ? .capability : .noWork
     }
 }
 
 extension Volunteer {
     /// Explains to the user why no lease was granted.
     mutating func announceNoGrant(_ grant: Grant, _ pause: Double, now: Double) {
+        let reasons = services.names.compactMap { services.emptyReasons[$0] }
         if let end = coolDowns.values.min(), !configuration.isAlone {
             announceCoolDown(until: end, now: now)
-        } else if grant.outstanding >= grant.cap {
+        } else if reasons.contains(.cap) {
             say(
                 waitingFor: .others,
                 "this volunteer holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
             )
-        } else if services.names.allSatisfy(services.paused.contains) {
+        } else if !reasons.isEmpty, reasons.allSatisfy({ $0 == .paused }) {
             let names = services.names.sorted().joined(separator: ", ")
             say(waitingFor: .pause, "an operator has paused \(names); waiting until the work is resumed")
-        } else if grantedUsers.explains(pause: pause, now: now) {
+        } else if reasons.contains(.capability) {
             announceOwnLimit(pause)
-        } else if pause == Limits.networkRetrySeconds {
+        } else if reasons.contains(.network) {
             say(
                 waitingFor: .network,
                 "clients in this network hold too many users that they have not reported; waiting for their results")
@@ -59,17 +39,19 @@ extension Volunteer {
     private mutating func announceOwnLimit(_ pause: Double) {
         guard pause >= Limits.shownWaitSeconds || !hasAnnouncedOwnLimit else { return }
         hasAnnouncedOwnLimit = true
-        let window = VolunteerNotice.duration(grantedUsers.windowSeconds)
+        let capability = configuration.declaredCapability
+        let users = capability.usersPerWindow ?? CommonLimits.lookupsPerWindow
+        let window = VolunteerNotice.duration(Double(capability.windowSeconds ?? CommonLimits.lookupWindowSeconds))
         say(
             waitingFor: .ownLimit,
-            "waiting \(VolunteerNotice.duration(pause)) for this volunteer's own limit of \(grantedUsers.limit) users in \(window)"
+            "waiting \(VolunteerNotice.duration(pause)) for this volunteer's own limit of \(users) users in \(window)"
         )
     }
 
     private mutating func announceLackOfWork(_ grant: Grant) {
         let checker = configuration.platform.map { " with --checker \($0.name)" } ?? ""
         let hints: [String] = [
-            ("paused", services.names.filter(services.paused.contains).sorted()),
+            ("paused", services.names.filter { services.emptyReasons[$0] == .paused }.sorted()),
             ("other services have work", (grant.servicesWithWork ?? []).filter { !services.names.contains($0) }),
         ].compactMap { label, names in names.isEmpty ? nil : " (\(label): \(names.joined(separator: ", ")))" }
         say(

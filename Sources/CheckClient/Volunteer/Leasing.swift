@@ -191,7 +191,7 @@ extension Volunteer {
         stopIfOnlyListsWait(after: grant, for: leaseRequest?.request.service, now: now)
         coolDowns[leaseRequest?.request.service ?? ""] = grant.coolDownUntil
         if let service = leaseRequest?.request.service ?? services.names.first {
-            if grant.paused == true { services.paused.insert(service) } else { services.paused.remove(service) }
+            services.emptyReasons[service] = grant.leases.isEmpty ? grant.emptyReason : nil
         }
         leaseRequest = nil
         cap = max(1, grant.cap)
@@ -204,9 +204,7 @@ extension Volunteer {
         if !new.isEmpty {
             leasing.pause(setAside.pause(after: leases.suffix(new.count)), now: now)
             announcedWaits = []
-            let users = new.reduce(0) { $0 + $1.users.count }
-            grantedUsers.add(users, now: now)
-            say(.granted(leases: new.count, users: users))
+            say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
         } else if let pause {
             leasing.pause(pause, now: now)
             waitsAtCap = concurrentPlatform != nil && grant.outstanding >= grant.cap

@@ -12,8 +12,8 @@ struct ServiceRotation: Sendable {
     var directions: [String: String] = [:]
     /// The services that are known to have the schema `users`.
     var listServices: Set<String> = []
-    /// The services whose latest answer said that they are paused.
-    var paused: Set<String> = []
+    /// Why each service's latest answer was empty, if it was.
+    var emptyReasons: [String: Grant.Reason] = [:]
 
     init(names: [String]) { self.names = names }
 

@@ -84,7 +84,6 @@ package struct Volunteer: Sendable {
     /// The held leases, oldest first.
     var leases: [HeldLease] = []
     var window: LookupWindow
-    var grantedUsers: GrantedUsers
     var hasAnnouncedOwnLimit: Bool = false
     var budget: LookupBudget
     /// The runs of a platform's checker, by their names.
@@ -150,7 +149,6 @@ package struct Volunteer: Sendable {
         precondition((1...Limits.workers).contains(configuration.workers), "the number of workers is out of range")
         self.configuration = configuration
         window = LookupWindow(speed: configuration.speed)
-        grantedUsers = GrantedUsers(configuration.declaredCapability)
         budget = LookupBudget(perRun: configuration.limit, perDay: configuration.limitPerDay)
         services = ServiceRotation(
             names: configuration.platform == nil ? [configuration.service ?? ServiceName.dmcheck.text] : [])

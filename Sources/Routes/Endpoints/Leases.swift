@@ -84,9 +84,7 @@ extension Endpoints {
             $0.write("leases", grant.leases, now: environment.now(), registry: environment.registry())
             $0.field("retryAfterSeconds", ifPresent: grant.retryAfterSeconds)
             if let coolDownEnd { $0.field("coolDownUntil", time: coolDownEnd) }
-            if grant.leases.isEmpty, environment.registry()?.service(order.service)?.state == .paused {
-                $0.field("paused", true)
-            }
+            if grant.leases.isEmpty { $0.field("reason", reason(forEmpty: grant, of: order.service).rawValue) }
             if !grant.servicesWithWork.isEmpty {
                 $0.key(named: "servicesWithWork")
                 $0.raw(grant.servicesWithWork.map(\.text).jsonBytes)
@@ -94,6 +92,16 @@ extension Endpoints {
         }
         guard let seconds = grant.retryAfterSeconds else { return answer }
         return answer.with("Retry-After", String(seconds))
+    }
+
+    private func reason(forEmpty grant: LeaseAnswer, of service: ServiceName) -> Grant.Reason {
+        if environment.registry()?.service(service)?.state == .paused { return .paused }
+        return switch grant.limit {
+        case .capability: .capability
+        case .cap: .cap
+        case .network: .network
+        case nil: .noWork
+        }
     }
 
     /// When an idle caller can get the users that it has given back. This only explains an empty answer, so a shard that

@@ -348,7 +348,7 @@ struct LeaseExchange: Operation {
         if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
-        guard secondsUntilLimitEnds == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
+        guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
             node.leasing.wait(for: order.service, triedIn: poll.triedRound)
         else { return leave(with: .success(emptyAnswer(in: node)), in: &node) }
         releaseRoom(in: &node)
@@ -363,17 +363,18 @@ struct LeaseExchange: Operation {
         leave(with: .success(emptyAnswer(in: node)), in: &node)
     }
 
-    /// When to ask again if a limit has stopped the attempt: the usage window, the cap or the network's budget.
-    private var secondsUntilLimitEnds: Int? {
-        if let seconds = homeAnswer?.retryAfterSeconds { return seconds }
-        if let homeAnswer, homeAnswer.outstanding >= homeAnswer.cap { return Limits.capRetrySeconds }
-        return budget.isExhausted ? Limits.sourceRetrySeconds : nil
+    /// The limit that has stopped the attempt, and when to ask again.
+    private var reachedLimit: (limit: LeaseAnswer.Limit, retrySeconds: Int)? {
+        if let seconds = homeAnswer?.retryAfterSeconds { return (.capability, seconds) }
+        if let homeAnswer, homeAnswer.outstanding >= homeAnswer.cap { return (.cap, Limits.capRetrySeconds) }
+        return budget.isExhausted ? (.network, Limits.sourceRetrySeconds) : nil
     }
 
     private func emptyAnswer(in node: NodeContext) -> LeaseAnswer {
         var answer = LeaseAnswer(
             requested: order.count, cap: homeAnswer?.cap ?? 0, outstanding: homeAnswer?.outstanding ?? 0, leases: [],
-            retryAfterSeconds: secondsUntilLimitEnds ?? Limits.emptyRetrySeconds)
+            retryAfterSeconds: reachedLimit?.retrySeconds ?? Limits.emptyRetrySeconds)
+        answer.limit = reachedLimit?.limit
         answer.refusingShards = search.refusingShards
         let others = node.registry.services.filter { $0.name != order.service && $0.state == .active }
         answer.servicesWithWork = others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }

@@ -33,6 +33,16 @@ package struct LeaseOrder: Hashable, CoordinatorCall {
 
 /// The answer to a lease request.
 package struct LeaseAnswer: Hashable, Sendable {
+    /// What can stop a client from getting a lease although there is work.
+    package enum Limit: Sendable {
+        /// The usage window of its capability is full.
+        case capability
+        /// It holds as many leases as it may.
+        case cap
+        /// Its network's budget is used up.
+        case network
+    }
+
     /// Buckets that were asked for.
     package var requested: Int
     /// Leases of this service that the client may hold: the lesser of the service's and its own limit.
@@ -43,6 +53,8 @@ package struct LeaseAnswer: Hashable, Sendable {
     package var leases: [LeaseRecord]
     /// When to ask again, if nothing was granted.
     package var retryAfterSeconds: Int?
+    /// If nothing was granted: the limit that was reached, if any.
+    package var limit: Limit?
     /// If nothing was granted: the shards that had announced work, but had none for this client.
     package var refusingShards: [ShardID] = []
     /// If nothing was granted: the other active services for which a shard has announced work.

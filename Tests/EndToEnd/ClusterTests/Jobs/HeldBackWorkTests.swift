@@ -61,9 +61,9 @@ struct HeldBackWorkTests {
     func pause() async throws {
         try await TestNode.run { node in
             let volunteer = try await node.registered(1)
-            #expect(try await volunteer.lease().json["paused"].bool == nil)
+            #expect(try await volunteer.lease().json["reason"].string == "noWork")
             _ = try await node.api.operate(.POST, "/v1/services/dmcheck/pause")
-            try await node.settled { try await volunteer.lease().json["paused"].bool == true }
+            try await node.settled { try await volunteer.lease().json["reason"].string == "paused" }
         }
     }
 

@@ -26,7 +26,7 @@ struct EmptyGrantTests {
         var world = fastVolunteer()
         for id in ["a", "b"] {
             finishLease(id, users: 200, in: &world)
-            world.answer(world.grant(retryAfter: 1))
+            world.answer(emptyGrant { $0.reason = "capability" })
             world.pass(1)
         }
         #expect(world.waits == [.ownLimit])
@@ -35,18 +35,20 @@ struct EmptyGrantTests {
                 .waiting(.ownLimit, "waiting 1 s for this volunteer's own limit of 200 users in 1 s")))
     }
 
-    @Test("the same answer after the window has passed is a lack of work")
-    func afterWindow() {
-        var world = fastVolunteer()
-        finishLease("a", users: 200, in: &world)
-        world.pass(3)
-        world.answer(world.grant(retryAfter: 1))
-        #expect(world.waits == [.work])
+    @Test(
+        "the node's reason counts, whatever the pause is",
+        arguments: [
+            ("noWork", VolunteerNotice.Wait.work), ("network", .network), ("cap", .others), ("capability", .ownLimit),
+        ])
+    func reasons(reason: String, wait: VolunteerNotice.Wait) {
+        var world = VolunteerWorld.working()
+        world.answer(emptyGrant { $0.reason = reason })
+        #expect(world.waits == [wait])
     }
 
     @Test(
-        "without grants of its own, the pause tells the reason",
-        arguments: [(1.0, VolunteerNotice.Wait.work), (5, .network), (7, .ownLimit), (600, .ownLimit)])
+        "with an older node, the pause tells the reason",
+        arguments: [(1.0, VolunteerNotice.Wait.work), (7, .ownLimit), (600, .ownLimit)])
     func pauses(seconds: Double, wait: VolunteerNotice.Wait) {
         var world = VolunteerWorld.working()
         world.answer(world.grant(retryAfter: seconds))
@@ -56,7 +58,7 @@ struct EmptyGrantTests {
     @Test("a pause of its service is named")
     func paused() {
         var world = VolunteerWorld.working()
-        world.answer(emptyGrant { $0.paused = true })
+        world.answer(emptyGrant { $0.reason = "paused" })
         #expect(
             world.notices.last == .waiting(.pause, "an operator has paused dmcheck; waiting until the work is resumed"))
     }
