@@ -9,10 +9,8 @@ struct ClientPages {
     private static let mostClientPages: Int = 10
     /// More than a shard keeps of a client's log.
     private static let mostEventPages: Int = 12
-    /// A busy client fills a page of its log in this time.
-    private static let recentSeconds: Double = 600
-    /// A working client calls at least once a minute, and its last access is recorded up to a minute late.
-    private static let idleSeconds: Double = 180
+    /// A busy client fills a page of its log in the first of these times, and a slow one in the second.
+    private static let recentSeconds: [Double] = [600, 86_400]
     private static let faultWords: [(name: String, meaning: String)] = [
         ("malformed", "unreadable reports"), ("unassignedUser", "results for accounts that it was not given"),
         ("notOwnBucket", "calls on another volunteer's bucket"), ("unknownBucket", "calls on an unknown bucket"),
@@ -39,7 +37,8 @@ struct ClientPages {
             let views: [HTML] = ([nil] + ClientRoster.State.allCases).map { other in
                 let count = HTML.number(roster.clients(in: other.map { [$0] } ?? []).count)
                 return .view(
-                    "\(count) \(other?.rawValue ?? "in all")", query: other.map { "state=\($0.rawValue)" } ?? "",
+                    "\(count) \(other?.rawValue ?? "in all")\(roster.remark(on: other))",
+                    query: other.map { "state=\($0.rawValue)" } ?? "",
                     isShown: other == state)
             }
             let table = await visit.linked(
@@ -54,9 +53,9 @@ struct ClientPages {
     /// If there are too many clients, the quarantined and the throttled are still among those that are read.
     private func roster() async throws -> (roster: ClientRoster, isComplete: Bool) {
         let first = try await visit.all(of: .clients, pages: Self.mostClientPages)
-        guard let cursor = first.nextCursor else { return (ClientRoster(first.items), true) }
+        guard let cursor = first.nextCursor else { return (ClientRoster(first.items, at: visit.now.date), true) }
         let rest = try await visit.items(of: .clients(inStates: ["quarantined", "throttled"]).asking("cursor", cursor))
-        return (ClientRoster(first.items + rest), false)
+        return (ClientRoster(first.items + rest, at: visit.now.date), false)
     }
 
     func client(_ clientID: ClientID) async throws -> DashboardPage {
@@ -81,8 +80,10 @@ struct ClientPages {
             let listing = Call<Page<Event>>.clientActivity(client.id, from: start.map { Timestamp($0).text })
             return try await visit.all(of: listing, pages: Self.mostEventPages).items
         }
-        var found =
-            visit.query["activity"] == nil ? try await events(from: client.lastAccessAt - Self.recentSeconds) : []
+        var found: [Event] = []
+        for seconds in Self.recentSeconds where visit.query["activity"] == nil && found.count <= Visit.rows {
+            found = try await events(from: client.lastAccessAt - seconds)
+        }
         if found.count <= Visit.rows { found = try await events(from: nil) }
         return await visit.linked(visit.page(of: Array(found.reversed()), cursor: "activity"), cursor: "activity") {
             await HTML.events($0, visit, namesVolunteer: false)
@@ -230,9 +231,8 @@ struct ClientPages {
         }
     }
 
-    /// A client stays `active` until it unregisters, which few do when they leave. So only one that still calls is green.
     private func states(of client: Client) -> [HTML] {
-        let isIdle = visit.now.date.timeIntervalSince(client.lastAccessAt) > Self.idleSeconds
+        let isIdle = client.isIdle(at: visit.now.date)
         return ClientRoster.State.allCases.filter(client.isShown).map { state in
             switch state {
             case .quarantined: .pill(state.rawValue, "bad")

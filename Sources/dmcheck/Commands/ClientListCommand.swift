@@ -1,6 +1,7 @@
 import ArgumentParser
 import CheckClient
 import CommandIO
+import Foundation
 
 struct ClientListCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
@@ -41,13 +42,15 @@ struct ClientListCommand: AsyncParsableCommand {
         let roster: ClientRoster = try await cluster.connected { connection in
             var clients: [Client] = []
             for try await client in connection.items(of: .clients) { clients.append(client) }
-            return ClientRoster(clients)
+            return ClientRoster(clients, at: Date())
         }
         var table = TextTable(
             "ID", "NAME", "STATE", "LAST ACCESS", "ASSIGNED", "DONE", "DEAD", "RELEASED", "HELD", "RELIABILITY",
             "FAULTS")
         for line in table.lines(roster.clients(in: states).map(\.cells)) { Terminal.output(line) }
-        let counts = ClientRoster.State.allCases.map { "\(roster.clients(in: [$0]).count) \($0.rawValue)" }
+        let counts = ClientRoster.State.allCases.map {
+            "\(roster.clients(in: [$0]).count) \($0.rawValue)\(roster.remark(on: $0))"
+        }
         Terminal.output("\n\(Wording.count(roster.clients().count, "client")): \(counts.joined(separator: ", "))")
         // The first rows of a long list have scrolled away.
         if states.isEmpty, !roster.clients(in: [.quarantined, .throttled]).isEmpty {

@@ -205,7 +205,7 @@ await again.close();
 
 step("a volunteer is vouched for, another is quarantined and reverted after a preview");
 await volunteers.click('[aria-label="Vouch: Anna Müller"]');
-await volunteers.shows("#clients", /Anna Müller\s*\d+\s+\w+ vouched for/);
+await volunteers.shows("#clients", /Anna Müller\s*\d+\s+\w+\s+vouched for/);
 await volunteers.click('[aria-label="Quarantine: ben"]');
 await volunteers.fill("dialog input", "a test");
 await volunteers.click("dialog button");
@@ -232,9 +232,9 @@ await tab.click("#more-columns summary");
 await tab.click("#columns [value=previousVerdict]");
 await tab.shows("#rows tbody", new RegExp(`^@${changed.name}\\s+Does not accept\\s[^]*Accepts messages`));
 await tab.shows("#found", /^1 of \d+ rows matches/);
-await volunteers.shows("#clients", /organiser\s*\d+\s+active vouched for/);
+await volunteers.shows("#clients", /organiser\s*\d+\s+active\s+vouched for/);
 await tab.click("#check");
-await volunteers.shows("#clients", /organiser\s*\d+\s+(active|unregistered)\s+–/);
+await volunteers.shows("#clients", /organiser\s*\d+\s+(active|unregistered)\s+0/);
 
 step("a number keeps its digits");
 const upload = { method: "PUT", headers: { authorization: `Bearer ${token}` } };
