@@ -19,10 +19,14 @@ package struct DatedProgress: Sendable {
     package var percent: Int { 100 * figures.finished / max(1, figures.finished + figures.remaining) }
 
     /// `nil` if the figures are some seconds old, because they would contradict the volunteer's latest lines.
-    package func sentence(withTimeLeft: Bool) -> String? {
+    ///
+    /// - Parameter isOverdue: whether to give even those, with their age. A node with many clients seldom has new ones.
+    package func sentence(withTimeLeft: Bool, isOverdue: Bool = false) -> String? {
         let share = "\(percent) % (\(figures.finished) of \(figures.finished + figures.remaining) checks)"
         if ageSeconds >= Self.delayedSeconds { return "the whole job, \(Int(ageSeconds / 60)) min ago: \(share)" }
-        guard ageSeconds <= Self.newSeconds else { return nil }
+        guard ageSeconds <= Self.newSeconds else {
+            return isOverdue ? "the whole job, \(Int(ageSeconds.rounded(.up))) s ago: \(share)" : nil
+        }
         let left = figures.timeLeftSeconds.map { ", about \(Wording.duration(seconds: $0)) left" } ?? ""
         return "the whole job: \(share)\(withTimeLeft ? left : "")"
     }

@@ -57,13 +57,16 @@ final class WorkJournal: Sendable {
             Terminal.showsProgress ? (.seconds(10), 1) : (.seconds(30), 10)
         var pause: Duration = .seconds(2)
         var printedStep: Int?
+        var printedAt = ContinuousClock.now
         while !json, (try? await Task.sleep(for: pause)) != nil {
             pause = interval
             guard latest.withLock({ $0?.leases ?? 0 }) > 0, let job = await Self.readJob(at: client),
                 job.percent / percentPerLine != printedStep,
-                let sentence = job.sentence(withTimeLeft: !isIdle.withLock { $0 })
+                let sentence = job.sentence(
+                    withTimeLeft: !isIdle.withLock { $0 }, isOverdue: .now - printedAt > .seconds(120))
             else { continue }
             printedStep = job.percent / percentPerLine
+            printedAt = .now
             announce(sentence)
         }
     }

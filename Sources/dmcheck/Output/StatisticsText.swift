@@ -22,8 +22,8 @@ package struct StatisticsText {
             (name: "users", value: "\(stats.users)"), (name: "tasks", value: Wording.tally(stats.tasksByState)),
             (name: "clients", value: Wording.tally(stats.clientsByState)),
             (name: "leases", value: "\(stats.leasesLive)"),
-            (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second"),
-            (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second"),
+            (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second, at present"),
+            (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second, in the last minute"),
         ]
         if let oldest = stats.oldestWaitingSeconds { facts.append(("longest wait", Wording.duration(seconds: oldest))) }
         return TextTable.facts(facts)

@@ -83,5 +83,7 @@ struct DatedProgressTests {
         var figures = PublicProgress()
         (figures.finished, figures.remaining, figures.timeLeftSeconds) = (200, 800, 8)
         #expect(DatedProgress(figures, ageSeconds: age).sentence(withTimeLeft: true) == expected)
+        let overdue = DatedProgress(figures, ageSeconds: age).sentence(withTimeLeft: true, isOverdue: true)
+        #expect(overdue == expected ?? "the whole job, 4 s ago: 20 % (200 of 1000 checks)")
     }
 }
