@@ -86,8 +86,9 @@ class AnswerTable {
     if (["only", "flags", "changed", "via"].some(name => this.#address.has(name))) part("more-filters").setAttribute("open", "");
   }
 
-  /** A row stays on the work list's page after its tick, so that it can get a note, and the tick can be taken back. @returns {boolean} */
+  /** A row stays on its page after a tick has moved it to another view, so that it can get a note, and the tick can be taken back. @returns {boolean} */
   get #showsTicked() {
+    if (this.#address.has("contacted")) return this.#rows.hasUntouched;
     return this.#address.has("worklist") && this.#rows.hasDealtWith;
   }
 
@@ -190,6 +191,8 @@ class AnswerTable {
   /** Shows what colleagues and volunteers have changed in the rows on the screen. @returns {Promise<void>} */
   async catchUp() {
     await this.#rows.readAgain();
+    // Each count reads the whole table. Other people's ticks do not change which rows "All" has.
+    if (this.#chosenView === "all" && Number(part("state").dataset.rows) > manyRows) return;
     if (this.#readings === 0 && performance.now() >= this.#restsUntil) await this.#recount();
   }
 

@@ -69,6 +69,11 @@ export class ShownRows {
     return this.#table !== undefined && rowsOf(this.#table).some(({ added }) => this.#ticks.isDealtWith(added.accountID ?? ""));
   }
 
+  /** Whether a row is shown that the view "Contacted" leaves out. @returns {boolean} */
+  get hasUntouched() {
+    return this.#table !== undefined && rowsOf(this.#table).some(({ added }) => !this.#ticks.isDealtWith(added.accountID ?? ""));
+  }
+
   /** Resolves when every tick and note so far has been saved, or has failed. @returns {Promise<void>} */
   get saving() {
     return this.#contacts.saving;

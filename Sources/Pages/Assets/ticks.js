@@ -41,9 +41,9 @@ export class Ticks {
       const { target, detail } = event;
       if (!(target instanceof HTMLElement)) return;
       const { id = "", account = "", does, box, dataset = "" } = target.dataset;
+      // The second half of a double click must not count. It would press "Undo", or replace a colleague's contact by a new one.
+      if (detail > 1) return target instanceof HTMLInputElement ? event.preventDefault() : undefined;
       if (target instanceof HTMLInputElement) this.#setBox(id, account, /** @type {Box} */ (box), target.checked);
-      // "Undo" takes the place of "Write", so the second half of a double click must not count.
-      if (detail > 1) return;
       // For the same reason the button gives up the focus. The next key must not press its successor.
       if (does === "write" || does === "undo") target.closest("td")?.focus({ preventScroll: true });
       if (does === "write") this.#write(id, account);
@@ -68,13 +68,14 @@ export class Ticks {
 
   // The cells. Their boxes get their values from `fill`.
 
-  /** The text is outside the label, because a click on the date must not erase the contact. @param {string} id @param {string} account @param {Box} box @param {string} label @param {(Node | string)[]} text @returns {HTMLElement} */
+  /** Only the box itself removes a contact, so the word "Contacted" and the date are outside the label. @param {string} id @param {string} account @param {Box} box @param {string} label @param {(Node | string)[]} text @returns {HTMLElement} */
   #box(id, account, box, label, text) {
     const name = `${box} ${id}`;
     const field = control("input", { type: "checkbox", name, ariaLabel: `${label}: ${account}` }, { id, account, box });
     const words = this.#clicks.get(name)?.hasFailed ? [element("span", { className: "warning" }, "Not saved yet")] : text;
-    const target = element("label", {}, field, element("span", {}, label));
-    return element("div", { className: "check" }, target, element("small", {}, ...words));
+    const caption = element("span", { className: "box-name" }, label);
+    const parts = box === "contacted" ? [element("label", {}, field), caption] : [element("label", {}, field, caption)];
+    return element("div", { className: "check" }, ...parts, element("small", {}, ...words));
   }
 
   /** @param {string} id @param {string} account @param {boolean} canWrite @returns {HTMLElement[]} */

@@ -79,10 +79,14 @@ struct ProgressSections {
     /// Who is at work in the cluster.
     private var workers: HTML {
         guard let volunteers else { return "" }
-        let isUnattended: Bool = hasWait(for: [.noVolunteer, .noVouchedVolunteer])
+        // A client that only asks for work does not count while something holds the work back.
+        let obstacles: [DatasetWaits.Reason] = [
+            .noVolunteer, .noVouchedVolunteer, .paused, .noService, .coolDown, .throttled,
+        ]
+        let isHeldBack = waits.waits.contains { obstacles.map(\.rawValue).contains($0.reason) }
         let recently: Date = now.adding(seconds: -Self.presenceSeconds).date
         let working: [Client] = volunteers.items.filter {
-            $0.state == "active" && ($0.statistics.bucketsHeld > 0 || !isUnattended && $0.lastAccessAt > recently)
+            $0.state == "active" && ($0.statistics.bucketsHeld > 0 || !isHeldBack && $0.lastAccessAt > recently)
         }
         let names: [String] = Set(working.map(\.name)).sorted()
         guard !names.isEmpty else { return "" }
@@ -90,7 +94,7 @@ struct ProgressSections {
         let more: Int = names.count - shown.count
         let rest: String =
             volunteers.nextCursor != nil ? " and perhaps others" : more > 0 ? " and \(HTML.number(more)) more" : ""
-        return "<span id=\"workers\">Working now: <a href=\"/dashboard/clients\">\(shown)\(rest)</a></span>"
+        return "<span id=\"workers\">Working in the cluster: <a href=\"/dashboard/clients\">\(shown)\(rest)</a></span>"
     }
 
     /// Whether the line has the button that starts this tab. Some advice has that button itself.

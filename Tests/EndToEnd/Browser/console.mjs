@@ -61,7 +61,7 @@ const release = bluesky.hold();
 await tab.click("#start");
 await tab.shows("#status", /Checking accounts/);
 assert.doesNotMatch(await tab.evaluate("document.body.innerText"), /nobody is checking/);
-await tab.shows("#workers", /^Working now: organiser$/);
+await tab.shows("#workers", /^Working in the cluster: organiser$/);
 const datasetPage = await tab.evaluate("location.href");
 for (const address of [`${bases[0]}/dashboard/duties`, datasetPage]) {
   await tab.go(address);

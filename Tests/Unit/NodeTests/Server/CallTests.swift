@@ -235,7 +235,7 @@ struct CallTests {
             let page = try #require(
                 try await server.send("GET", "/dashboard/cluster", token: StandInCoordinator.operatorToken))
             #expect(page.status == 200)
-            #expect(page.text.contains("<h2>Nodes</h2>") && page.text.contains("<h2>Shards</h2>"))
+            #expect(page.text.contains("<h2>Machines</h2>") && page.text.contains("<h2>Shards</h2>"))
             #expect(page.text.contains("Not every shard has a leader"))
             let first = try #require(try await server.send("GET", "/", token: StandInCoordinator.operatorToken))
             #expect(first.text.contains("<h2>Which accounts do you want to check?</h2>"))
