@@ -90,7 +90,7 @@ package struct JoinCall: CoordinatorCall, Operation {
 /// registry, and the leaders move the replicas.
 package struct MemberCall: OperatorCall {
     package typealias Answer = Void
-    enum Step { case refreshed, reported, changed }
+    enum Step { case refreshed, reported, rested, changed }
 
     let name: String
     let isLeaving: Bool
@@ -99,6 +99,8 @@ package struct MemberCall: OperatorCall {
     var member: NodeID?
     var isProposed = false
     var survey = ReportSurvey()
+    /// Until then, a shard without a leader may only be changing it.
+    var leaderPatience: Duration = .zero
 
     /// Moves all shard replicas off the node.
     package static func drain(_ name: String) -> Self { Self(name: name, isLeaving: false) }
@@ -119,8 +121,9 @@ package struct MemberCall: OperatorCall {
             try reply.expect(registry: .current)
             member = node.registry.member(named: name)?.node
             guard member != nil else { throw .noNode(name, in: node.registry) }
-            survey.begin(in: &node, then(.reported))
-            if survey.isFinished { try propose(in: &node) }
+            leaderPatience = node.now.monotonic + Limits.leaderWait
+            try beginSurvey(in: &node)
+        case .rested: try beginSurvey(in: &node)
         case .reported:
             survey.handleReply(reply)
             if survey.isFinished { try propose(in: &node) }
@@ -130,9 +133,17 @@ package struct MemberCall: OperatorCall {
         }
     }
 
+    private mutating func beginSurvey(in node: inout NodeContext) throws(Refusal) {
+        survey.begin(in: &node, then(.reported))
+        if survey.isFinished { try propose(in: &node) }
+    }
+
     private mutating func propose(in node: inout NodeContext) throws(Refusal) {
         guard let member, node.registry.member(member) != nil else { throw .notFound("\(name) has just been removed") }
         if let shard = shardLost(without: member, in: node) {
+            if survey.leadership(of: .shard(shard)) == nil, node.now.monotonic < leaderPatience {
+                return node.wake(after: Limits.surveyRetry, then(.rested))
+            }
             throw .conflict(
                 "shard \(shard) has no majority without \(name): bring its other nodes back first")
         }

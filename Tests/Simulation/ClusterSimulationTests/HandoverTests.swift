@@ -48,6 +48,22 @@ struct HandoverTests {
         }
     }
 
+    @Test(
+        "a dead node can be removed while a shard's leadership is on its way", arguments: 41...42 as ClosedRange<UInt64>
+    )
+    func removingDuringTransfer(seed: UInt64) throws {
+        let three = try ThreeNodes(seed: seed)
+        let (cluster, first, shard) = (three.cluster, try three.node("n1"), ShardID(index: 0))
+        try three.node("n3").crash()
+        try cluster.run(for: .seconds(15))
+        let target = first.serves(shard) ? "n2" : "n1"
+        _ = try three.answer(to: MoveCall(shard: shard, to: target).by(ThreeNodes.caller), at: first).get()
+        // With slow disks, the election lasts longer than the call's survey.
+        cluster.latencies.write = 60...60
+        try #require(try cluster.run(within: .seconds(10)) { !cluster.nodes.contains { $0.serves(shard) } })
+        _ = try three.answer(to: MemberCall.remove("n3").by(ThreeNodes.caller), at: first).get()
+    }
+
     @Test("the pending proposals of a leader that steps down are answered with their real outcome")
     func fate() throws {
         for seed in 31...34 as ClosedRange<UInt64> {
