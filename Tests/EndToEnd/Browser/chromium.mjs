@@ -187,9 +187,13 @@ class Tab {
 
   /** Checks that the page fits a wide and a narrow window, and that axe finds nothing. Saves pictures if `prefix` is a path. */
   async checkLayout(prefix) {
+    // A page has its text before its styles.
+    await this.#waitFor("body");
     for (const [size, width] of [["narrow", 360], ["wide", 1280]]) {
       await this.resize(width, 800);
-      assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width);
+      const tooWide = `[...document.querySelectorAll("body *")].filter(part => part.getBoundingClientRect().right > ${width})`;
+      const culprits = await this.evaluate(`${tooWide}.filter(part => !part.closest(".wide > *")).map(part => part.outerHTML.slice(0, 200))`);
+      assert.equal(await this.evaluate("document.documentElement.scrollWidth"), width, `too wide: ${culprits.slice(0, 5)}`);
       assert.deepEqual(await this.evaluate(
         "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.innerText)"), []);
       for (const value of ["light", "dark"]) {

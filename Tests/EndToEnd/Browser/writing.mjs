@@ -82,8 +82,10 @@ for (const [width, height] of [
   assert.ok(await tab.isInSight(`${row(last)} .never label`), `${width} by ${height}`);
 }
 await tab.resize(1280, 800);
-await tab.fill(control("note", last), "שלום, dmcheck!");
-assert.ok(await tab.evaluate(`document.querySelector('${control("note", last)}').matches(":dir(rtl)")`));
+// Saving a note reads its row's contact again, so this is no row of the next step.
+const noteField = control("note", people[17]);
+await tab.fill(noteField, "שלום, dmcheck!");
+assert.ok(await tab.evaluate(`document.querySelector('${noteField}').matches(":dir(rtl)")`));
 
 step("a colleague was first, and “Undo” removes only one's own contact");
 const [undone, renewed, taken, marked, failed, ticked] = people.slice(18);
