@@ -128,6 +128,8 @@ struct PostgresBaseline {
         try await sql("INSERT INTO buckets (id) SELECT bucket FROM lists")
         try await sql("VACUUM ANALYZE buckets, lists")
         try await sql("CHECKPOINT")
+        // The servers were created without syncing. Those writes must not compete with the measured ones.
+        sync()
     }
 
     /// Lets each client lease and report so many buckets, and verifies that every verdict was stored.
