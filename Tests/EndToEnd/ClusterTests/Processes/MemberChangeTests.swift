@@ -87,18 +87,19 @@ extension RealNodes {
             }
         }
 
-        @Test("a rolling restart by SIGTERM: each node exits with 0, and clients only retry")
+        /// `HandoverTests` bounds the pause in virtual time, and `Scripts/bench --cluster` measures it.
+        @Test("a rolling restart by SIGTERM: each node exits with 0, the others go on, and clients only retry")
         func rollingRestart() async throws {
             try await TestCluster.run { cluster in
                 try await ClusterLoad.run(on: cluster) { load in
                     for process in cluster.processes {
                         #expect(await process.terminate() == 0)
+                        try await load.goOn()
                         try await cluster.start(process.name)
                         try await cluster.waitUntilSettled()
                         try await load.goOn()
                     }
                     print("rolling restart: \(load.summary)")
-                    #expect(load.writer.longestGap < .seconds(5))
                 }
                 try await cluster.checkReplicas()
             }
