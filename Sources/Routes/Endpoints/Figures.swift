@@ -166,10 +166,13 @@ extension Endpoints {
                 "longPollsPerClient", HTTPLimits.longPollsPerClient, "waiting requests",
                 "enough for several processes that share one client's profile"
             ),
-            ("requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s", "a cluster setting"),
+            (
+                "requestsPerSecondPerClient", settings.requestsPerSecondPerClient, "requests/s",
+                "a cluster setting; each node counts for itself"
+            ),
             (
                 "registrationsPerMinutePerSource", settings.registrationsPerMinutePerSource, "registrations/min",
-                "a cluster setting"
+                "a cluster setting; each node counts for itself"
             ),
             (
                 "unreportedUsersPerSource", settings.unreportedUsersPerSource, "users/h",
