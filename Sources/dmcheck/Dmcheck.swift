@@ -7,20 +7,24 @@ import Cryptography
 struct Dmcheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dmcheck",
-        abstract: "Finds out whom you can write to on Bluesky and X, and who follows whom.",
+        abstract: """
+            A fault-tolerant cluster that finds out which accounts on Bluesky or X accept direct messages, and who \
+            follows whom. Volunteers check the accounts. Equal nodes hand out the work and store the answers.
+            """,
         discussion: """
-            Your own followers, without a login:
+            A cluster of three machines a, b and c, each with its own name in --advertise:
+              dmcheck cluster-secret create --out cluster.secret \\
+                --operator-token-out operator.token
+              dmcheck start --expect 3 --join a,b,c --advertise a --peer 0.0.0.0:7481 \\
+                --http 0.0.0.0:7480 --cluster-secret-file cluster.secret \\
+                --operator-token-file operator.token
+
+            Whom you can write to among your followers, without a cluster or a login:
               dmcheck check --from you.bsky.social -o followers.csv
 
-            Next month, to see who is new and who has left:
-              dmcheck check --from you.bsky.social --update followers.csv
-
-            In a browser, which remembers whom you have contacted in every campaign:
+            One node for yourself, in a browser:
               dmcheck start --open
 
-            check also takes a spreadsheet, or the addresses of lists, starter packs and a
-            post's /liked-by. --only canWrite keeps those you can write to. In a second
-            campaign, --except FILE leaves out the accounts that you have copied into FILE.
             Exit: 0 done; 1 refused or failed, with the reason; 2 wrong usage.
             """,
         version: ProgramVersion.text,

@@ -38,7 +38,8 @@ struct Demonstration {
     /// outcome.
     private var commentary: Int32 { isGraph ? STDERR_FILENO : STDOUT_FILENO }
     private var volunteersFolder: String { "\(cluster.path)/volunteers" }
-    private var dashboard: String { "\(cluster.node(1).base)/" }
+    /// The console's first page would ask for a sign-in.
+    private var clusterPage: String { "\(cluster.node(1).base)/dashboard/cluster" }
 
     /// Returns the exit status, as `startCluster` does. The volunteers and the nodes are stopped in every case.
     func run(startCluster: () -> Int32) async -> Int32 {
@@ -78,7 +79,7 @@ struct Demonstration {
     }
 
     private func demonstrate(with client: ClusterClient) async throws {
-        Terminal.printError("console while it runs: \(dashboard)")
+        Terminal.printError("the cluster while it runs: \(clusterPage)")
         if isGraph {
             // With a small maxDepth the outcome would depend on the order of the work. maxConnections skips the few
             // longest lists.
@@ -275,7 +276,7 @@ struct Demonstration {
             ("the nodes' data and logs", "\(path)/n*"),
             ("the volunteers' logs", volunteersFolder),
             ("serve it again", "Scripts/start-node \(names) --dir \(path)"),
-            ("then the console", dashboard),
+            ("then the console", clusterPage),
             ("then the command line", "export \(variables)"),
             ("", "\(NodeProcess.program) dataset show \(Self.dataset)"),
             ("the answer table", answerTable),

@@ -43,11 +43,14 @@ struct SuggestionTests {
         #expect(examples >= 3)
     }
 
-    @Test("the main help begins with what people come for, and then explains each operator's command")
+    @Test("the main help says what the system is, gives examples that parse, and then explains each operator's command")
     func mainHelp() async throws {
         let help = try #require(await CommandLineParsing.ending(of: ["--help"])).standardOutput
-        let examples = help.split(separator: "\n").filter { $0.hasPrefix("  dmcheck ") }
-        #expect(examples.map { $0.split(separator: " ")[2] } == ["--from", "--from", "--open"])
+        #expect(help.hasPrefix("OVERVIEW: A fault-tolerant cluster"))
+        let examples = help.replacing("\\\n", with: "").split(separator: "\n").filter { $0.hasPrefix("  dmcheck ") }
+            .map { $0.split(separator: " ").dropFirst().map(String.init) }
+        #expect(examples.map { $0[1] } == ["create", "--expect", "--from", "--open"])
+        for words in examples { #expect(await CommandLineParsing.ending(of: words) == nil, "\(words)") }
         let operators = try #require(help.firstMatch(of: /OPERATORS' SUBCOMMANDS:\n((?:.+\n)+)/)?.1)
         for command in ["client", "node", "shard", "backup", "restore"] {
             #expect(operators.contains(try Regex("  \(command)  +[A-Z]")), "\(command)")
