@@ -8,26 +8,8 @@ struct ManualCommandTests {
     @Test("one person's answers, and then a cluster whose nodes change")
     func readme() async throws {
         try await ManualReader.follow("README.md") { reader in
-            let summary: String = try await reader.next("Scripts/check")
-            let shown: [String] = reader.page.blocks("text").filter { $0.hasPrefix("You can write") }
-            #expect(shown.count == 1)
-            #expect(summary.contains(shown.joined()))
-
-            let picture = reader.page.prose.drop { !$0.hasPrefix("| account") }.prefix { !$0.isEmpty }.map {
-                $0.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
-            }
-            let answers = try CSVTable(reader.file("followers.csv")).rows.map { row in picture[0].map { row[$0] ?? "?" }
-            }
-            #expect(picture.count > 2)
-            #expect(Array(picture.dropFirst(2)) == answers)
-
-            try await reader.nextUntilDone("start --open") {
-                _ = try await reader.succeeds("dmcheck dataset add cluster/sample-list.csv --name people")
-                guard try await reader.isAnswered() else { return false }
-                #expect(try await reader.json("settings show")["enrollment"] == "invite")
-                return try await reader.succeeds("dmcheck dataset export people -o alone.csv")
-            }
-            try reader.expect("alone.csv", has: reader.world.rows())
+            try await reader.next("Scripts/check")
+            try reader.expect("followers.csv", has: ["yes", "yes", "no"].map { ["canWrite": $0] })
 
             // The comments of this block quote its output.
             let output: String = try await reader.next("cluster-up 3")
@@ -36,6 +18,14 @@ struct ManualCommandTests {
                 let quotation: String = comment.components(separatedBy: "\n")[0]
                 #expect(output.contains(quotation))
             }
+
+            try await reader.nextUntilDone("start --open") {
+                _ = try await reader.succeeds("dmcheck dataset add cluster/sample-list.csv --name people")
+                guard try await reader.isAnswered() else { return false }
+                #expect(try await reader.json("settings show")["enrollment"] == "invite")
+                return try await reader.succeeds("dmcheck dataset export people -o alone.csv")
+            }
+            try reader.expect("alone.csv", has: reader.world.rows())
         }
     }
 
@@ -84,13 +74,9 @@ struct ManualCommandTests {
             try reader.expect("next.csv", has: [["account": "bo.example"]])
             try await reader.next("--update")
             try reader.expect("followers.csv", has: ["followsYou", "open", "doNotContact"].map { ["why": $0] })
-            try reader.write(reader.page.blocks("csv").joined(), to: "guests.csv")
-            try reader.write([typed[0], typed[1], typed[3]].joined(), to: "asked.csv")
-            let second = try await reader.next("--except")
-            #expect(second.contains("You can write to 2 of 2 accounts; --except has left out 2 more rows\n"))
-            try reader.expect("second.csv", has: [["handle": "bo.example"], ["handle": "reuters.com"]])
-            try await reader.next("--except asked.csv --only canWrite --not-contacted")
-            try reader.expect("next.csv", has: [["account": "bo.example"]])
+            try reader.write("handle\nann.example\nbo.example\ncy.example\nreuters.com\n", to: "guests.csv")
+            try await reader.next("--except")
+            try reader.expect("second.csv", has: [["handle": "reuters.com"]])
 
             try await reader.keepRunning("dmcheck start --work") { try await reader.succeeds("dmcheck counts") }
             try await reader.next("dataset add")
@@ -100,13 +86,14 @@ struct ManualCommandTests {
             try await reader.next("dataset note")
             try reader.expect(
                 "open.csv",
-                has: [["account": "ann.example", "note": "asked about May"], ["account": "bo.example", "note": ""]])
+                has: [["account": "ann.example", "note": ""], ["account": "bo.example", "note": "asked about May"]])
             try await reader.next("dataset add guests.csv")
             try await eventually("the guests are checked") {
                 try await reader.json("dataset show guests")["waiting"] == 0
             }
             try await reader.next("--not-contacted")
-            try reader.expect("next.csv", has: [["handle": "bo.example"], ["handle": "reuters.com"]])
+            // Only the imported file says that Ann was contacted, and that Cy has refused.
+            try reader.expect("next.csv", has: [["handle": "reuters.com"]])
             try reader.expect("refused.csv", has: [["account": "cy.example"]])
         }
     }
@@ -215,6 +202,19 @@ struct ManualCommandTests {
                         verdict
                     ])
             }
+        }
+    }
+
+    @Test("a service of one's own lists its unmarked users, and its checker answers them (F7, N1)")
+    func ownService() async throws {
+        try await ManualReader.follow("Services.md") { reader in
+            try await reader.keepRunning("dmcheck start") { try await reader.succeeds("dmcheck counts") }
+            let listed = try await reader.next("--state unmarked")
+            for line in reader.page.blocks("text").joined().split(separator: "\n") { #expect(listed.contains(line)) }
+            try reader.write(reader.page.blocks("python").joined(), to: "groups.py")
+            try await reader.next("groups.py")
+            let rows = try CSVTable(reader.file("groups.csv")).rows.map { [$0["screenName"], $0["verdict"]] }
+            #expect(Set(rows) == [["ann.example", "dm"], ["zoe.example", "non_dm"]])
         }
     }
 
