@@ -12,7 +12,8 @@ struct Dmcheck: AsyncParsableCommand {
             follows whom. Volunteers check the accounts. Equal nodes hand out the work and store the answers.
             """,
         discussion: """
-            A cluster of three machines a, b and c, each with its own name in --advertise:
+            A cluster of the machines a, b and c. Create the two files once, copy them to
+            all, and start each with its own name in --advertise:
               dmcheck cluster-secret create --out cluster.secret \\
                 --operator-token-out operator.token
               dmcheck start --expect 3 --join a,b,c --advertise a --peer 0.0.0.0:7481 \\
