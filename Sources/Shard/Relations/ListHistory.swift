@@ -21,13 +21,31 @@ final class ListHistory {
     private struct Period {
         let list: Int
         /// The relation that an account would have if it appeared only in this list.
-        let relation: Relation
+        var relation: Relation
         /// The number of clients that agreed on the list.
         let witnesses: Int
         let isShort: Bool
         let isByID: Bool
 
         func endsRelations(withIDs: Bool) -> Bool { !isShort && (isByID || !withIDs) }
+
+        /// Splits it at those of the sorted `moments` that fall into it. One at its start gives an empty part, because a
+        /// revert can follow a report within a millisecond.
+        func parts(at moments: [Timestamp]) -> [Period] {
+            var parts: [Period] = [self]
+            for moment in moments where moment >= relation.validFrom && relation.validTo.map({ moment < $0 }) ?? true {
+                parts[parts.count - 1].relation.validTo = moment
+                parts.append(self)
+                parts[parts.count - 1].relation.validFrom = moment
+            }
+            return parts
+        }
+    }
+
+    private struct ChainKey: Hashable {
+        let list: Int
+        let withIDs: Bool
+        let moment: Timestamp?
     }
 
     private struct Membership: Hashable {
@@ -45,14 +63,17 @@ final class ListHistory {
     private let owner: ListOwner
     let user: UserRow
     private let name: ScreenName
-    /// All periods, if they were derived from the whole history.
+    /// All periods, if they were derived from the whole history. Each revert and undo begins a new one, because it can
+    /// change which relations a short list continues.
     private var whole: [Period]?
     /// Caches when each list became valid; `nil` for a list that never did. These periods have no end time.
     private var starts: [Int: Period?] = [:]
     private var relationsByLists: [Membership: [Relation]] = [:]
     /// The lists that are valid without the reverted observations. Set together with `whole`.
     private var counting: Set<Int> = []
-    private var chains: [Membership: [Int]] = [:]
+    /// The same just after each revert and undo.
+    private var countingAfter: [Timestamp: Set<Int>] = [:]
+    private var chains: [ChainKey: [Int]] = [:]
 
     /// `nil` if the owner has no list or is deleted.
     ///
@@ -76,11 +97,12 @@ final class ListHistory {
         isReplaced = asOf.map { replaced <= $0 } ?? true
     }
 
-    /// Derives all periods from the history of verdicts. O(the user's tasks).
+    /// Derives all periods from the history of verdicts. O(the user's tasks), for each revert and undo.
     func readWhole() throws {
         guard whole == nil else { return }
         let numbers: [Int64: Int] = try source.graph.lists.numbers(of: owner.id)
-        whole = try source.observations.history(of: user, service: service.name, only: .listed).compactMap { verdict in
+        let verdicts: [VerdictRecord] = try source.observations.history(of: user, service: service.name, only: .listed)
+        let periods: [Period] = try verdicts.compactMap { verdict in
             guard let id = verdict.leases.last, let lease = try source.leases.find(id), let list = numbers[lease.number]
             else { return nil }
             let relation = Relation(
@@ -90,11 +112,18 @@ final class ListHistory {
                 list: list, relation: relation, witnesses: verdict.leases.count, isShort: verdict.details.isListShort,
                 isByID: lease.isByID)
         }
-        var checks = CheckReader(
+        var reader = CheckReader(
             upTo: try source.tasks.latest(of: user, service: service.name), in: source.observations)
-        while let check = try checks.next() {
-            counting.formUnion(check.decisions { !$0.isReverted }.compactMap(\.last?.row.list?.number))
+        var checks: [Check] = []
+        while let check = try reader.next() { checks.append(check) }
+        func lists(counting counts: (Observation) -> Bool) -> Set<Int> {
+            Set(checks.flatMap { $0.decisions(counting: counts) }.compactMap(\.last?.row.list?.number))
         }
+        counting = lists { !$0.isReverted }
+        let reverts: [RevertPeriod] = checks.flatMap(\.tasks).flatMap(\.observations).flatMap(\.reverts)
+        let moments: [Timestamp] = Set(reverts.flatMap { [$0.since, $0.until ?? $0.since] }).sorted()
+        for moment in moments { countingAfter[moment] = lists { !$0.isReverted(at: moment) } }
+        whole = periods.flatMap { $0.parts(at: moments) }
         checksRead += owner.lists
     }
 
@@ -122,18 +151,25 @@ final class ListHistory {
     }
 
     /// Whether the owner is related to the account while `list` is valid.
-    func isRelated(to other: ListedAccount, while list: Int) throws -> Bool {
-        try other.lists.contains(list) || chain(to: list, withIDs: false).contains(where: other.lists.contains)
+    ///
+    /// - Parameter moment: the time of a revert or an undo, to leave out the lists that were reverted then instead of now.
+    func isRelated(to other: ListedAccount, while list: Int, after moment: Timestamp? = nil) throws -> Bool {
+        try other.lists.contains(list)
+            || chain(to: list, withIDs: false, after: moment).contains(where: other.lists.contains)
             || other.account != nil
-                && chain(to: list, withIDs: true).contains { $0 >= other.firstWithID && other.lists.contains($0) }
+                && chain(to: list, withIDs: true, after: moment).contains {
+                    $0 >= other.firstWithID && other.lists.contains($0)
+                }
     }
 
     /// Returns `list` and the valid lists before it, back to the last one that is complete enough to end relations.
-    private func chain(to list: Int, withIDs: Bool) throws -> [Int] {
-        let key: Membership = Membership(lists: ListSet(list), firstWithID: withIDs ? 0 : .max)
+    private func chain(to list: Int, withIDs: Bool, after moment: Timestamp? = nil) throws -> [Int] {
+        let key: ChainKey = ChainKey(list: list, withIDs: withIDs, moment: moment)
         if let known = chains[key] { return known }
+        let countingThen: Set<Int>? = moment.flatMap { countingAfter[$0] }
         var numbers: [Int] = []
-        for number in stride(from: list, through: 1, by: -1) where try number == list || counts(number) {
+        for number in stride(from: list, through: 1, by: -1) {
+            guard try number == list || countingThen?.contains(number) ?? counts(number) else { continue }
             numbers.append(number)
             if try period(of: number)?.endsRelations(withIDs: withIDs) != false { break }
         }
@@ -162,11 +198,10 @@ final class ListHistory {
         var newest: Int = 0
         for period in periods {
             let continues: Bool = wasListed && relations.last?.validTo == period.relation.validFrom
-            // If an older list becomes valid again after a revert, it continues the relations of the lists before it,
-            // not those of the reverted list.
+            // After a revert or an undo, a list continues the relations of the lists before it that count from then on.
             let isListed: Bool =
                 try period.list <= newest
-                ? isRelated(to: other, while: period.list)
+                ? isRelated(to: other, while: period.list, after: period.relation.validFrom)
                 : other.lists.contains(period.list)
                     || continues && !period.endsRelations(withIDs: period.list > other.firstWithID)
             wasListed = isListed
@@ -175,10 +210,22 @@ final class ListHistory {
             if continues {
                 relations[relations.count - 1].validTo = period.relation.validTo
             } else {
-                relations.append(period.relation)
+                relations.append(try relation(to: other, from: period))
             }
         }
         return relations
+    }
+
+    /// The relation that begins with a period. If its list only continues it, it names the list that has the account.
+    private func relation(to other: ListedAccount, from start: Period) throws -> Relation {
+        var relation: Relation = start.relation
+        if !other.lists.contains(start.list),
+            let list = try chain(to: start.list, withIDs: true, after: relation.validFrom)
+                .first(where: other.lists.contains), let origin = try period(of: list)?.relation
+        {
+            (relation.client, relation.lease) = (origin.client, origin.lease)
+        }
+        return relation
     }
 
     // MARK: Without the whole history

@@ -256,7 +256,8 @@ struct ScenarioTests {
 
     @Test("a revert withdraws what only its lists brought, and an undo brings it back")
     func inventions() throws {
-        try Seeds.each(2, from: 13_001) { seed in
+        // With these seeds, the liar's list is followed by an honest one that cannot end its relations.
+        try Seeds.each(2, from: 910_000) { seed in
             _ = try run(.inventions, seed: seed, atLeast: Floor(grants: 20, reports: 0))
         }
     }

@@ -29,6 +29,38 @@ struct ShortListTests {
         #expect(relations.map(\.validTo) == [nil, nil, last, last])
     }
 
+    @Test("it does not keep the relations of an earlier list that is reverted, and an undo brings them back")
+    func revertBehindIt() throws {
+        let crawl = try Crawl()
+        let invented = try list(["spam"], isShort: false, in: crawl, by: crawl.eve)
+        let short = try list(["b"], isShort: true, in: crawl)
+        let revert = try crawl.shards.revert(crawl.eve)
+        let reverted = crawl.shards.now
+        #expect(try crawl.shards.follows() == ["a: b"])
+        #expect(try crawl.listed(by: "a", asOf: reverted) == ["b"])
+        #expect(try crawl.listed(by: "a", asOf: short) == ["b", "spam"])
+
+        try crawl.shards.undo(revert)
+        #expect(try crawl.shards.follows() == ["a: b spam"])
+        #expect(try crawl.listed(by: "a", asOf: reverted) == ["b"])
+        let spam = try crawl.relations(.from(name("a"))).filter { $0.to == name("spam") }
+        #expect(spam.map { $0.validTo == nil } == [false, true])
+        #expect(spam.first?.validFrom == invented)
+        #expect(spam.map(\.client) == [crawl.eve.id, crawl.eve.id])
+    }
+
+    @Test("it continues a relation again when the list that ended it is reverted")
+    func endRevertedBehindIt() throws {
+        let crawl = try Crawl()
+        try crawl.list("a", ["x"])
+        try list([], isShort: false, in: crawl, by: crawl.eve)
+        let short = try list(["b"], isShort: true, in: crawl)
+        try crawl.shards.revert(crawl.eve)
+        #expect(try crawl.shards.follows() == ["a: b x"])
+        #expect(try crawl.listed(by: "a") == ["b", "x"])
+        #expect(try crawl.listed(by: "a", asOf: short) == ["b"])
+    }
+
     @Test("relations and the graph equal a plain model at every time, also after a revert", arguments: 0..<12)
     func model(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
