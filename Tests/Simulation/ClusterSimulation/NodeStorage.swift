@@ -102,7 +102,7 @@ extension SimulatedNode {
     /// Starts one transaction with all queued jobs, unless one is in progress.
     func startWrite() {
         guard hanging != .log, let process, process.writesInProgress == 0, !process.writes.isEmpty else { return }
-        self.process?.writesInProgress = process.writes.count
+        process.writesInProgress = process.writes.count
         let isSlow = cluster.random.oneIn(cluster.latencies.slowWriteOneIn)
         let span = cluster.draw(isSlow ? cluster.latencies.slowWrite : cluster.latencies.write)
         // Without a limit, a slow write on a slow disk takes minutes and outlasts the repair of that disk.

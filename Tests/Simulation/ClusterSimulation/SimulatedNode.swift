@@ -266,8 +266,8 @@ package final class SimulatedNode {
     package func setDrift(millionths: Int64) { clock.setDrift(millionths: millionths, at: cluster.time) }
 }
 
-/// The state of a node that is lost when its process ends.
-struct NodeProcess {
+/// The state of a node that is lost when its process ends. As a struct, it would be copied whole at each step.
+final class NodeProcess {
     /// The number of this start. Events scheduled by an earlier process are dropped.
     let boot: Int
     var coordinator: Coordinator
