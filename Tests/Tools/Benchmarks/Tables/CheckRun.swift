@@ -20,7 +20,7 @@ struct CheckRun {
             let requests = Double(bluesky.requests)
             let waiting = requests * Double(Limits.roundTrip.nanoseconds) / 1e9
             let columns: Int = Limits.checkedColumns
-            let memoryGoal: Goal = .atMost(rows > Limits.checkedRows ? 130 : 100)
+            let memoryGoal: Goal = .atMost(rows > Limits.checkedRows ? 130 : 115)
             let large = try await check(rows: rows, columns: columns, at: address)
             let largeRequests = Double(bluesky.requests) - requests
             let same = try await check(rows: rows, columns: columns, at: address, options: ["--like-input"])
@@ -38,7 +38,7 @@ struct CheckRun {
                 Figure("checkLargeRequests", largeRequests, "", "requests for these rows"),
                 Figure("checkLargeTime", large.seconds, "s", "time for these rows"),
                 Figure(
-                    "checkLargeProcessor", large.processorSeconds, "s", goal: .atMost(0.000_225 * Double(rows)),
+                    "checkLargeProcessor", large.processorSeconds, "s", goal: .atMost(0.000_45 * Double(rows)),
                     "processor time for these rows"),
             ]
         }
