@@ -141,11 +141,15 @@ struct PostgresBaseline {
             ["\(programs)/pgbench", "--no-vacuum", "--protocol=prepared", "--file=\(script)"]
                 + ["--client=\(Limits.volunteers)", "--transactions=\(cycles)"] + primary + ["postgres"],
             output: .file(report))
+        let replayed = "SELECT count(*) FROM pg_stat_replication WHERE replay_lsn >= pg_current_wal_flush_lsn()"
+        guard try await poll(within: .seconds(Limits.settleSeconds), until: { try await sql(replayed) == "2" }) else {
+            throw LocalFailure("the standbys of PostgreSQL do not catch up")
+        }
+        // By now the processes of the clients' connections have ended, and count towards their parent.
+        let used = processorSeconds(of: servers) - before
         let users = cycles * Limits.volunteers * Limits.bucketSize
         let stored = try await sql("SELECT count(*) FROM verdicts")
         guard stored == "\(users)" else { throw LocalFailure("PostgreSQL has \(stored) of \(users) verdicts") }
-        // By now the processes of the clients' connections have ended, and count towards their parent.
-        let used = processorSeconds(of: servers) - before
         let words = Files.lines(report).first { $0.hasPrefix("tps = ") }?.split(separator: " ")
         guard let bucketsPerSecond = words?.dropFirst(2).first.flatMap({ Double($0) }) else {
             throw LocalFailure("pgbench printed no rate: \(Files.lines(report).suffix(3))")
