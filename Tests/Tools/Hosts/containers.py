@@ -125,7 +125,8 @@ def kubernetes():
     nodes = {pod: pod_container(pod, described, settings) for pod in pods}
     names = [f"{pod}.{stateful['serviceName']}" for pod in pods]
     processes = {pod: nodes[pod].start() for pod in reversed(pods)}
-    expect("nodes say which names do not resolve", lambda: f"{names[2]}:7481: there is no host" in log(pods[0]), 40)
+    # These hosts reach no name server.
+    expect("nodes say which names do not resolve", lambda: f"{names[2]}:7481: the name server gives no" in log(pods[0]), 40)
     for pod, name in zip(pods, names):
         publish(addresses[pod], name)
     authority = ["cluster-secret", "authority", "--out", "ca.pem"]
@@ -169,7 +170,7 @@ def kubernetes():
     dmcheck("node", "remove", pods[2], "--compromised", "--wait", "--timeout", "2m")
     expect("the removed node ends with 0", lambda: processes[pods[2]].poll() == 0, 20)
     newcomer = pod_container("job", described, settings).run(check=False)
-    expect("--compromised ends the secret", lambda: newcomer.returncode == 1 and "secret ended" in newcomer.stderr)
+    expect("--compromised ends the secret", lambda: newcomer.returncode == 1 and "secret was revoked" in newcomer.stderr)
     late = dmcheck("work", link, "--profile", "late.json", check=False)
     expect("and the invite links", lambda: late.returncode == 1 and "out of date" in late.stderr)
 
