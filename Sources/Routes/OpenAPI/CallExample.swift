@@ -76,7 +76,7 @@ struct CallExample: Sendable {
         "GET /v1/limits": [
             CallExample(
                 answer: page(
-                    #"{"name": "requestsPerSecondPerClient", "value": 100, "unit": "requests/s", "source": "a cluster setting"}"#
+                    #"{"name": "requestsPerSecondPerClient", "value": 100, "unit": "requests/s", "source": "a cluster setting; each node counts for itself"}"#
                 )
             )
         ],
