@@ -15,9 +15,9 @@ enum Limits {
     static let clockSlowness = 2000
     /// The time limit of the count, which takes about half a minute.
     static let countingSeconds = 600
-    /// The most instructions for each checked user: the count of release 0.3.0 on Debian 12, and 3 % more. Two counts of
+    /// The most instructions for each checked user: the count of release 0.6.0 on Debian 12, and 3 % more. Two counts of
     /// one program differ by less than 1 %.
-    static let instructionsPerUser = 1.03 * 17_630
+    static let instructionsPerUser = 1.03 * 18_100
     /// Concurrent volunteers: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.
