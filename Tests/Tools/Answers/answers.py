@@ -174,8 +174,8 @@ class Job(ExitStack):
         self.callback(process.kill)
         return process
 
-    def output(self, *arguments):
-        process = self.start(*arguments, stdout=subprocess.PIPE)
+    def output(self, *arguments, **streams):
+        process = self.start(*arguments, stdout=subprocess.PIPE, **streams)
         text = process.communicate(timeout=PATIENCE)[0]
         return None if process.returncode else text
 
@@ -320,7 +320,7 @@ def crew(name, size, late=0, lost=0):
         if lost:
             time.sleep(LATE)
             volunteers[0].kill()
-        while (state := json.loads(job.output("dataset", "show", "people", "--json")))["waiting"]:
+        while (state := json.loads(job.output("dataset", "show", "people", "--json", stderr=sys.stderr)))["waiting"]:
             if time.monotonic() > end:
                 sys.exit(f"{name}: the job does not end")
             if "timeLeftSeconds" in state:
