@@ -41,12 +41,8 @@ package struct NodeID: Hashable, Comparable, Sendable {
 extension NodeID: CustomStringConvertible {
     /// The text form: 32 lower-case hexadecimal digits.
     package var description: String {
-        // Each forwarded request needs it, and `String(_:radix:)` would divide 128 bits for each digit.
-        let digits: [UInt8] = (0..<Self.textLength).reversed().map { position in
-            let digit = UInt8(truncatingIfNeeded: rawValue >> (4 * position)) & 0xF
-            return digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
-        }
-        return String(decoding: digits, as: UTF8.self)
+        let digits = String(rawValue, radix: 16)
+        return String(repeating: "0", count: Self.textLength - digits.utf8.count) + digits
     }
 }
 
