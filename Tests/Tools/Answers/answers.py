@@ -190,6 +190,10 @@ class FileJob(Job):
         # When a time left was stated, and which.
         self.estimates = []
 
+    def show(self):
+        text = self.output("dataset", "show", "people", "--json", stderr=sys.stderr)
+        return json.loads(text or sys.exit(f"{self.name}: dmcheck dataset show has failed"))
+
     def figures(self, took, crew=1, late=0, lost=0, requests_goal=None):
         self.sky.compare(self.folder / "answers.csv")
         limit = max((self.sky.fewest / PACE + late * LATE) / (crew - lost), self.sky.longest * ROUND_TRIP)
@@ -320,7 +324,7 @@ def crew(name, size, late=0, lost=0):
         if lost:
             time.sleep(LATE)
             volunteers[0].kill()
-        while (state := json.loads(job.output("dataset", "show", "people", "--json", stderr=sys.stderr)))["waiting"]:
+        while (state := job.show())["waiting"]:
             if time.monotonic() > end:
                 sys.exit(f"{name}: the job does not end")
             if "timeLeftSeconds" in state:
