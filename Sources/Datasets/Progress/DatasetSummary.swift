@@ -15,18 +15,20 @@ extension DatasetAccess {
         let privateWork: [PrivateProgress?] = try await privateProgress(of: records, patiently: patiently)
         let progress: [DatasetProgress?] = try await progress(of: records, patiently: patiently)
         let isWaiting: Bool = progress.contains { $0?.accounts(where: \.isWaiting) ?? 0 > 0 }
-        let obstacles: Obstacles? = isWaiting ? try await obstacles() : nil
-        let registry: Registry = try await run(RegistryReadCall())
-        let figures: [DatasetFigures?] =
-            registry.stateVersion < StateVersion.jobs
-            ? records.map { _ in nil } : try await run(QueryCall.figures(of: records.map(\.id)))
-        let tallies: [DatasetTally]? =
-            registry.stateVersion >= StateVersion.contacts
-            ? try await run(QueryCall.tallies(of: records.map(\.id))) : nil
         let isSettled: Bool = zip(records, progress).contains { $0.hasSenders && $1?.accounts(where: \.isWaiting) == 0 }
-        let marked: [DatasetID: DatasetProgress] = try await countsOfMarked(
-            in: registry.stateVersion >= StateVersion.contacts ? records.filter(\.hasSenders).map(\.id) : [],
-            isExact: isSettled)
+        let registry: Registry = try await run(RegistryReadCall())
+        let ids: [DatasetID] = records.map(\.id)
+        let hasContacts: Bool = registry.stateVersion >= StateVersion.contacts
+        // These follow the progress, so that they are final when nothing waits. They are read side by side, because on
+        // a busy node each read waits for the writes before it.
+        async let obstaclesRead: Obstacles? =
+            isWaiting ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals())) : nil
+        async let figuresRead: [DatasetFigures?] =
+            registry.stateVersion < StateVersion.jobs ? ids.map { _ in nil } : run(QueryCall.figures(of: ids))
+        async let talliesRead: [DatasetTally]? = hasContacts ? run(QueryCall.tallies(of: ids)) : nil
+        async let markedRead: [DatasetID: DatasetProgress] = countsOfMarked(
+            in: hasContacts ? records.filter(\.hasSenders).map(\.id) : [], isExact: isSettled)
+        let (obstacles, figures, tallies, marked) = try await (obstaclesRead, figuresRead, talliesRead, markedRead)
         return records.indices.compactMap { index in
             let record: DatasetRecord = records[index]
             guard let progress = progress[index] else { return nil }
@@ -53,10 +55,6 @@ extension DatasetAccess {
 
     private func totals() async throws -> ShardStatistics {
         try await run(QueryCall.statistics()).totals
-    }
-
-    private func obstacles() async throws -> Obstacles {
-        try await Obstacles(reasons: WaitingReasons(registry: run(RegistryReadCall()), totals: totals()))
     }
 }
 

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 /// Says why the tasks of a service do not move, and what to do about it.
-package struct WaitingReasons {
+package struct WaitingReasons: Sendable {
     package let registry: Registry
     package let totals: ShardStatistics
 

@@ -51,4 +51,15 @@ package final class Mailbox<Message: Sendable>: Sendable {
             return state.messages
         }
     }
+
+    /// Passes on the messages that wait now, for a consumer that shares its thread with others.
+    ///
+    /// - Returns: whether more have come meanwhile. The caller must then wake the consumer again.
+    package func takeTurn(_ consume: (Message) -> Void) -> Bool {
+        for message in takeAll() { consume(message) }
+        return state.withLock { state in
+            state.awake = !state.messages.isEmpty
+            return state.awake
+        }
+    }
 }

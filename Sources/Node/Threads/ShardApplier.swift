@@ -142,18 +142,19 @@ actor ShardApplier {
         timer.scheduleTask(deadline: .uptimeNanoseconds(round * Self.roundNanoseconds)) { self.scheduleWork() }
     }
 
-    private nonisolated func scheduleWork() { loop.execute { self.assumeIsolated { $0.work() } } }
+    /// Jobs that arrive during a turn wait for the next one. Otherwise a busy shard would keep the others of its thread
+    /// waiting for as long as it gets jobs.
+    private nonisolated func scheduleWork() {
+        loop.execute {
+            if self.assumeIsolated({ $0.mailbox.takeTurn($0.run) }) { self.scheduleWork() }
+        }
+    }
 
-    private func work() {
-        while true {
-            let jobs = mailbox.takeAll()
-            if jobs.isEmpty { return }
-            for job in jobs where !failed {
-                do { try perform(job) } catch {
-                    stop(after: error)
-                    if case .open = job { post?(.opened(shard, nil)) }
-                }
-            }
+    private func run(_ job: Job) {
+        guard !failed else { return }
+        do { try perform(job) } catch {
+            stop(after: error)
+            if case .open = job { post?(.opened(shard, nil)) }
         }
     }
 
@@ -312,7 +313,7 @@ actor ShardApplier {
 
     /// Checkpoints and closes the file at a clean stop.
     func close() {
-        work()
+        while mailbox.takeTurn(run) {}
         // Abandon a snapshot or digest in progress.
         digest?.cancel()
         machine?.thaw()
