@@ -1,6 +1,7 @@
 // The question "Who will write?": its answer is remembered in the browser, and can be changed on a dataset's page.
 
 import { call, input, on, part } from "./api.js";
+import { prepareToLeave } from "./checking.js";
 import { stored } from "./common.js";
 
 const remembered = stored("localStorage", "dmcheck.senders");
@@ -27,6 +28,7 @@ export function enableSenders(form) {
   });
   on(form, "submit", async () => {
     await call("PATCH", form.dataset.path ?? "", { body: { from: typedSenders().join(",") || "none" } });
+    await prepareToLeave();
     // The view in the address may name columns that are gone now. A reload lets the tab go on checking.
     history.replaceState(null, "", location.pathname);
     location.reload();

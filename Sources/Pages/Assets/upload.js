@@ -1,7 +1,7 @@
 // The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
 import { ask, call, find, input, on, Problem, part, queryText, reveal, textTable } from "./api.js";
-import { isAskedToCheck } from "./checking.js";
+import { isAskedToCheck, prepareToLeave } from "./checking.js";
 import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
@@ -293,8 +293,9 @@ class UploadForm {
     if (text) reveal("reading");
   }
 
-  /** @param {string} name A dataset's. @param {boolean} hasBluesky @returns {void} */
-  #open(name, hasBluesky) {
+  /** @param {string} name A dataset's. @param {boolean} hasBluesky @returns {Promise<void>} */
+  async #open(name, hasBluesky) {
+    await prepareToLeave();
     isAskedToCheck.set(hasBluesky && this.#setting.nodeWorks !== "true");
     location.assign(`/dashboard/datasets/${name}`);
   }
@@ -340,7 +341,7 @@ class UploadForm {
         for (const name of ["source", "optedOut"]) options.delete(name);
         return send();
       });
-      this.#open(name, this.#hasBluesky);
+      await this.#open(name, this.#hasBluesky);
     } catch (error) {
       this.#say(error instanceof Error ? error.message : "", "failed");
     }

@@ -33,7 +33,7 @@ export async function startWorld(seed, people) {
     assert.ok(answer.ok, `${method} ${path} answers ${answer.status}: ${text}`);
     return text;
   }
-  return { base, browser, tab, steer, call };
+  return { base, platform, browser, tab, steer, call };
 }
 
 export const objects = ndjson =>
