@@ -9,20 +9,6 @@ import { PrivateWorker } from "./private.js";
 /** Set by the form for a new dataset, so that its page begins to check. */
 export const isAskedToCheck = stored("sessionStorage", "dmcheck.organiser.starts");
 
-/** @type {PrivateWorker | null} */
-let worker = null;
-let isLeaving = false;
-
-/**
- * For a page that has created work and is about to leave. If a private lease were granted as it goes, nobody would know
- * that lease, and the work would wait until it expires.
- * @returns {Promise<void>}
- */
-export async function prepareToLeave() {
-  isLeaving = true;
-  await worker?.stopAsking();
-}
-
 /** @param {HTMLElement} section @returns {void} */
 export function enableChecking(section) {
   const identities = new Identities("dmcheck.organiser");
@@ -30,6 +16,8 @@ export function enableChecking(section) {
   let identity;
   /** @type {Client | null} */
   let client = null;
+  /** @type {PrivateWorker | null} */
+  let worker = null;
   let isWorkerBusy = false;
   let checked = 0;
   // The identity under which this tab works. The next page takes it over, with its leases.
@@ -102,7 +90,7 @@ export function enableChecking(section) {
       async onRegistered() {
         identities.keep(own);
         await call("POST", `/v1/clients/${own.id}/vouch`);
-        if (client && !worker && !isLeaving) startWorker(client);
+        if (client && !worker) startWorker(client);
       },
       onStatus: (/** @type {string} */ state, /** @type {string} */ text) => (state === "idle" && isWorkerBusy) || show(state, text),
       onResults(/** @type {unknown} */ _, /** @type {number} */ count) {
@@ -140,6 +128,6 @@ export function enableChecking(section) {
   // On the next page the client finds its leases again, but not the private ones.
   addEventListener("pagehide", () => (isStayingInConsole ? worker?.giveBack() : pause()));
   // A page from the browser's cache does not know what the pages after it have done.
-  addEventListener("pageshow", ({ persisted }) => persisted && (isLeaving || identity || working.get()) && location.reload());
+  addEventListener("pageshow", ({ persisted }) => persisted && (identity || working.get()) && location.reload());
   resume().catch(fail);
 }

@@ -19,8 +19,6 @@ const longestPauseSeconds = 30;
 const oldNodeSeconds = 60;
 // A third of a lease's time.
 const renewalSeconds = 20;
-// How long a page that leaves waits for the node's answers.
-const leavingSeconds = 3;
 const [faultLength, titleLength] = [300, 200];
 // After this many failed readings in a row, a group is not read again until the next recheck.
 const groupAttempts = 3;
@@ -33,9 +31,6 @@ export class PrivateWorker {
   #listener;
   /** @type {Set<string>} */
   #leases = new Set();
-  /** Each loop's latest request for a lease. @type {Promise<unknown>[]} */
-  #requests = [];
-  #mayAsk = true;
   /** How often the reading of each group has failed in a row. @type {Map<string, number>} */
   #groupFailures = new Map();
 
@@ -50,16 +45,10 @@ export class PrivateWorker {
   /** Works until the client is stopped. @returns {Promise<void>} */
   async run() {
     try {
-      await Promise.all(Array.from({ length: leasesAtOnce }, (_, number) => this.#loop(number)));
+      await Promise.all(Array.from({ length: leasesAtOnce }, (_, number) => this.#loop(number === 0)));
     } catch (error) {
       if (!this.#client.signal.aborted) throw error;
     }
-  }
-
-  /** Asks for no more leases, and waits for those that are being granted, so that `giveBack` knows all. @returns {Promise<void>} */
-  async stopAsking() {
-    this.#mayAsk = false;
-    await Promise.race([Promise.allSettled(this.#requests), sleep(leavingSeconds)]);
   }
 
   /** Frees its work for others. The requests outlive the tab. If they are lost, the leases expire. @returns {void} */
@@ -71,16 +60,14 @@ export class PrivateWorker {
     this.#leases.clear();
   }
 
-  /** @param {number} number Only loop 0 asks as often as the node allows while there is no work. @returns {Promise<void>} */
-  async #loop(number) {
-    for (let pause = 0; this.#mayAsk; await sleep(pause, this.#client.signal)) {
+  /** @param {boolean} isFirst Only one loop asks as often as the node allows while there is no work. @returns {Promise<never>} */
+  async #loop(isFirst) {
+    for (let pause = 0; ; await sleep(pause, this.#client.signal)) {
       const longer = Math.max(firstPauseSeconds, Math.min(2 * pause, longestPauseSeconds));
       try {
-        const request = this.#askForLease();
-        this.#requests[number] = request;
-        const { lease, retryAfterSeconds = 1 } = await request;
+        const { lease, retryAfterSeconds = 1 } = await this.#askForLease();
         if (lease) pause = (await this.#work(lease)) ? 0 : longer;
-        else pause = Math.min(longer, retryAfterSeconds * (number === 0 ? 1 : 3));
+        else pause = Math.min(longer, retryAfterSeconds * (isFirst ? 1 : 3));
       } catch (error) {
         // The client registers again by itself.
         pause = /** @type {any} */ (error).slug === "unauthenticated" ? longer : oldNodeSeconds;
