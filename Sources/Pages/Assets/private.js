@@ -22,6 +22,23 @@ const renewalSeconds = 20;
 const [faultLength, titleLength] = [300, 200];
 // After this many failed readings in a row, a group is not read again until the next recheck.
 const groupAttempts = 3;
+// A page that leaves waits so long for the node's answers. If it stays after all, it asks again after the second time.
+const [answerSeconds, leavingSeconds] = [3, 10];
+
+/** The requests for a lease that have no answer yet. @type {Set<Promise<unknown>>} */
+const requests = new Set();
+/** No lease is requested before this has ended. @type {Promise<unknown>} */
+let leaving = Promise.resolve();
+
+/**
+ * For a page that has created work and is about to leave. If a lease were granted as it goes, nobody could give that
+ * lease back, and the work would wait until it expires.
+ * @returns {Promise<void>}
+ */
+export async function prepareToLeave() {
+  leaving = sleep(leavingSeconds);
+  await Promise.race([Promise.allSettled(requests), sleep(answerSeconds)]);
+}
 
 /** It runs beside a client and makes its requests through that, so both keep to one pace and stop together. */
 export class PrivateWorker {
@@ -76,12 +93,15 @@ export class PrivateWorker {
   }
 
   /** @returns {Promise<{ lease?: PrivateLease, retryAfterSeconds?: number }>} */
-  #askForLease() {
-    return this.#client.call("POST", "private-leases?allGroups=true").catch(error => {
+  async #askForLease() {
+    await leaving;
+    const request = this.#client.call("POST", "private-leases?allGroups=true").catch(error => {
       // During an upgrade, an older node refuses the parameter.
       if (error.slug !== "invalid-request") throw error;
       return this.#client.call("POST", "private-leases");
     });
+    requests.add(request);
+    return request.finally(() => requests.delete(request));
   }
 
   /** Ends the lease with whatever could be read. Returns whether that was anything. @param {PrivateLease} lease @returns {Promise<boolean>} */

@@ -1,8 +1,8 @@
 // The question "Who will write?": its answer is remembered in the browser, and can be changed on a dataset's page.
 
 import { call, input, on, part } from "./api.js";
-import { prepareToLeave } from "./checking.js";
 import { stored } from "./common.js";
+import { prepareToLeave } from "./private.js";
 
 const remembered = stored("localStorage", "dmcheck.senders");
 

@@ -1,10 +1,11 @@
 // The form for a new dataset: it shows how the node reads a file or what was pasted, and then sends that.
 
 import { ask, call, find, input, on, Problem, part, queryText, reveal, textTable } from "./api.js";
-import { isAskedToCheck, prepareToLeave } from "./checking.js";
+import { isAskedToCheck } from "./checking.js";
 import { element, number } from "./common.js";
 import { allDatasets, checkFollowersAgain } from "./followers.js";
 import { actorIn, groupReader, readPasted } from "./group.js";
+import { prepareToLeave } from "./private.js";
 import { rememberSenders, typedSenders } from "./senders.js";
 import { counted, isolated } from "./words.js";
 

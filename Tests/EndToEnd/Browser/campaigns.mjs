@@ -44,7 +44,7 @@ function delayFirstGrant() {
     if (lease && !sessionStorage.granted) {
       sessionStorage.granted = lease.id;
       onGrant();
-      await new Promise(resolve => setTimeout(resolve, 500));
+      await new Promise(resolve => setTimeout(resolve, 1000));
     }
     return answer;
   };
@@ -52,7 +52,7 @@ function delayFirstGrant() {
 
 step("a contact and a refusal are typed into followers.csv");
 const env = { ...process.env, DMCHECK_BLUESKY_URL: platform, DMCHECK_X_URL: platform, XDG_STATE_HOME: folder };
-execFileSync(binary, ["check", "--from", "me.example", "-o", "followers.csv"], { cwd: folder, env, stdio: "pipe" });
+execFileSync(binary, ["check", "--from", "me.example", "-o", "followers.csv"], { cwd: folder, env, stdio: "pipe", timeout: 120_000 });
 const [headings, ...rows] = readFileSync(`${folder}/followers.csv`, "utf8")
   .trim()
   .split(/\r?\n/)
@@ -70,6 +70,7 @@ await checkView(followers.slice(2));
 step("in the next list, both are under “Contacted”");
 writeFileSync(`${folder}/guests.csv`, ["Bluesky", written, refused, untouched, stranger].join("\n"));
 await tab.go(base);
+await until("the tab goes on checking", () => tab.evaluate("document.body.classList.contains('checking')"));
 await tab.evaluate(`(${delayFirstGrant})()`);
 await add("guests.csv");
 await checkView([untouched, stranger]);

@@ -20,10 +20,12 @@ struct MailboxTests {
             consumed.append(message)
             #expect(!mailbox.put(message + 2))
         }
-        #expect(needsSecondTurn && consumed == [1, 2])
+        #expect(needsSecondTurn)
+        #expect(consumed == [1, 2])
         #expect(!mailbox.put(5), "the second turn is due already")
         let needsThirdTurn = mailbox.takeTurn { consumed.append($0) }
-        #expect(!needsThirdTurn && consumed == [1, 2, 3, 4, 5])
+        #expect(!needsThirdTurn)
+        #expect(consumed == [1, 2, 3, 4, 5])
         #expect(mailbox.put(6))
     }
 
