@@ -30,7 +30,7 @@ export class Chromium {
   constructor(program, profile, checks = ["--ignore-certificate-errors"]) {
     this.process = spawn(program, [
       "--headless", "--remote-debugging-pipe", `--user-data-dir=${profile}`, "--no-sandbox", "--disable-gpu",
-      "--disable-dev-shm-usage", "--hide-scrollbars", ...checks, "--no-proxy-server",
+      "--disable-dev-shm-usage", "--hide-scrollbars", "--disable-smooth-scrolling", ...checks, "--no-proxy-server",
       "--disable-background-networking", "--host-resolver-rules=MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "about:blank",
     ], { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
     let rest = "";
@@ -110,12 +110,17 @@ class Tab {
   /** Clicks with the pointer itself, `count` times in a row. Only such a click may open a tab. */
   async point(selector, count = 1) {
     await this.#waitFor(selector);
-    const place = await this.evaluate(`{
-      const found = document.querySelector(${JSON.stringify(selector)});
-      found.scrollIntoView({ block: "center" });
-      const { x, y, width, height } = found.getBoundingClientRect();
-      ({ x: x + width / 2, y: y + height / 2 });
-    }`);
+    const found = `document.querySelector(${JSON.stringify(selector)})`;
+    // The page may still scroll, because of a key that was pressed before.
+    const place = await until(`the pointer is over ${selector}`, async () => {
+      const middle = await this.evaluate(`{
+        ${found}.scrollIntoView({ block: "center" });
+        const { x, y, width, height } = ${found}.getBoundingClientRect();
+        ({ x: x + width / 2, y: y + height / 2 });
+      }`);
+      await this.send("Input.dispatchMouseEvent", { type: "mouseMoved", ...middle });
+      return (await this.evaluate(`${found}.contains(document.elementFromPoint(${middle.x}, ${middle.y}))`)) && middle;
+    });
     for (let clickCount = 1; clickCount <= count; clickCount++) {
       for (const type of ["mousePressed", "mouseReleased"]) await this.send("Input.dispatchMouseEvent", { type, ...place, button: "left", clickCount });
     }
