@@ -22,8 +22,10 @@ const renewalSeconds = 20;
 const [faultLength, titleLength] = [300, 200];
 // After this many failed readings in a row, a group is not read again until the next recheck.
 const groupAttempts = 3;
-// A page that leaves waits so long for the node's answers. If it stays after all, it asks again after the second time.
-const [answerSeconds, leavingSeconds] = [3, 10];
+// How long a page waits for the node's answers before it leaves.
+const answerSeconds = 3;
+// If the page is still there after this time, it has stayed after all, and asks for leases again.
+const leavingSeconds = 10;
 
 /** The requests for a lease that have no answer yet. @type {Set<Promise<unknown>>} */
 const requests = new Set();
