@@ -42,7 +42,7 @@ struct EventQueue {
         var parent = 0
         while true {
             var least = parent
-            for child in [2 * parent + 1, 2 * parent + 2] where child < items.count {
+            for child in 2 * parent + 1...2 * parent + 2 where child < items.count {
                 if items[child].comes(before: items[least]) { least = child }
             }
             if least == parent { return }

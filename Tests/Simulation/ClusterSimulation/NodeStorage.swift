@@ -163,7 +163,7 @@ extension SimulatedNode {
     private func runTurn(of shard: ShardID) throws {
         process?.appliers[shard]?.isBusy = false
         var inputs: [Input] = []
-        while let jobs = process?.appliers[shard]?.jobs, let job = jobs.first {
+        while let job = process?.appliers[shard]?.jobs.first {
             process?.appliers[shard]?.jobs.removeFirst()
             if let failure = meetDamage(in: job, of: shard) {
                 inputs += failure

@@ -132,7 +132,8 @@ package final class SimulatedCluster {
     }
 
     private var nextTime: Duration? {
-        [events.next, nextDeadline?.due].compactMap(\.self).min()
+        guard let timer = nextDeadline?.due else { return events.next }
+        return min(timer, events.next ?? timer)
     }
 
     /// The earliest timer of any node.

@@ -40,11 +40,10 @@ struct SimulatedDisk {
         }
         if let install = write.install { try place(install, of: write.group, received: &received) }
         if let image = write.registry { self.image = image }
-        guard var log = logs[write.group] else {
+        guard logs[write.group] != nil else {
             throw InvalidWrite("\(write.group) is written, but this node has no replica of it")
         }
-        try log.write(write)
-        logs[write.group] = log
+        try logs[write.group]?.write(write)
     }
 
     /// Turns a received snapshot into the shard's file.

@@ -141,13 +141,16 @@ package final class SimulatedNode {
             let now = node.now
             let inputs = node.cluster.fault.map { fault in inputs.map { fault.change($0, at: now) } } ?? inputs
             for input in inputs { node.cluster.onInput(input, node) }
-            guard
-                let effects = node.process?.coordinator.handle(inputs, now: now, using: &node.cluster.random)
-            else { return }
-            if let broken = node.process?.coordinator.broken { node.report(broken) }
+            guard let process = node.process else { return }
+            let effects = process.coordinator.handle(inputs, now: now, using: &node.cluster.random)
+            if let broken = Self.violation(in: &process.coordinator) { node.report(broken) }
             node.carryOut(effects)
         }
     }
+
+    /// Reads the coordinator in place. Without `inout`, or once inlined, each call would copy it whole.
+    @inline(never)
+    private static func violation(in coordinator: inout Coordinator) -> String? { coordinator.broken }
 
     /// Schedules an action in the current process. It is dropped if the process ends, and postponed during a pause.
     func schedule(after delay: Duration, _ action: @escaping (SimulatedNode) throws -> Void) {
