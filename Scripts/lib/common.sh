@@ -85,6 +85,7 @@ absolute() {
 # Suites that occupy all threads for a minute. Network tests beside them would time out.
 # shellcheck disable=SC2034  # the scripts' own
 long_computations='^(ConsensusTests|MembershipTests|HashRingTests|ClusterSimulationTests|ShardTests)\.|^WireTests\.HourTests'
-# Suites that start real nodes or depend on real time. They run one at a time.
+# Suites that start real nodes or depend on real time. They run one at a time. ReleaseTests runs with the remaining tests
+# instead, so that both groups end at about the same time.
 # shellcheck disable=SC2034  # the scripts' own
-real_processes='^(ChaosTests|ClusterTests\.RealNodes|NodeTests\.SlowSenderTests)'
+real_processes='^(ChaosTests|ClusterTests\.RealNodes/(?!ReleaseTests)|NodeTests\.SlowSenderTests)'

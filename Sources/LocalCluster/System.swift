@@ -59,11 +59,13 @@ package enum Ports {
     }
 
     /// A base with free ports for so many nodes, below the range that outgoing connections use.
-    package static func freeBase(for nodes: Int) throws -> Int {
+    ///
+    /// Nothing reserves them, so programs that may run at the same time should search different ranges.
+    package static func freeBase(for nodes: Int, in range: Range<Int> = 10_000..<30_000) throws -> Int {
         let used = inUse
-        let bases = stride(from: 10_000, to: 30_000, by: 10).shuffled()
+        let bases = stride(from: range.lowerBound, to: range.upperBound, by: 10).shuffled()
         for base in bases where used.isDisjoint(with: base + 10...base + 10 * nodes + 1) { return base }
-        throw LocalFailure("no free ports between 10000 and 30000")
+        throw LocalFailure("no free ports between \(range.lowerBound) and \(range.upperBound)")
     }
 }
 

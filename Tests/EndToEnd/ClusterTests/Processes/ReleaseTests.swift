@@ -23,6 +23,8 @@ extension RealNodes {
         private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
             .standardized.path
         private static let secret = "recording-recording-recording-recording-recording"
+        /// By command. Most releases have the same commands, so each is asked only once.
+        private static let helpTexts = Mutex<[String: String]>([:])
 
         private let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
         private let basePort: Int
@@ -34,7 +36,8 @@ extension RealNodes {
         private var program: [String] { [Self.shiftedClock, "\(shift.withLock { $0 })", NodeProcess.program] }
 
         init() throws {
-            basePort = try Ports.freeBase(for: 2)
+            // `Scripts/test` runs this suite beside the others with real nodes.
+            basePort = try Ports.freeBase(for: 2, in: 31_000..<32_000)
             node = NodeProcess(1, in: folder, basePort: basePort)
             try FileManager.default.createDirectory(atPath: node.data, withIntermediateDirectories: true)
         }
@@ -361,8 +364,8 @@ extension RealNodes {
                 for row in try Self.table("offers.tsv", of: release) {
                     var names = offered["\(row[0]) \(row[1])"]
                     if row[0] == "command" {
-                        let help = try await shell(row[1] + " --help").output
-                        names = help.contains("USAGE: \(row[1])") ? help : nil
+                        let text = try await help(of: row[1])
+                        names = text.contains("USAGE: \(row[1])") ? text : nil
                     }
                     let words = names?.split { $0.isWhitespace || $0 == "," || $0 == "/" }.map(String.init)
                     let wanted = row.dropFirst(2).flatMap { $0.components(separatedBy: " ") }
@@ -390,6 +393,13 @@ extension RealNodes {
                 #expect(try await api.operate(.PUT, "/v1/clients/7", body).status == 201)
                 #expect(try await api.operate(.PUT, "/v1/clients/8", body).slug == "invite-required")
             }
+        }
+
+        private func help(of command: String) async throws -> String {
+            if let known = Self.helpTexts.withLock({ $0[command] }) { return known }
+            let text = try await shell(command + " --help").output
+            Self.helpTexts.withLock { $0[command] = text }
+            return text
         }
 
         /// A recorded client. The ids of the tests' volunteers begin at a million.
