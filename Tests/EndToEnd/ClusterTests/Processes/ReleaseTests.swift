@@ -23,7 +23,7 @@ extension RealNodes {
         private static let shiftedClock = URL(filePath: recordings).appending(path: "../../Tools/ShiftedClock/run")
             .standardized.path
         private static let secret = "recording-recording-recording-recording-recording"
-        /// By command. Most releases have the same commands, so each is asked only once.
+        /// The output of `--help` for each command. Most releases list the same commands, so each is run only once.
         private static let helpTexts = Mutex<[String: String]>([:])
 
         private let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
@@ -36,7 +36,7 @@ extension RealNodes {
         private var program: [String] { [Self.shiftedClock, "\(shift.withLock { $0 })", NodeProcess.program] }
 
         init() throws {
-            // `Scripts/test` runs this suite beside the others with real nodes.
+            // A range of its own, because `Scripts/test` runs this suite at the same time as others with real nodes.
             basePort = try Ports.freeBase(for: 2, in: 31_000..<32_000)
             node = NodeProcess(1, in: folder, basePort: basePort)
             try FileManager.default.createDirectory(atPath: node.data, withIntermediateDirectories: true)
