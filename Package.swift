@@ -1,8 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The modules stand from the bottom layer to the top, each with every module that it imports. They import only those
-// that stand earlier. Tests/EndToEnd/Scripts/test_manifest.py compares both claims with the sources.
+// Each layer is a folder of Sources. The modules stand from the bottom layer to the top, each with every module that
+// it imports. They import only those that stand earlier. Tests/EndToEnd/Scripts/test_manifest.py checks these claims.
 
 /// The package of each library module that is imported.
 let packages: [String: String] = [
@@ -24,9 +24,9 @@ let assets: [Resource] = [
     "upload.js", "volunteer.html", "volunteer.js", "words.js",
 ].map { .embedInCode("Assets/\($0)") }
 
+/// The system's C libraries, and small modules that know nothing of dmcheck.
 // swift-format-ignore
-let product: [Target] = [
-    // The system's C libraries.
+let support: [Target] = layer("Support", [
     system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
     system("COpenSSL", pkgConfig: "libcrypto", apt: "libssl-dev"),
     system("CSQLite", pkgConfig: "sqlite3", apt: "libsqlite3-dev"),
@@ -34,21 +34,32 @@ let product: [Target] = [
     system("CXXHash", pkgConfig: "libxxhash", apt: "libxxhash-dev"),
     system("CZip", pkgConfig: "libzip", apt: "libzip-dev"),
     system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
-
-    // Foundations.
     module("Coding"),
     module("Cryptography", imports: ["COpenSSL"]),
     module("Files", imports: ["SystemPackage"]),
     module("SeededRandom"),
+])
 
-    // The cluster's protocols, without I/O.
+/// The cluster's protocols, without I/O.
+// swift-format-ignore
+let protocols: [Target] = layer("Protocols", [
     module("HashRing", imports: ["SeededRandom"]),
     module("Membership", imports: ["SeededRandom", "DequeModule"]),
     module("Consensus", imports: ["SeededRandom", "DequeModule"]),
     module("Wire", imports: ["Coding", "Consensus", "Cryptography", "Membership"]),
+])
 
-    // What a shard stores and decides, and the coordinator that replicates it.
+/// The values and formats that nodes and clients share.
+// swift-format-ignore
+let model: [Target] = layer("Model", [
     module("Values", imports: ["Coding", "HashRing"]),
+    module("Tables", imports: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"]),
+    module("API", imports: ["Coding", "HashRing", "Values"]),
+])
+
+/// What a shard stores and decides, and the coordinator that replicates it.
+// swift-format-ignore
+let core: [Target] = layer("Core", [
     module("TrustRules", imports: ["Coding", "Values"]),
     module("AnswerRules", imports: ["Coding", "Values"]),
     module("ShardMessages", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "TrustRules",
@@ -58,10 +69,11 @@ let product: [Target] = [
         "ShardStore", "TrustRules", "Values"]),
     module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "ShardMessages",
         "Values", "Wire", "DequeModule"]),
+])
 
-    // A node: its two ports, and what it serves.
-    module("Tables", imports: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"]),
-    module("API", imports: ["Coding", "HashRing", "Values"]),
+/// A node: its two ports, and what it serves.
+// swift-format-ignore
+let server: [Target] = layer("Server", [
     module("Networking", imports: ["Logging", "NIOCore", "NIOSSL"]),
     module("PeerNetwork", imports: ["Cryptography", "Files", "HashRing", "Membership", "Networking", "Values",
         "Logging", "Metrics", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ServiceLifecycle"]),
@@ -78,8 +90,11 @@ let product: [Target] = [
         "HashRing", "HTTPServer", "Membership", "Networking", "Pages", "PeerNetwork", "Routes", "Shard",
         "ShardMessages", "ShardStore", "Values", "Wire", "Logging", "Metrics", "NIOCore", "NIOPosix", "NIOSSL",
         "ServiceLifecycle", "UnixSignals"]),
+])
 
-    // The client library and the command line.
+/// The client library and the command line.
+// swift-format-ignore
+let client: [Target] = layer("Client", [
     module("CheckClient", imports: ["API", "Cryptography", "SeededRandom", "Values", "AsyncHTTPClient", "NIOCore",
         "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
     module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
@@ -89,7 +104,9 @@ let product: [Target] = [
     program("dmcheck", imports: ["AnswerRules", "CheckClient", "CommandIO", "Cryptography", "Datasets", "Files",
         "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables", "Values",
         "ArgumentParser", "Configuration", "Logging", "Subprocess"]),
-]
+])
+
+let product: [Target] = Array([support, protocols, model, core, server, client].joined())
 
 /// What the tests share, and the programs that only test. Their folders are in `Tests`.
 // swift-format-ignore
@@ -231,6 +248,12 @@ if !names(in: "DMCHECK_PART").isEmpty {
 
 func names(in variable: String) -> [String] {
     Context.environment[variable, default: ""].split(separator: " ").map(String.init)
+}
+
+/// Places modules in a folder of `Sources`.
+func layer(_ folder: String, _ modules: [Target]) -> [Target] {
+    for module in modules { module.path = "Sources/\(folder)/\(module.name)" }
+    return modules
 }
 
 func system(_ name: String, pkgConfig: String, apt: String) -> Target {

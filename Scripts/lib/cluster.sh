@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Connects the scripts to `dmcheck local` (Sources/LocalCluster), which manages a cluster on this machine.
+# Connects the scripts to `dmcheck local` (Sources/Client/LocalCluster), which manages a cluster on this machine.
 # Arguments are checked here, so that help and usage errors need no build.
 
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"

@@ -104,7 +104,7 @@ class Progress(BuildTest):
     def test_every_module_that_progress_counts_exists(self):
         names = self.run_library('echo "${module_shares[@]%%:*}" "${hot_modules[@]}"').split()
         ours = [name for name in names if not name.startswith(("NIO", "ArgumentParser"))]
-        self.assertEqual([name for name in ours if not (self.clone / "Sources" / name).is_dir()], [])
+        self.assertEqual([name for name in ours if not any(ROOT.glob(f"Sources/*/{name}"))], [])
 
     def test_an_error_that_arrives_in_pieces_is_shown_and_kept_whole(self):
         build = "echo first; printf 'a.swift: err'; sleep 1.5; printf 'or: no such module'"

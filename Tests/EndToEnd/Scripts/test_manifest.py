@@ -12,10 +12,12 @@ IMPORT = re.compile(r"^\s*(?:@\w+ |public |package |internal |private )*import (
 TOOLCHAIN = {"Darwin", "Dispatch", "Foundation", "FoundationEssentials", "Glibc", "Musl", "Synchronization", "Testing"}
 # Only a build with the trait of that name has this import.
 PLANTED = ("Node", "PlantedFaults")
+# The folders of Sources, from the bottom to the top.
+LAYERS = ["Support", "Protocols", "Model", "Core", "Server", "Client"]
 
 
 def folder(target):
-    return ROOT / target.get("path", f"Sources/{target['name']}")
+    return ROOT / target["path"]
 
 
 def declared(target):
@@ -47,14 +49,23 @@ class Manifest(unittest.TestCase):
         ]
         self.assertEqual(later, [PLANTED])
 
+    def test_the_folders_stand_in_the_order_of_the_layers(self):
+        layers = [folder(target).parent.name for target in self.targets if target["path"].startswith("Sources/")]
+        self.assertEqual(layers, sorted(layers, key=LAYERS.index))
+
+    def test_sources_holds_only_the_layers_with_their_modules_and_the_manual(self):
+        self.assertCountEqual([path.name for path in ROOT.glob("Sources/[!.]*")], [*LAYERS, "Manual"])
+        found = {path for layer in LAYERS for path in ROOT.glob(f"Sources/{layer}/[!.]*")}
+        self.assertEqual(found - {folder(target) for target in self.targets}, set())
+
     def test_only_the_client_library_passes_imports_on(self):
         files = [file for file in (ROOT / "Sources").rglob("*.swift") if "@_exported" in file.read_text()]
-        self.assertEqual({file.relative_to(ROOT).parts[1] for file in files}, {"CheckClient"})
+        self.assertEqual({file.relative_to(ROOT).parts[2] for file in files}, {"CheckClient"})
 
     def test_the_architecture_page_lists_the_modules_from_the_top_down(self):
         section = (ROOT / "Sources/Manual/Architecture.md").read_text().partition("\n## Modules\n")[2].partition("\n## ")[0]
         listed = [name for cell in re.findall(r"^\| (`.*?) \|", section, re.M) for name in re.findall(r"`(\w+)`", cell)]
-        modules = [target["name"] for target in self.targets if "path" not in target and target["type"] != "system"]
+        modules = [target["name"] for target in self.targets if target["path"].startswith("Sources/") and target["type"] != "system"]
         self.assertEqual(listed, modules[::-1])
 
     def test_each_system_library_is_named_if_it_is_missing(self):

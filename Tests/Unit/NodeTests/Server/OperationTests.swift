@@ -10,7 +10,7 @@ struct OperationTests {
     /// Reads the sources, so that there is no list of operations that one could forget too.
     @Test("every operation has exactly one handler")
     func handlers() async throws {
-        let folder = URL(filePath: #filePath).appending(path: "../../../../../Sources/API").standardized
+        let folder = URL(filePath: #filePath).appending(path: "../../../../../Sources/Model/API").standardized
         let source = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".swift") }
             .map { try String(contentsOf: folder.appending(path: $0), encoding: .utf8) }.joined()
         let declared = source.matches(of: /Self\(\),\s+\.([A-Z]+),\s+"([^"]+)"/).map { "\($0.1) \($0.2)" }
@@ -19,7 +19,7 @@ struct OperationTests {
         let served = try await TestServer.run { $0.routes.map { "\($0.method) \($0.path.text)" } }
         for operation in declared {
             let handlers = served.count { $0 == operation }
-            #expect(handlers == 1, "\(operation) needs one Route in Sources/Node/Routes")
+            #expect(handlers == 1, "\(operation) needs one Route in Sources/Server/Routes")
         }
     }
 
