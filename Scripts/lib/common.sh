@@ -3,6 +3,13 @@
 
 set -euo pipefail
 
+# This comes first, because the bash of macOS cannot even read what follows.
+if [[ $OSTYPE != linux* ]]; then
+    echo "${0##*/}: dmcheck and its scripts need Linux. On macOS or Windows, use Docker:" \
+        'see "Check in a container" in Sources/Manual/Operating.md' >&2
+    exit 1
+fi
+
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 # shellcheck disable=SC2034  # the scripts' own
 default_dir=.cluster

@@ -1,4 +1,8 @@
-import FoundationEssentials
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
 
 extension [UInt8] {
     /// Bytes from the system's source of randomness, suitable for keys and secrets.

@@ -1,5 +1,10 @@
 import COpenSSL
-import FoundationEssentials
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
 
 /// An X.509 certificate (RFC 5280), as its bytes and the parsed fields that this program uses.
 package struct Certificate: Hashable, Sendable {

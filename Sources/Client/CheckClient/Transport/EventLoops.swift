@@ -1,4 +1,3 @@
-import AsyncHTTPClient
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -11,7 +10,8 @@ import Synchronization
 enum EventLoops {
     private static let byName: Mutex<[String: MultiThreadedEventLoopGroup]> = Mutex([:])
 
-    static var shared: any EventLoopGroup { HTTPClient.defaultEventLoopGroup }
+    /// Not the HTTP client's default: on Apple's systems that is Network.framework, which lacks the TLS options used here.
+    static var shared: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 
     /// A process that uses more names than one client can have shares the loops for the rest.
     static func group(for node: NodeAddress, by proxy: ProxyServer?) -> any EventLoopGroup {
