@@ -130,8 +130,8 @@ let testTools: [Target] = [
     // Compiled as another package would compile it: it sees only public names.
     module("ReleasedNames", in: "Fixtures/Releases/Names", imports: ["CheckClient"],
         packageAccess: false).neverOptimised(),
-    program("dmcheck-bench", in: "Tools/Benchmarks", imports: ["CSQLite", "LocalCluster", "SeededRandom",
-        "ArgumentParser", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+    program("dmcheck-bench", in: "Tools/Benchmarks", imports: ["Coding", "Consensus", "CSQLite", "HashRing",
+        "LocalCluster", "SeededRandom", "Wire", "ArgumentParser", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
     program("dmcheck-chaos", in: "Tools/Chaos", imports: ["ChaosChecker", "CrawlModel", "LocalCluster", "PacketFaults",
         "SeededRandom", "ArgumentParser", "AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
 ]
@@ -274,7 +274,11 @@ func program(_ name: String, in folder: String? = nil, imports: [String]) -> Tar
 
 func tests(_ folder: String, imports: [String], exclude: [String] = [], resources: [Resource]? = nil) -> Target {
     let name = String(folder.split(separator: "/")[1])
-    return .testTarget(name: name, path: "Tests/\(folder)", exclude: exclude, resources: resources).importing(imports)
+    let target = Target.testTarget(name: name, path: "Tests/\(folder)", exclude: exclude, resources: resources)
+        .importing(imports)
+    // SwiftPM insists on an index of the tests. It need not cover the toolchain's modules.
+    target.swiftSettings? += [.unsafeFlags(["-index-ignore-system-modules"], .when(configuration: .release))]
+    return target
 }
 
 extension Package {

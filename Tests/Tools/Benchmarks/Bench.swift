@@ -69,15 +69,20 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Measure a dataset whose graph has two million follows.")
     var graph = false
 
+    @Flag(help: "Time the steps of the cluster's protocols in memory.")
+    var protocols: Bool = false
+
     @Flag(help: "Measure only the baselines.")
     var baselineOnly = false
 
     func validate() throws {
-        let choices = [cluster, relations, trust, instructions, check, dataset, graph, history, baselineOnly]
+        let choices = [
+            cluster, relations, trust, instructions, check, dataset, graph, history, protocols, baselineOnly,
+        ]
         guard choices.count(where: \.self) <= 1 else {
             throw ValidationError(
-                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --graph, --history "
-                    + "and --baseline-only"
+                "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --graph, --history, "
+                    + "--protocols and --baseline-only"
             )
         }
         if shardMegabytes != nil, !cluster { throw ValidationError("--shard-megabytes goes with --cluster") }
@@ -86,11 +91,13 @@ struct Bench: AsyncParsableCommand {
                 "--reboots and --reboot-megabytes go with --cluster, but not with --quick or --shard-megabytes")
         }
         if let rebootMegabytes, rebootMegabytes < 1 { throw ValidationError("--reboot-megabytes must be at least 1") }
-        if quick && (trust || instructions || history || graph || shardMegabytes != nil) {
+        if quick && (trust || instructions || history || graph || protocols || shardMegabytes != nil) {
             throw ValidationError(
                 "--quick goes only with the default measurement, --cluster, --relations, --check and --dataset")
         }
-        if graph, users != nil { throw ValidationError("--graph has a fixed size; leave --users out") }
+        if graph || protocols, users != nil {
+            throw ValidationError("this measurement has a fixed size; leave --users out")
+        }
         let minimum = relations ? 5000 : 50_000
         if let users, users < minimum {
             throw ValidationError("this measurement needs at least \(minimum) users")
@@ -138,6 +145,8 @@ struct Bench: AsyncParsableCommand {
             try show(await DatasetRun(run: run).measure(), .success(()))
         } else if graph {
             try show(await GraphRun(run: run).measure(), .success(()))
+        } else if protocols {
+            try show(ProtocolsRun().measure(), .success(()))
         } else if trust {
             try show(await TrustRun(run: run).measure(), .success(()))
         } else {
