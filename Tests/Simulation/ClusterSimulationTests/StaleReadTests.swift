@@ -47,7 +47,7 @@ struct StaleReadTests {
 
     @Test(
         "includes all writes acknowledged before its bound, under any failure of nodes and links",
-        arguments: (Seeds.budget == nil ? [71] : [71, 72]) as [UInt64])
+        arguments: (Seeds.isLongRun ? [71, 72] : [71]) as [UInt64])
     func bounds(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let reader = StaleReader(seed: seed)

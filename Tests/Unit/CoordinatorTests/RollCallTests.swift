@@ -94,9 +94,13 @@ private struct Gathering {
 @Suite("Nodes that start together found one cluster")
 struct RollCallTests {
     @Test("never two clusters, and one for all when the faults end", .longComputation, arguments: [2, 3, 5])
-    func neverTwo(nodes: Int) {
+    func neverTwo(nodes: Int) throws {
+        try Seeds.each(1, from: 1) { try expectOneCluster(nodes: nodes, seeds: Seeds.block($0, of: 150)) }
+    }
+
+    private func expectOneCluster(nodes: Int, seeds: Range<UInt64>) throws {
         var again = 0
-        for seed in 1...150 as ClosedRange<UInt64> {
+        for seed in seeds {
             var gathering = Gathering(nodes: nodes, seed: seed)
             var most = 0
             for step in 0..<700 {
@@ -106,7 +110,7 @@ struct RollCallTests {
             #expect(most == 1 && !gathering.disks.contains(nil), "seed \(seed)")
             if gathering.foundings > 1 { again += 1 }
         }
-        #expect(again > 0, "in some runs every disk is lost, and the nodes begin again")
+        try Seeds.requireActivity(again > 0, "the nodes never lost every disk and began again")
     }
 
     @Test("with one round of questions instead of two, the same faults do give two clusters", .longComputation)

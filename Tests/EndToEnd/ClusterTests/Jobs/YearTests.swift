@@ -6,17 +6,15 @@ import TestConditions
 import TestSupport
 import Testing
 
-/// `DMCHECK_YEARS` is the number of seeds, and `DMCHECK_FIRST_SEED` the first.
+/// `DMCHECK_YEARS` is the number of seeds.
 @Suite("Twelve months of overlapping datasets", .needsRealNodes)
 struct YearTests {
-    private static let seeds: Range<UInt64> = {
-        let number = { ProcessInfo.processInfo.environment[$0].flatMap { UInt64($0) } }
-        let first = number("DMCHECK_FIRST_SEED") ?? 1
-        return first..<first + (number("DMCHECK_YEARS") ?? 3)
-    }()
+    @Test("after each month the tables, the views, the changes and the graphs equal the truth")
+    func I14_year() async throws {
+        try await Seeds.each(Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1) { try await year(seed: $0) }
+    }
 
-    @Test("after each month the tables, the views, the changes and the graphs equal the truth", arguments: seeds)
-    func I14_year(seed: UInt64) async throws {
+    private func year(seed: UInt64) async throws {
         let scratch = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID())"
         try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: scratch) }
@@ -46,10 +44,8 @@ struct YearTests {
             try await TestNode.run(in: folder, clock: clock) { try await year.finish(in: Office($0)) }
             clock.advance(by: .seconds(31 * 86_400))
         }
-        #expect(
-            year.seen.isSuperset(of: [
-                "verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers",
-            ]), "\(year.seen)")
+        let wanted: Set = ["verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers"]
+        try Seeds.requireActivity(wanted.isSubset(of: year.seen), "it lacks \(wanted.subtracting(year.seen))")
     }
 }
 

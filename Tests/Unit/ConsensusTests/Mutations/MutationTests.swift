@@ -18,14 +18,16 @@ struct MutationTests {
     @Test("are each found, by a scenario or by the simulation")
     func found() async throws {
         let scenarios = try Scenario.all()
+        let simulated = Set(try RegressionTests.all().compactMap(\.fault))
         let findings = await withTaskGroup(of: [(Int, Finding)].self) { group in
             for half in 0..<2 {
                 group.addTask {
                     Mutation.all.indices.filter { $0 % 2 == half }.map { position in
                         let (name, fault) = Mutation.all[position]
                         let differing = scenarios.filter { $0.run(rules: fault) != $0.text }.map(\.name)
-                        // An unoptimised build simulates only the faults that no scenario detects.
-                        let simulation = isOptimised || differing.isEmpty ? Self.simulate(fault) : nil
+                        // A search that finds nothing takes all seeds, so it is made only if no scenario detects the fault.
+                        let isWorthSearching = isOptimised && simulated.contains(name)
+                        let simulation = isWorthSearching || differing.isEmpty ? Self.simulate(fault) : nil
                         return (position, Finding(name: name, scenarios: differing, simulation: simulation))
                     }
                 }

@@ -1,24 +1,22 @@
 import Consensus
-import Foundation
 import TestConditions
 import Testing
 
 @Suite("Simulated groups", .longComputation)
 struct SimulationTests {
-    /// The seeds, with 1,000 steps each. `CONSENSUS_SEEDS` sets their number and `CONSENSUS_FIRST_SEED` the first one.
-    static let seeds = number("CONSENSUS_SEEDS") ?? (isOptimised ? 20_000 : 500)
-    static let first = number("CONSENSUS_FIRST_SEED") ?? 1
-
-    private static func number(_ name: String) -> UInt64? {
-        ProcessInfo.processInfo.environment[name].flatMap { UInt64($0) }
-    }
+    /// The number of seeds, with 1,000 steps each. Those that once failed are in ``RegressionTests``.
+    static let seeds = Seeds.number("CONSENSUS_SEEDS") ?? (isOptimised ? 20_000 : 500)
 
     @Test("keep all safety properties under any failure")
-    func promises() async {
+    func promises() async throws {
+        try await Seeds.each(1, from: 1) { await explore(from: Seeds.block($0, of: Self.seeds).lowerBound) }
+    }
+
+    private func explore(from first: UInt64) async {
         let workers: UInt64 = 2
         let (tally, failures) = await withTaskGroup(of: (SimulationTally, [String]).self) { group in
             for worker in 0..<workers {
-                group.addTask { Self.explore(worker: worker, workers: workers) }
+                group.addTask { Self.explore(from: first, worker: worker, workers: workers) }
             }
             var tally = SimulationTally()
             var failures: [String] = []
@@ -33,7 +31,7 @@ struct SimulationTests {
         #expect(failures.isEmpty, "\(failures.joined(separator: "\n"))")
     }
 
-    private static func explore(worker: UInt64, workers: UInt64) -> (SimulationTally, [String]) {
+    private static func explore(from first: UInt64, worker: UInt64, workers: UInt64) -> (SimulationTally, [String]) {
         var tally = SimulationTally()
         var failures: [String] = []
         var seed = first + worker

@@ -72,16 +72,26 @@ struct DetectionTests {
         last.append(times.max() ?? .infinity)
     }
 
+    @Test("every member learns of every crash")
+    func everyMemberLearns() throws {
+        try Seeds.each(1, from: 1) { seed in
+            let measured = try Self.measure(members: 100, crashes: 20, spacing: 2, seed: seed)
+            #expect(measured.last.maximum < 30)
+        }
+    }
+
     @Test("a crash is noticed by the first and the last member in half of the reference's time, at its load")
     func detection() throws {
         let reference = try Self.measure(
             "reference", members: 5, crashes: 200, spacing: 40, seed: 1, parameters: .reference)
-        let table = [
+        var table = [
             try Self.measure(members: 5, crashes: 400, spacing: 20, seed: 1),
             try Self.measure(members: 50, crashes: 200, spacing: 20, seed: 2),
-            try Self.measure(members: 500, crashes: 120, spacing: 2, seed: 3),
-            try Self.measure(members: 1000, crashes: 120, spacing: 2, seed: 4),
         ]
+        if Seeds.isLongRun {
+            table.append(try Self.measure(members: 500, crashes: 120, spacing: 2, seed: 3))
+            table.append(try Self.measure(members: 1000, crashes: 120, spacing: 2, seed: 4))
+        }
         let heading = [
             "detection of a crash, seconds; load in datagrams per member and second while nothing happens",
             "settings  members crashes   first p50      p99 last p50      p99        load",

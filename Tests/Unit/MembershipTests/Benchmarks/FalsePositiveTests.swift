@@ -1,4 +1,3 @@
-import Foundation
 import Membership
 import TestConditions
 import Testing
@@ -72,25 +71,25 @@ struct FalsePositiveTests {
         }
     }
 
-    @Test("no healthy member is declared dead in a day of up to 10 % loss, even beside members that pause")
+    @Test("no healthy member is declared dead at up to 10 % loss, even beside members that pause")
     func falsePositives() throws {
-        // `Scripts/test --long` gives the easier cases a whole day too.
-        let isLong = ProcessInfo.processInfo.environment["DMCHECK_SCENARIO_SECONDS"] != nil
-        var table = ["false positives, 20 members, " + (isLong ? "a day" : "a day or a quarter of one")]
+        let (hours, comparedHours): (Int64, Int64) = Seeds.isLongRun ? (24, 6) : (1, 1)
+        var table = ["false positives, 20 members, \(hours) h"]
         table.append("      settings loss pausing   per member-day  pausing dead  failed probes    load")
         for (loss, pausing) in [(0, false), (5, false), (10, false), (0, true), (10, true)] {
-            let measured = try Self.measure(loss: loss, pausing: pausing, hours: loss == 10 || isLong ? 24 : 6)
+            let measured = try Self.measure(loss: loss, pausing: pausing, hours: hours)
             table.append(measured.row)
             #expect(measured.falseDeaths == 0, "seed \(100 + loss)")
         }
-        let lossy = try Self.measure(loss: 20, pausing: false, hours: 6)
+        let lossy = try Self.measure(loss: 20, pausing: false, hours: comparedHours)
         table.append(lossy.row)
         #expect(lossy.falseDeaths <= 1)
 
-        let reference = try Self.measure("reference", loss: 10, pausing: false, hours: 6, parameters: .reference)
+        let reference = try Self.measure(
+            "reference", loss: 10, pausing: false, hours: comparedHours, parameters: .reference)
         table.append(reference.row)
         print(table.joined(separator: "\n"))
-        let ours = try Self.measure(loss: 10, pausing: false, hours: 6)
+        let ours = try Self.measure(loss: 10, pausing: false, hours: comparedHours)
         #expect(ours.load < 1.05 * reference.load, "second opinions add less than 5 % of load")
     }
 }

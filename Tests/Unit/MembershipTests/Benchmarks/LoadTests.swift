@@ -5,13 +5,16 @@ import Testing
 /// A member's traffic and the spread of updates, by cluster size.
 @Suite("load and convergence", .longComputation)
 struct LoadTests {
+    private let mostMembers = Seeds.isLongRun ? 1000 : 200
+
     @Test("a member's load does not grow with the cluster")
     func load() throws {
         var table = ["load per member and second, and with one crash every ten seconds"]
         table.append("members datagrams    bytes  bytes over links   datagrams    bytes  with crashes")
         var datagrams: [Double] = []
         var bytes: [Double] = []
-        for (count, seconds) in [(50, 600), (200, 300), (500, 200), (1000, 200)] as [(Int, Int64)] {
+        for (count, seconds) in [(50, 600), (200, 300), (500, 200), (1000, 200)] as [(Int, Int64)]
+        where count <= mostMembers {
             let cluster = try SimulatedCluster(members: count, seed: UInt64(count))
             cluster.keeps = { _ in false }
             cluster.run(seconds: seconds)
@@ -36,7 +39,7 @@ struct LoadTests {
         }
         print(table.joined(separator: "\n"))
         #expect(datagrams.allSatisfy { (1.9...2.1).contains($0) }, "one ping and one answer a second")
-        #expect((bytes.max() ?? .infinity) < 1.25 * (bytes.min() ?? 0), "flat from 50 to 1000 members")
+        #expect((bytes.max() ?? .infinity) < 1.25 * (bytes.min() ?? 0), "flat from 50 to \(mostMembers) members")
     }
 
     /// Seconds until the last of `members` knows what one of them changed.
@@ -65,11 +68,19 @@ struct LoadTests {
         return times
     }
 
+    @Test("an update reaches everyone although datagrams are lost")
+    func lossyUpdates() throws {
+        try Seeds.each(1, from: 1) { seed in
+            let times = Distribution(try convergence(members: 50, loss: 10, seed: seed))
+            #expect(times.maximum < 90)
+        }
+    }
+
     @Test("an update reaches everyone within a number of gossip intervals that grows with log n")
     func updates() throws {
         var table = ["convergence of an update to all members, in gossip intervals of 0.2 s"]
         table.append("members  loss      p50      max  p50/log2(n)")
-        for count in [5, 50, 200, 1000] {
+        for count in [5, 50, 200, 1000] where count <= mostMembers {
             for loss in [0, 10] {
                 let times = Distribution(
                     try convergence(members: count, loss: loss, seed: UInt64(count + loss)).map { $0 / 0.2 })

@@ -63,10 +63,14 @@ struct PartitionTests {
         }
     }
 
-    @Test("all views agree after healing, in each of 10,000 random schedules")
+    @Test("all views agree after healing, in each of 1,000 random schedules")
     func agreement() throws {
+        try Seeds.each(1, from: 1) { try expectAgreement(seeds: Seeds.block($0, of: 1_000)) }
+    }
+
+    private func expectAgreement(seeds: Range<UInt64>) throws {
         var times: [Bool: [Double]] = [:]
-        for seed in UInt64(1)...10_000 {
+        for seed in seeds {
             guard let outcome = try Self.run(seed: seed) else {
                 Issue.record("seed \(seed): views differ 180 s after healing")
                 continue
@@ -82,7 +86,8 @@ struct PartitionTests {
                     + distribution.median.text(2) + distribution.p99.text(2) + distribution.maximum.text(2))
         }
         print(table.joined(separator: "\n"))
-        #expect((times[true]?.count ?? 0) > 3000, "enough schedules declare a member dead")
         #expect(Distribution(times[true] ?? []).median < 10)
+        let withDeaths = times[true]?.count ?? 0
+        try Seeds.requireActivity(withDeaths > 300, "\(withDeaths) schedules declare a member dead")
     }
 }

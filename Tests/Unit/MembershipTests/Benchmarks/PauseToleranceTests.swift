@@ -6,8 +6,8 @@ import Testing
 @Suite("the price of fast detection", .longComputation)
 struct PauseToleranceTests {
     /// Pauses one of 20 members `trials` times. Returns the share of pauses in which any member declared it dead.
-    private func share(seconds: Int64, parameters: Parameters, trials: Int = 60) throws -> Double {
-        let cluster = try SimulatedCluster(members: 20, seed: UInt64(seconds), parameters: parameters)
+    private func share(seconds: Int64, parameters: Parameters, trials: Int = 60, seed: UInt64? = nil) throws -> Double {
+        let cluster = try SimulatedCluster(members: 20, seed: seed ?? UInt64(seconds), parameters: parameters)
         cluster.keeps = { if case .dead = $0 { true } else { false } }
         cluster.run(seconds: 5)
         var buried = 0
@@ -24,6 +24,14 @@ struct PauseToleranceTests {
             if !cluster.reports.isEmpty { buried += 1 }
         }
         return Double(buried) / Double(trials)
+    }
+
+    @Test("a paused member is accepted again, and no other is declared dead")
+    func returns() throws {
+        try Seeds.each(1, from: 1) { seed in
+            let buried = try share(seconds: 3, parameters: .lan, seed: seed)
+            try Seeds.requireActivity(buried > 0, "no member was declared dead")
+        }
     }
 
     @Test("pauses below two seconds are tolerated; the reference tolerates five, but detects a crash later")

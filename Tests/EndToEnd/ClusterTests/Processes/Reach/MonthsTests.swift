@@ -2,11 +2,12 @@ import Foundation
 import LocalCluster
 import NIOHTTP1
 import SeededRandom
+import TestConditions
 import TestSupport
 import Testing
 
 extension RealNodes {
-    /// `DMCHECK_WORLDS` is the number of seeds for each kind of group, and `DMCHECK_FIRST_SEED` is the first of them.
+    /// `DMCHECK_WORLDS` is the number of seeds for each kind of group.
     @Suite("check --update and a dataset agree with each other and with the truth, month after month")
     struct MonthsTests {
         struct Part {
@@ -110,17 +111,17 @@ extension RealNodes {
             }
         }
 
-        private static let seeds = {
-            let environment = ProcessInfo.processInfo.environment
-            let first = environment["DMCHECK_FIRST_SEED"].flatMap { Int($0) } ?? 1
-            return first..<first + (environment["DMCHECK_WORLDS"].flatMap { Int($0) } ?? 1)
-        }()
-
         private static let sharedHeadings =
             ["account", "accountID", "currentName", "verdict", "previousVerdict"] + RandomWorld.columns
 
-        @Test(arguments: Group.allCases, seeds)
-        func months(group: Group, seed: Int) async throws {
+        @Test(arguments: Group.allCases)
+        func months(group: Group) async throws {
+            try await Seeds.each(Int(Seeds.number("DMCHECK_WORLDS") ?? 1), from: 1) {
+                try await months(group: group, seed: Int($0))
+            }
+        }
+
+        private func months(group: Group, seed: Int) async throws {
             try await Self.withNode(seed: seed) { world, node in
                 let check = "check \(group.addresses.joined(separator: " ")) --from \(group.senders)"
                 try await world.run("\(check) -o ~/people.ndjson")
@@ -143,7 +144,7 @@ extension RealNodes {
                 let endings = [Ending.whole] + [Ending.whole, .silent, .cutShort].shuffled(using: &generator)
                 for (number, ending) in endings.enumerated() {
                     if number > 0 { try await world.steer("/month") }
-                    let place: Comment = "DMCHECK_FIRST_SEED=\(seed), \(group), month \(number + 1), \(ending)"
+                    let place: Comment = "\(group), month \(number + 1), \(ending)"
                     let month = try await Month(of: group, in: world, ending: ending)
                     let before = (table: table, dataset: dataset)
                     try await world.run("\(check) --update ~/people.ndjson", status: ending == .cutShort ? 1 : 0)
@@ -196,7 +197,8 @@ extension RealNodes {
                     #expect(differing.subtracting(excused) == [], place)
                     flagsSeen.formUnion(table.flatMap(\.flags))
                 }
-                #expect(flagsSeen.isSuperset(of: ["new", "left", "added", "renamed"]), "DMCHECK_FIRST_SEED=\(seed)")
+                try Seeds.requireActivity(
+                    flagsSeen.isSuperset(of: ["new", "left", "added", "renamed"]), "only \(flagsSeen)")
             }
         }
 
