@@ -14,7 +14,7 @@ on:
         default: ""
       seconds:
         description: seconds for each simulated scenario
-        default: "360"
+        default: "210"
 
 permissions:
   contents: read
@@ -41,7 +41,7 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: Scripts/test
+      - run: Scripts/test --all
       - name: files of a failed chaos run
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
@@ -72,6 +72,7 @@ jobs:
       - shell: bash
         run: |
           CI=false Scripts/test | tee test.log
+          CI=false Scripts/test --all | tee -a test.log
           ! grep '^note: see the findings of ' test.log
       - run: Scripts/run --nodes 3
       - run: Scripts/install
@@ -108,10 +109,10 @@ jobs:
     container: swift:6.3
     steps:
       - uses: actions/checkout@v4
-      # About thirty scenarios of six minutes each take three hours, however fast the machine is.
+      # About fifty simulations of 210 seconds each take three hours, however fast the machine is.
       - name: as many seeds as fit
         env:
-          BUDGET: ${{ inputs.seconds || '360' }}
+          BUDGET: ${{ inputs.seconds || '210' }}
           DMCHECK_TRACES: .build/traces
           # Other seeds every time.
           RUN: ${{ github.run_number }}

@@ -40,7 +40,7 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           Scripts/package --dir packages --image ${{ github.event_name == 'push' && '--tag "$GITHUB_REF_NAME"' || '' }}
-      - run: Scripts/test
+      - run: Scripts/test --all
       - name: download the previous release, if there is one
         env:
           GH_TOKEN: ${{ github.token }}

@@ -12,7 +12,7 @@
 
 # The small modules in which `dmcheck check` spends most of its time without optimisation. The quick build optimises them.
 hot_modules=(Coding Cryptography HashRing SeededRandom Values)
-# What the simulations run millions of times. With the tests, it optimises these too.
+# What the simulations run millions of times. After `optimise_simulations`, it optimises these too.
 simulated_modules=(
     AnswerRules ClusterSimulation Consensus ConsensusTests Coordinator CrawlModel HashRingTests Membership MembershipTests
     PlantedFaults Shard ShardMessages ShardStore TestConditions TrustRules Wire
@@ -73,6 +73,7 @@ require_swift() {
 #   swift_package   the package's folder, if it is not this one
 #   swift_targets   the targets to which the package is limited
 #   swift_launcher  an array: the command that runs swift, such as `timeout 60`
+#   slow_tests      `real` leaves out the tests that are long computations
 swiftpm() {
     local kind=$1 command=$2 folder=${swift_package:-$root} options=() variables=() optimised=("${hot_modules[@]}") name
     shift 2
@@ -94,9 +95,8 @@ swiftpm() {
     # gets none that change from run to run. Only tests need those of the program.
     for name in CI DMCHECK_BUILD_SYSTEM DMCHECK_LEFT_OUT DMCHECK_OPTIMISED OLDPWD PWD SHLVL _; do variables+=(-u "$name"); done
     [[ $command == test ]] || for name in "${!DMCHECK_@}"; do variables+=(-u "$name"); done
-    variables+=(DMCHECK_SLOW_TESTS=yes)
-    # Once the tests were built, their choice stays. Otherwise each change of script would compile these modules again.
-    [[ ! -e $build_notes/quick-tests.begun ]] || optimised+=("${simulated_modules[@]}")
+    variables+=("DMCHECK_SLOW_TESTS=${slow_tests:-yes}")
+    [[ ! -e $build_notes/quick-simulations ]] || optimised+=("${simulated_modules[@]}")
     [[ $kind != quick ]] || variables+=("DMCHECK_OPTIMISED_MODULES=${optimised[*]}")
     [[ -z ${swift_targets:-} ]] || variables+=("DMCHECK_PART=$swift_targets")
     # A plan that is kept from a build with `--product` would build every product of every dependency.
@@ -121,14 +121,18 @@ programs_of() {
 # swift_build KIND [OPTION ...]
 swift_build() { swiftpm "$1" build "${@:2}" && note_programs "$1"; }
 
-# build_tests KIND: builds all programs and tests.
+# Adds `simulated_modules` to what the quick build optimises. The choice stays, or each change of script would compile them again.
+optimise_simulations() { mkdir -p "$build_notes" && touch "$build_notes/quick-simulations"; }
+
+# build_tests KIND: builds all programs and tests, or those of `swift_targets`.
 build_tests() {
     local product note=$build_notes/$1
     mkdir -p "$build_notes"
     touch "$note-tests.begun"
     swift_build "$1" --build-tests || return
-    [[ -z ${swift_targets:-} ]] || return 0
-    for product in dmcheck dmcheck-bench dmcheck-chaos; do touch -r "$note-tests.begun" "$note-$product.built"; done
+    for product in dmcheck dmcheck-bench dmcheck-chaos; do
+        [[ " ${swift_targets:-$product} " != *" $product "* ]] || touch -r "$note-tests.begun" "$note-$product.built"
+    done
 }
 
 # run_tests KIND [OPTION ...]: runs tests that are built, also those that a plain `swift test` skips.

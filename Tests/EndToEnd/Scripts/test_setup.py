@@ -1,12 +1,7 @@
 """What the scripts do on machines that lack something."""
 
-import functools
-import os
 import re
-import select
 import shutil
-import signal
-import subprocess
 
 from machine import ROOT, MachineTest
 
@@ -83,98 +78,15 @@ class Journeys(MachineTest):
         self.assertEqual(self.journeys("", status=1), set())
 
 
-class Summary(MachineTest):
-    """Scripts/test on a machine without linters and browser. The build and the program's tests are made up."""
-
-    PASSED = "echo Test run with 7 tests passed"
-
-    def setUp(self):
-        super().setUp()
-        for name in ("awk", "cmp", "cut", "nice", "shuf", "sort"):
-            (self.bin / name).symlink_to(shutil.which(name))
-        for name in ("curl", "ip", "faketime", "program"):
-            self.add(name)
-        self.add("tests", self.PASSED)
-        self.add("python3", "[[ $2 != pip ]]")
-        self.add_swift()
-        (self.clone / "Scripts/run").write_text('#!/usr/bin/env bash\n"$DMCHECK_BIN" main job "$DMCHECK_BIN"\n')
-        (self.clone / "Scripts/chaos").write_text("#!/usr/bin/env bash\n")
-        (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
-
-    def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
-        summary = self.shell("Scripts/test").partition("== summary")[2]
-        self.assertEqual(summary.count("Test run with 7 tests"), 3)
-        self.assertIn("left out: types of JavaScript (tsc)", summary)
-        self.assertIn("left out: the pages in a browser", summary)
-        self.assertNotIn("everything passed", summary)
-
-    def test_the_entry_point_of_ci_fails(self):
-        self.assertIn("failed: lint and types configuration browser\n", self.shell(".ci/run", status=1))
-
-    def test_a_failure_in_any_lane_fails_the_run(self):
-        for pattern, step in (("ChaosTests", "tests with real nodes"), ("ConsensusTests", "simulations")):
-            with self.subTest(step):
-                self.add("tests", f"{self.PASSED}; [[ $* != *--filter*{pattern}* ]]")
-                self.assertIn(f"failed: {step}\n", self.shell("Scripts/test", status=1))
-
-    def test_ci_runs_the_tests_and_the_main_job_with_the_optimised_program(self):
-        self.shell(".ci/run", status=1)
-        runs = re.findall(r"^tests .*", self.calls(), re.M)
-        self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
-        self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
-
-    def test_a_warning_fails_ci_unless_it_is_about_the_build_system_itself(self):
-        notice = "warning: '--build-system native' has been deprecated and will be removed in a future release"
-        noise = "Package.swift: Wire: clang: warning: argument unused during compilation: '-rdynamic'"
-        self.shell("Scripts/test --filter Any", CI="true", SWIFT_SAYS=f"{notice}\n{noise}")
-        output = self.shell("Scripts/test --filter Any", status=1, CI="true", SWIFT_SAYS="warning: a file is unhandled")
-        self.assertIn("failed: no warnings", output)
-
-    def test_a_warning_is_a_note_outside_ci(self):
-        output = self.shell("Scripts/test --filter Any", SWIFT_SAYS="Sources/A.swift:1:1: warning: the task is not used")
-        steps, _, summary = output.partition("== summary")
-        self.assertIn("the task is not used", steps.partition("== no warnings")[2])
-        self.assertRegex(summary, r"\nno warnings +note ")
-        self.assertIn("note: see the findings of the compiler", summary)
-        self.assertTrue(summary.endswith("\npassed, with notes\n"), summary)
-
-    def test_findings_of_the_formatter_and_the_linters_fail_only_ci(self):
-        (self.clone / "Scripts/dev/format").write_text("#!/usr/bin/env bash\nexit 1\n")
-        for tool in ("shellcheck", "biome", "tsc", "promtool"):
-            self.add(tool)
-        for tool in ("ruff", "systemd-analyze"):
-            self.add(tool, "echo a new rule; exit 1")
-        summary = self.shell("Scripts/test").partition("== summary")[2]
-        self.assertEqual(re.findall(r"^(\w.*?) +note +\d+ s$", summary, re.M), ["format", "lint and types", "configuration"])
-        self.assertIn("failed: format lint and types configuration browser\n", self.shell(".ci/run", status=1))
-
-    def test_a_wrong_alert_is_no_matter_of_style(self):
-        self.add("promtool", "[[ $1 != test ]]")
-        self.add("systemd-analyze", "exit 1")
-        self.assertIn("failed: configuration\n", self.shell("Scripts/test", status=1))
-
-    def test_no_test_outlives_a_run_that_is_stopped(self):
-        # As SwiftPM does, it starts the tests in a process group of their own. They hold a pipe open while they live.
-        self.add("tests", 'set -m; sleep 600 >"$HOME/alive" & wait')
-        os.mkfifo(self.clone / "alive")
-        for stop in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            with self.subTest(stop.name):
-                run = subprocess.Popen(
-                    ["timeout", "60", "Scripts/test", "--filter", "Any"], cwd=self.clone, start_new_session=True,
-                    # Under nohup or in the background, the signal would be ignored.
-                    preexec_fn=functools.partial(signal.signal, stop, signal.SIG_DFL),
-                    env={"PATH": str(self.bin), "HOME": str(self.clone)}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                )
-                with open(self.clone / "alive") as alive:
-                    os.killpg(run.pid, stop)
-                    self.assertEqual(select.select([alive], [], [], 60)[0], [alive])
-                run.wait()
-
-    def test_a_run_fails_if_no_test_ran_or_a_slow_one_was_skipped(self):
-        for output in ("Test run with 0 tests passed", "Test run with 7 tests passed. Skipped: Scripts/test runs it"):
-            with self.subTest(output):
-                self.add("tests", f"echo '{output}'")
-                self.assertIn("failed: tests\n", self.shell("Scripts/test --filter Any", status=1))
+class OtherSystems(MachineTest):
+    def test_every_script_says_at_once_that_it_needs_linux(self):
+        scripts = [file for file in ROOT.glob("Scripts/**/*") if file.is_file() and file.read_text().startswith("#!/usr/bin/env bash")]
+        self.assertGreater(len(scripts), 20)
+        # The bash of macOS fails on this file.
+        (self.clone / "Scripts/lib/packages.sh").write_text("exit 3")
+        for script in scripts:
+            with self.subTest(script.name):
+                self.assertRegex(self.shell(str(script.relative_to(ROOT)), status=1, OSTYPE="darwin24"), r"\A.*need Linux.*Docker.*\n\Z")
 
 
 class ReleasedNames(MachineTest):

@@ -32,7 +32,7 @@ class Workflows(unittest.TestCase):
             with self.subTest(name):
                 workflow = (ROOT / f".github/workflows/{name}.yml").read_text()
                 self.assertRegex(workflow, r'\nenv:\n(  #.*\n)*  DMCHECK_OPTIMISED: "yes"\n')
-                self.assertIn("- run: Scripts/test\n", workflow)
+                self.assertIn("- run: Scripts/test --all\n", workflow)
 
     def test_the_long_run_starts_by_itself_only_weekly_and_in_a_public_repository(self):
         triggers, _, jobs = (ROOT / ".github/workflows/long.yml").read_text().partition("\njobs:\n")

@@ -1,0 +1,162 @@
+# shellcheck shell=bash
+# The part of Scripts/test that runs steps, also side by side, and reports on them.
+#
+# A step has two files in the folder `log`: NAME.output from its start, and NAME.result from its end. The file `steps` lists
+# the names. If `is_verbose` is set, each step's output is shown as it comes.
+
+source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+
+note_pattern='^note: see the findings of '
+# The lines of Swift Testing that count a test. Its last line, about the whole run, has the same form.
+passed_pattern=' Test ("|\w+\().* passed after ' failed_pattern=' Test ("|\w+\().* failed after '
+is_verbose='' terminal='' lanes=()
+
+begin_steps() {
+    log=$(mktemp -d)
+    : >"$log/steps"
+    export DMCHECK_LEFT_OUT=$log/left-out
+    trap 'stop_lanes; rm -rf "$log"' EXIT
+    trap 'exit 130' INT
+    [[ ! -t 1 || ${TERM:-} == dumb ]] || terminal=yes
+    [[ $is_verbose ]] || { show_progress & reporter=$!; }
+}
+
+# step NAME COMMAND ...: runs a command, and prints a line with its result. Its output follows unless it has passed.
+step() {
+    local name=$1 output=$log/$1.output began=$SECONDS result=passed report
+    shift
+    : >"$output"
+    echo "$name" >>"$log/steps"
+    if [[ $is_verbose ]]; then
+        printf '\n== %s\n' "$name"
+        "$@" 2>&1 </dev/null | tee -i "$output" || result=FAILED
+    else
+        ("$@") >"$output" 2>&1 </dev/null || result=FAILED
+    fi
+    if [[ $result == passed ]] && grep -q "$note_pattern" "$output"; then result=note; fi
+
+    printf -v report '%-28s %-7s %4d s' "$name" "$result" $((SECONDS - began))
+    echo "$report" >"$log/$name.result"
+    [[ $result == passed || $is_verbose ]] || report+=$'\n'$(without_successes "$output")$'\n'
+    [[ -z $terminal ]] || write_over ''
+    printf '%s\n' "$report"
+}
+
+has_passed() { grep -qsE ' (passed|note) ' "$log/$1.result"; }
+
+# advise TOOLS COMMAND ...: runs a check whose findings are only a note outside CI.
+advise() { "${@:2}" || note_findings "$1"; }
+
+# Prints a step's output without the files that were compiled and the tests that passed. After a crash or a time-out, it adds
+# what was running.
+without_successes() {
+    grep -avE '^\[[0-9/]+\] |^seed (begins|ends): | (Test|Suite) .*( started\.$| passed after | skipped)' "$1" || true
+    ! grep -q 'Test run with' "$1" || return 0
+    grep -aE ' Test .* started\.$' "$1" | tail -n 1 || true
+    unfinished_seeds "$1"
+}
+
+# Reads the lines that `Seeds` prints.
+unfinished_seeds() {
+    awk -F ': ' '$1 == "seed begins" { running[$2]++ } $1 == "seed ends" { running[$2]-- }
+        END { for (command in running) if (running[command] > 0) print "did not end: " command }' "$@"
+}
+
+# Runs a command beside the others, in a process group of its own. Sets `lane`.
+start_lane() {
+    set -m
+    ("$@") </dev/null &
+    lane=$!
+    set +m
+    lanes+=("$lane")
+}
+
+wait_for_lanes() {
+    for lane in "${lanes[@]}"; do wait "$lane" || true; done
+    lanes=()
+}
+
+stop_lanes() {
+    for lane in "${lanes[@]}"; do kill -- "-$lane" 2>/dev/null || true; done
+    [[ -z ${reporter:-} ]] || { kill "$reporter" && wait "$reporter"; } 2>/dev/null || true
+    reporter=''
+    [[ -z $terminal ]] || write_over ''
+}
+
+# until_silent SECONDS FILE COMMAND ...: runs a command, and ends it when it has written nothing to the file for so long. Unlike
+# a limit on the whole time, this holds for any number of tests and seeds.
+until_silent() (
+    limit=$1 file=$2 heard=$SECONDS size=0
+    start_lane "${@:3}"
+    trap 'kill -- "-$lane" 2>/dev/null || true' EXIT
+    trap 'exit 130' HUP INT PIPE TERM
+    while kill -0 "$lane" 2>/dev/null; do
+        sleep 0.2
+        previous=$size size=$(wc -c <"$file")
+        ((size == previous)) || heard=$SECONDS
+        ((SECONDS - heard <= limit)) || { echo "stopped after $limit s without any output"; exit 1; }
+    done
+    wait "$lane"
+)
+
+# Prints a running step's name, and how far it is.
+progress_of() {
+    local output=$log/$1.output count
+    if count=$(grep -acE "$passed_pattern" "$output"); then
+        echo "$1 ($count passed)"
+    elif count=$(grep -acE '^\[[0-9/]+\] Compiling \w+ \S+\.swift' "$output"); then
+        echo "$1 ($count modules)"
+    else
+        echo "$1"
+    fi
+}
+
+# Names the running steps: on a terminal in its last line, and otherwise once a minute.
+show_progress() {
+    local name running text minute=0
+    while sleep 1 >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
+        [[ $terminal ]] || ((SECONDS / 60 > minute)) || continue
+        minute=$((SECONDS / 60)) running=''
+        while read -r name; do
+            [[ -f $log/$name.result ]] || running+=", $(progress_of "$name")"
+        done <"$log/steps"
+        printf -v text '  %d:%02d so far%s' "$minute" $((SECONDS % 60)) "${running/#,/:}"
+        if [[ $terminal ]]; then write_over "$text"; else echo "$text"; fi
+    done
+}
+
+# Adds up the tests of Swift Testing and of Python's unittest.
+count_tests() {
+    local passed failed
+    passed=$(cat "$log"/*.output | grep -acE "$passed_pattern|\.\.\. ok$") || true
+    failed=$(cat "$log"/*.output | grep -acE "$failed_pattern|^(FAIL|ERROR): test_") || true
+    echo "tests: $passed passed, $failed failed"
+}
+
+# Prints the summary, and sets `failed` to the steps that have not passed.
+summarise() {
+    local name
+    stop_lanes
+    failed=()
+    printf '\n== summary\n'
+    while read -r name; do
+        # A step whose lane was killed has no result.
+        has_passed "$name" || failed+=("$name")
+        grep -sv ' passed ' "$log/$name.result" || true
+    done <"$log/steps"
+    count_tests
+    printf 'time: %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
+    [[ ! -s $DMCHECK_LEFT_OUT ]] || cat "$DMCHECK_LEFT_OUT"
+    grep -ah "$note_pattern" "$log"/*.output || true
+}
+
+# The last line of a run in which no step has failed.
+show_success() {
+    if [[ -s $DMCHECK_LEFT_OUT ]]; then
+        echo 'passed, without the checks that were left out'
+    elif grep -q "$note_pattern" "$log"/*.output; then
+        echo 'passed, with notes'
+    else
+        echo 'everything passed'
+    fi
+}

@@ -1,0 +1,172 @@
+"""Scripts/test on a machine without linters and browser. The build and the program's tests are made up."""
+
+import functools
+import os
+import re
+import select
+import shutil
+import signal
+import subprocess
+
+from machine import ROOT, MachineTest
+
+
+class ScriptTest(MachineTest):
+    PASSED = "echo '✔ Test good() passed after 1 second.'; echo '✔ Test run with 7 tests passed after 1 second.'"
+
+    def setUp(self):
+        super().setUp()
+        for name in ("awk", "cmp", "cut", "nice", "shuf", "sort", "wc"):
+            (self.bin / name).symlink_to(shutil.which(name))
+        for name in ("curl", "ip", "faketime", "program"):
+            self.add(name)
+        self.add("tests", self.PASSED)
+        self.add("python3", "[[ $2 != pip ]]")
+        self.add_swift()
+        (self.clone / "Scripts/run").write_text('#!/usr/bin/env bash\n"$DMCHECK_BIN" main job "$DMCHECK_BIN"\n')
+        (self.clone / "Scripts/chaos").write_text('#!/usr/bin/env bash\n"$DMCHECK_BIN" chaos "$@"\n')
+        (self.clone / "Scripts/dev/generate-sample-users").write_text("#!/usr/bin/env bash\ncat cluster/sample-users.csv\n")
+
+
+class ShortRun(ScriptTest):
+    def test_it_shows_a_line_for_each_step_and_counts_the_tests(self):
+        steps, _, summary = self.shell("Scripts/test", CI="true").partition("\n== summary")
+        names = ["build", "no warnings", "protocols and simulations", "unit tests", "check against the truth", "main job", "chaos"]
+        self.assertCountEqual([re.sub(r" +passed +\d+ s", "", line) for line in steps.splitlines()], names)
+        self.assertIn("\ntests: 2 passed, 0 failed\n", summary)
+        self.assertIn("Scripts/test --all", summary)
+
+    def test_it_shows_in_full_only_what_fails(self):
+        self.add("tests", f"{self.PASSED}; echo '↳ 1 is not 2'; echo '✘ Test bad() failed after 1 second.'; exit 1")
+        output = self.shell("Scripts/test", status=1)
+        self.assertIn("1 is not 2", output)
+        self.assertNotIn("good()", output)
+        self.assertIn("\ntests: 2 passed, 2 failed\n", output)
+
+    def test_it_installs_nothing_beyond_the_needs_of_the_program_and_python(self):
+        self.add("id", "echo 0")
+        for name in ("apt-get", "dpkg-query", "micromamba", "npm"):
+            self.add(name)
+        needed = self.shell('source Scripts/lib/common.sh; echo "${needed_packages[@]}"').strip()
+        self.shell("Scripts/test")
+        self.assertEqual(re.findall(r"install -y (.*) -q", self.calls()), [f"{needed} python3"])
+        self.assertNotRegex(self.calls(), r"micromamba|npm|pip|apt-get download")
+
+    def test_it_builds_the_program_as_the_other_scripts_do(self):
+        (self.bin / "swift").rename(self.bin / "swiftpm")
+        self.add("swift", '[[ $* != *--@(product|build-tests)* ]] || echo "$DMCHECK_OPTIMISED_MODULES $*" >>builds; swiftpm "$@"')
+        self.shell("(source Scripts/lib/common.sh; build) && Scripts/test && Scripts/test --all")
+        program, short, whole = re.sub(r"--(product|build-tests).*", "", (self.clone / "builds").read_text()).splitlines()
+        self.assertEqual(short, program)
+        self.assertNotEqual(whole, program)
+
+
+class Seeds(ScriptTest):
+    def test_they_follow_from_the_commit_except_in_the_short_run(self):
+        self.add("git", "echo 000000ffabcdef")
+        self.add("tests", f'{self.PASSED}; program first seed "${{DMCHECK_FIRST_SEED:-1}}"')
+        for command, seeds in (
+            ("Scripts/test", ["1"] * 3), ("Scripts/test --all", ["255"] * 4), ("Scripts/test --long 1", ["255"]),
+            ("DMCHECK_FIRST_SEED=9 Scripts/test --all", ["9"] * 4),
+        ):
+            with self.subTest(command):
+                self.shell(f": >calls; {command}")
+                self.assertEqual(re.findall(r"seed (\d+)", self.calls()), seeds)
+
+    def test_the_summary_says_how_to_repeat_a_failure_and_a_crash(self):
+        self.add("tests", "printf '%s\\n' 'seed begins: one' '↳ to repeat: one' 'seed ends: one' 'seed begins: two'; exit 132")
+        summary = self.shell("Scripts/test --filter Any", status=1).partition("== summary")[2]
+        self.assertIn("\nto repeat: one\ndid not end: two\ntest: failed: tests\n", summary)
+
+    def test_a_long_run_is_ended_only_by_silence(self):
+        self.add("tests", "for seed in {1..30}; do echo seed $seed; sleep 0.3; done; sleep 600")
+        output = self.shell("Scripts/test --long 1", status=1, DMCHECK_TEST_LIMIT="6")
+        self.assertIn("seed 30\nstopped after 6 s without any output\n", output)
+
+
+class Rules(ScriptTest):
+    def test_the_check_of_the_pure_layers_finds_a_clock_and_a_module_that_has_moved(self):
+        (self.clone / "Sources").unlink()
+        shutil.copytree(ROOT / "Sources", self.clone / "Sources")
+        module = self.clone / "Sources/Protocols/Consensus"
+        (module / "Now.swift").write_text("let now = Date()\n")
+        self.assertIn("failed: pure layers\n", self.shell("Scripts/test --all", status=1))
+        shutil.rmtree(module)
+        self.assertIn("failed: pure layers\n", self.shell("Scripts/test --all", status=1))
+
+
+class Summary(ScriptTest):
+    def test_the_tests_run_and_the_summary_names_what_was_left_out(self):
+        summary = self.shell("Scripts/test --all").partition("== summary")[2]
+        self.assertIn("\ntests: 3 passed, 0 failed\n", summary)
+        self.assertIn("left out: types of JavaScript (tsc)", summary)
+        self.assertIn("left out: the pages in a browser", summary)
+        self.assertNotIn("everything passed", summary)
+
+    def test_the_entry_point_of_ci_fails(self):
+        self.assertIn("failed: lint and types configuration browser\n", self.shell(".ci/run", status=1))
+
+    def test_a_failure_in_any_lane_fails_the_run(self):
+        for pattern, step in (("ChaosTests", "tests with real nodes"), ("ConsensusTests", "protocols and simulations")):
+            with self.subTest(step):
+                self.add("tests", f"{self.PASSED}; [[ $* != *--filter*{pattern}* ]]")
+                self.assertIn(f"failed: {step}\n", self.shell("Scripts/test --all", status=1))
+
+    def test_ci_runs_the_tests_and_the_main_job_with_the_optimised_program(self):
+        self.shell(".ci/run", status=1)
+        runs = re.findall(r"^tests .*", self.calls(), re.M)
+        self.assertEqual(["-c release" in run and "-Onone" not in run for run in runs], [True] * 3)
+        self.assertRegex(self.calls(), r"main job .*/optimised-programs/dmcheck")
+
+    def test_a_warning_fails_ci_unless_it_is_about_the_build_system_itself(self):
+        notice = "warning: '--build-system native' has been deprecated and will be removed in a future release"
+        noise = "Package.swift: Wire: clang: warning: argument unused during compilation: '-rdynamic'"
+        self.shell("Scripts/test --filter Any", CI="true", SWIFT_SAYS=f"{notice}\n{noise}")
+        output = self.shell("Scripts/test --filter Any", status=1, CI="true", SWIFT_SAYS="warning: a file is unhandled")
+        self.assertIn("failed: no warnings", output)
+
+    def test_a_warning_is_a_note_outside_ci(self):
+        output = self.shell("Scripts/test --filter Any", SWIFT_SAYS="Sources/A.swift:1:1: warning: the task is not used")
+        steps, _, summary = output.partition("== summary")
+        self.assertIn("the task is not used", steps.partition("== no warnings")[2])
+        self.assertRegex(summary, r"\nno warnings +note ")
+        self.assertIn("note: see the findings of the compiler", summary)
+        self.assertTrue(summary.endswith("\npassed, with notes\n"), summary)
+
+    def test_findings_of_the_formatter_and_the_linters_fail_only_ci(self):
+        (self.clone / "Scripts/dev/format").write_text("#!/usr/bin/env bash\nexit 1\n")
+        for tool in ("shellcheck", "biome", "tsc", "promtool"):
+            self.add(tool)
+        for tool in ("ruff", "systemd-analyze"):
+            self.add(tool, "echo a new rule; exit 1")
+        summary = self.shell("Scripts/test --all").partition("== summary")[2]
+        self.assertEqual(re.findall(r"^(\w.*?) +note +\d+ s$", summary, re.M), ["format", "lint and types", "configuration"])
+        self.assertIn("failed: format lint and types configuration browser\n", self.shell(".ci/run", status=1))
+
+    def test_a_wrong_alert_is_no_matter_of_style(self):
+        self.add("promtool", "[[ $1 != test ]]")
+        self.add("systemd-analyze", "exit 1")
+        self.assertIn("failed: configuration\n", self.shell("Scripts/test --all", status=1))
+
+    def test_no_test_outlives_a_run_that_is_stopped(self):
+        # As SwiftPM does, it starts the tests in a process group of their own. They hold a pipe open while they live.
+        self.add("tests", 'set -m; sleep 600 >"$HOME/alive" & wait')
+        os.mkfifo(self.clone / "alive")
+        for stop in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            with self.subTest(stop.name):
+                run = subprocess.Popen(
+                    ["timeout", "60", "Scripts/test", "--filter", "Any"], cwd=self.clone, start_new_session=True,
+                    # Under nohup or in the background, the signal would be ignored.
+                    preexec_fn=functools.partial(signal.signal, stop, signal.SIG_DFL),
+                    env={"PATH": str(self.bin), "HOME": str(self.clone)}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                )
+                with open(self.clone / "alive") as alive:
+                    os.killpg(run.pid, stop)
+                    self.assertEqual(select.select([alive], [], [], 60)[0], [alive])
+                run.wait()
+
+    def test_a_run_fails_if_no_test_ran_or_a_slow_one_was_skipped(self):
+        for output in ("Test run with 0 tests passed", "Test run with 7 tests passed. Skipped: Scripts/test --all runs it"):
+            with self.subTest(output):
+                self.add("tests", f"echo '{output}'")
+                self.assertIn("failed: tests\n", self.shell("Scripts/test --filter Any", status=1))

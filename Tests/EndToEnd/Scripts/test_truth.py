@@ -1,0 +1,71 @@
+"""dmcheck check gives the answers that the stand-in for Bluesky knows to be true."""
+
+import csv
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from pathlib import Path
+
+from machine import ROOT, built_program
+
+sys.path.append(str(ROOT / "Tests/Tools/Damage"))
+from damage import PATIENCE_SECONDS, wait_until  # noqa: E402
+
+COLUMNS = ("accountID", "verdict", "canWrite", "why", "via", "followsYou", "youFollow")
+
+
+def cells(rows):
+    return [tuple(row[column] for column in COLUMNS) for row in rows]
+
+
+class Truth(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            port = probe.getsockname()[1]
+        self.url = f"http://127.0.0.1:{port}"
+        world = subprocess.Popen([sys.executable, ROOT / "Tests/Tools/StandIns/world.py", str(port), "1", "300"])
+        self.addCleanup(world.wait)
+        self.addCleanup(world.kill)
+        wait_until(self.truth, "the stand-in serves")
+
+    def truth(self):
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url + "/truth?from=me.example") as answer:
+                return json.load(answer)
+        except OSError:
+            return None
+
+    def check(self, *words):
+        environment = {
+            **os.environ, "DMCHECK_BLUESKY_URL": self.url, "DMCHECK_X_URL": self.url, "DMCHECK_BLUESKY_RATE": "1000",
+            "no_proxy": "*", "XDG_STATE_HOME": str(self.folder / "state"),
+        }
+        command = [built_program(), "check", *words, "--from", "me.example", "-o", "answers.csv"]
+        run = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+        self.assertEqual(run.returncode, 0, run.stderr)
+        with (self.folder / "answers.csv").open(encoding="utf-8-sig") as table:
+            return list(csv.DictReader(table))
+
+    def test_your_followers(self):
+        followers = [account for account in self.truth() if account["isFollower"]]
+        self.assertGreater(len(followers), 100)
+        self.assertCountEqual(cells(self.check()), cells(followers))
+
+    def test_a_file_with_accounts_as_people_type_them(self):
+        accounts = self.truth()
+        forms = ("@{handle}", " {handle} ", "https://bsky.app/profile/{handle}", "{accountID}")
+        # The name of an account that is gone leads to no id, by which its row could be compared.
+        typed = [forms[place % 4 if account["isShown"] else 3].format(**account) for place, account in enumerate(accounts)]
+        lines = ["Name,Bluesky", *(f'"Müller, {place}",{cell}' for place, cell in enumerate(typed))]
+        (self.folder / "people.csv").write_text("\r\n".join(lines), encoding="utf-8-sig")
+        rows = self.check("people.csv")
+        self.assertEqual(cells(rows), cells(accounts))
+        self.assertEqual([row["Bluesky"] for row in rows], typed)
