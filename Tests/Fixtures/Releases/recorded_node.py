@@ -28,6 +28,8 @@ has_senders = "--from" in subprocess.run([program, "dataset", "add", "--help"], 
 has_contacts: bool = "--keep-source" in subprocess.run([program, "dataset", "add", "--help"], capture_output=True, text=True).stdout
 # Whether it has state version 11.
 has_eras: bool = "--shard" in subprocess.run([program, "shard", "recover", "--help"], capture_output=True, text=True).stdout
+# Whether it keeps the addresses of its peers' names, as it does since 0.6.0. That release also added this option.
+has_addresses: bool = "--state" in subprocess.run([program, "client", "list", "--help"], capture_output=True, text=True).stdout
 
 
 def until(condition):

@@ -197,12 +197,20 @@ struct RecordedFramesTests {
         troubled.condition.unheard = [other]
         var measured = NodeReport(replicas: [], clockOffsetMilliseconds: 1)
         measured.condition.bytesOnDisk = 1 << 31
+        var leading = NodeReport(replicas: [], clockOffsetMilliseconds: 1)
+        leading.condition.bytesOnDisk = 1 << 33
+        leading.condition.followers = [
+            .init(group: .shard(shard), replica: ReplicaID(3), match: 300, isSilent: true, needsSnapshot: false),
+            .init(group: .registry, replica: ReplicaID(2), match: 0, isSilent: false, needsSnapshot: true),
+        ]
+        leading.condition.unlinked = [other]
+        leading.condition.load = DatabaseLoad(milliseconds: 1, statements: 2, rows: 3, bytesWritten: 1 << 33, fsyncs: 5)
         let answers: [CallAnswer] =
             outcomes.map { .registry($0, version: 8) } + [
                 .outcome(.refused(.throttled(retryAfterSeconds: 300))), .found(.refused(.notYours)), .room(300),
                 .drained, .report(NodeReport(replicas: replicas, clockOffsetMilliseconds: -9)),
                 .lost(Loss(reason: .overloaded, outcome: .unknown)), .notLeader(node), .notLeader(nil),
-                .report(troubled), .outcome(.refused(.noteChanged)), .report(measured),
+                .report(troubled), .outcome(.refused(.noteChanged)), .report(measured), .report(leading),
             ]
         let leads: [Announcement.LedGroup] = [
             .init(group: .registry, term: 1, ready: [], jobs: false, confirmed: nil),

@@ -170,6 +170,14 @@ package struct NodeReport: Sendable, PackedRecord {
         package var isSilent: Bool
         package var needsSnapshot: Bool
 
+        package init(group: GroupKey, replica: ReplicaID, match: UInt64, isSilent: Bool, needsSnapshot: Bool) {
+            self.group = group
+            self.replica = replica
+            self.match = match
+            self.isSilent = isSilent
+            self.needsSnapshot = needsSnapshot
+        }
+
         package static func code(_ coder: inout PackedCoder<Self>) throws(CodingError) -> Self {
             try Self(
                 group: coder.next(\.group), replica: coder.next(\.replica), match: coder.next(\.match),

@@ -2,6 +2,8 @@ import AsyncHTTPClient
 import Foundation
 import LocalCluster
 import NIOHTTP1
+import Node
+import PeerNetwork
 import ShardMessages
 import Synchronization
 import TestSupport
@@ -49,7 +51,7 @@ extension RealNodes {
 
         @Test("all releases are recorded")
         func recorded() {
-            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + ["3a332fa", "f487807"]))
+            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + ["3a332fa", "f487807", "38b482a"]))
         }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
@@ -300,6 +302,15 @@ extension RealNodes {
             try await unpack("member.tar.gz", of: release)
             try node.launch(["--insecure-http"], command: program)
             try await node.wait(until: "serving", within: .seconds(30)) { node.logTail.contains("serving") }
+        }
+
+        @Test(
+            "its folder knows a peer's address without a name server", arguments: withEras.filter { $0 != "f487807" })
+        func addresses(release: String) async throws {
+            try await unpack("member.tar.gz", of: release)
+            let book = AddressBook(lookUp: { _ in .failure(.noNameServer) })
+            _ = try await MajorityProbe.ask(around: node.data, addressBook: book)
+            #expect(book.contents["localhost:26041"]?.contains("127.0.0.1") == true)
         }
 
         @Test("one shard is not recovered while another member may run the release")
