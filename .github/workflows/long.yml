@@ -233,7 +233,7 @@ jobs:
           - Scripts/dev/planted-faults
           - Scripts/dev/test-damage
           - Scripts/dev/test-damage --nodes 1
-          - DMCHECK_YEARS=100 Scripts/test YearTests
+          - DMCHECK_FIRST_SEED=$((GITHUB_RUN_NUMBER * 10000)) DMCHECK_YEARS=100 Scripts/test YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018
     runs-on: ubuntu-latest
