@@ -66,9 +66,21 @@ package struct Backup: Model {
     package var shards = 0
     /// The registry's image. It has the keys that the shards depend on, but not those of the authority or of gossip.
     package var registry = ""
+    /// For each dataset's name, a number that changes when the dataset is replaced. Nodes before 0.7.0 leave it out.
+    @Always package var datasets: [String: Int]? = nil
 
-    package static let schemaNote = "registry: its image, base64url; keep it private"
+    package static let schemaNote =
+        "registry: its image, base64url; keep it private. datasets: a number for each name. Ask again after copying the "
+        + "shards in their order; if a number has changed, the copies may lack that dataset"
     package init() {}
+
+    /// The datasets that were replaced between this manifest and a later one; `nil` if one of them does not say.
+    ///
+    /// The shards that were copied meanwhile hold neither form of such a dataset whole.
+    package func datasetsReplaced(by later: Backup) -> [String]? {
+        guard let before = datasets, let after = later.datasets else { return nil }
+        return before.filter { name, number in after[name, default: number] != number }.keys.sorted()
+    }
 }
 
 /// A shard snapshot that is ready for download.

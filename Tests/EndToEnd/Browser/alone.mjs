@@ -141,12 +141,26 @@ await tab.shows("dialog", new RegExp(`It is ${turned.name}, with the id ${turned
 await tab.click("dialog button");
 await tab.shows("#found", new RegExp(`^0 of ${people.length - 1} rows match`));
 
-step("a backup can be restored, and a second organiser signs in");
+step("a backup is whole although a dataset is replaced meanwhile, and a second organiser signs in");
 await tab.click("#more summary");
 await tab.click("a[href$=duties]");
 await tab.shows("h1", /Duties/);
+await tab.evaluate(`(async () => {
+  const send = fetch;
+  const file = { method: "PUT", headers: { "Content-Type": "text/csv" }, body: "handle\\n${star.name}\\n" };
+  const upload = () => send("/v1/datasets/replaced?replace=true", file);
+  await upload();
+  window.copies = 0;
+  window.fetch = async (path, options) => {
+    if (path === "/v1/backup/shards/2" && window.copies++ === 0) window.isReplaced = (await upload()).ok;
+    return send(path, options);
+  };
+})()`);
 await tab.click("#download-backup");
-execFileSync(binary, ["restore", await saved(".backup"), "--data", `${folder}/restored`], { stdio: "ignore" });
+const restore = ["restore", await saved(".backup"), "--data", `${folder}/restored`, "--json"];
+assert.deepEqual(JSON.parse(execFileSync(binary, restore, { stdio: "pipe" })).droppedDatasets, []);
+assert.ok(await tab.evaluate("isReplaced && copies > 1"));
+await tab.evaluate("fetch('/v1/datasets/replaced', { method: 'DELETE' })");
 await tab.fill("#organiser", "ben");
 await tab.click("#new-organiser button");
 const link = await until("there is a link", () => tab.evaluate("document.querySelector('#organiser-link').value"));

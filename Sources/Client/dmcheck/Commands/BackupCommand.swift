@@ -10,7 +10,8 @@ struct BackupCommand: AsyncParsableCommand {
         discussion: """
             Each shard is copied at one point in time, with every write that was acknowledged by then. The address of \
             one node is enough. The file is verified before it gets its final name. In a pipe, check the exit status: \
-            after a failure, the output is not a usable backup.
+            after a failure, the output is not a usable backup. If a dataset is replaced meanwhile, a backup into a \
+            file starts again, and one into a pipe fails.
 
             In a folder, the file is named after the cluster and the time. With --keep, older files of that cluster \
             are deleted once the new one is verified.
@@ -29,6 +30,9 @@ struct BackupCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
+    /// An organiser may correct a file twice. A program that replaces it all the time must not keep the backup running.
+    private static let attempts: Int = 3
+
     func validate() throws {
         guard keep ?? 1 > 0 else { throw ValidationError("--keep is at least 1.") }
         guard keep == nil || out != "-" && !out.hasSuffix(BackupFolder.ending) else {
@@ -42,19 +46,43 @@ struct BackupCommand: AsyncParsableCommand {
     func run() async throws {
         let folder: BackupFolder? = try BackupFolder(out, isDemanded: keep != nil)
         try await cluster.connected { client in
-            let manifest = try await client.send(CheckClient.Call<Backup>.backup)
-            let out: String = folder?.file(ofCluster: manifest.cluster, at: manifest.takenAt) ?? out
-            let writer = try BackupWriter(path: out, manifest: manifest)
-            let source = ShardSource(client: client)
+            let (manifest, out, bytes) = try await write(from: ShardSource(client: client), into: folder)
+            report(manifest, bytes, in: out)
+            if let keep { try folder?.keep(keep, upTo: out) }
+            await note(at: client)
+        }
+    }
+
+    /// Writes a whole backup. It starts again if a dataset is replaced meanwhile, which a pipe cannot do.
+    private func write(from source: ShardSource, into folder: BackupFolder?) async throws
+        -> (manifest: Backup, file: String, bytes: Int)
+    {
+        var attemptsLeft = out == "-" ? 1 : Self.attempts
+        while true {
+            let manifest = try await source.client.send(CheckClient.Call<Backup>.backup)
+            let file = folder?.file(ofCluster: manifest.cluster, at: manifest.takenAt) ?? out
+            let writer = try BackupWriter(path: file, manifest: manifest)
             for shard in 1...max(1, manifest.shards) {
                 Terminal.progress("shard \(shard) of \(manifest.shards)")
                 try await source.copy(shard: shard, to: writer)
             }
-            let bytes = try writer.finish()
             Terminal.endProgress()
-            report(manifest, bytes, in: out)
-            if let keep { try folder?.keep(keep, upTo: out) }
-            await note(at: client)
+
+            let replaced = manifest.datasetsReplaced(by: try await source.manifest())
+            if replaced == nil {
+                Terminal.printError(
+                    "dmcheck: warning: a node of an earlier release cannot tell whether a dataset was replaced during "
+                        + "the backup; verify the backup with dmcheck restore --check")
+            }
+            guard let dataset = replaced?.first else { return (manifest, file, try writer.finish()) }
+
+            attemptsLeft -= 1
+            let reason = "the dataset \(dataset) was replaced during the backup"
+            guard attemptsLeft > 0 else {
+                let result = out == "-" ? "the output is not a usable backup" : "nothing was saved"
+                throw CommandFailure("\(reason), so \(result): try again when no dataset is being replaced")
+            }
+            Terminal.printError("dmcheck: \(reason); starting again")
         }
     }
 
@@ -77,16 +105,17 @@ struct BackupCommand: AsyncParsableCommand {
                 "\(name): \(manifest.shards) shards of cluster \(manifest.cluster), \(bytes) bytes, \(how); "
                     + "keep it private, on another machine")
         }
-        say((try? manifest.json(file: out, bytes: bytes)) ?? "")
+        say((try? CheckClient.JSONValue.object(manifest.facts(file: out, bytes: bytes)).line) ?? "")
     }
 }
 
 extension Backup {
-    fileprivate func json(file: String, bytes: Int) throws -> String {
-        try CheckClient.JSONValue.object([
+    /// The fields that `--json` prints about a backup.
+    func facts(file: String, bytes: Int) -> [String: CheckClient.JSONValue] {
+        [
             "file": .string(file), "cluster": .string(cluster), "takenAt": .string(takenAt),
             "shards": .integer(Int64(shards)), "bytes": .integer(Int64(bytes)),
-        ]).line
+        ]
     }
 }
 
@@ -103,12 +132,23 @@ struct ShardSource {
 
     /// Copies one shard into the backup. Starts over if its leader changes.
     func copy(shard: Int, to writer: BackupWriter) async throws {
+        try await retrying { try await attempt(shard, writer) }
+    }
+
+    /// The present manifest. It waits for an election, because a failure would waste the copies.
+    func manifest() async throws -> Backup {
+        try await retrying { try await client.send(CheckClient.Call<Backup>.backup) }
+    }
+
+    private func retrying<Value>(_ attempt: () async throws -> Value) async throws -> Value {
         var deadline: ContinuousClock.Instant?
-        for count in 1... {
+        var count = 0
+        while true {
+            count += 1
             do {
-                return try await attempt(shard, writer)
+                return try await attempt()
             } catch {
-                let isCutShort: Bool = (error as? BackupError) == .cutShort(shard: String(shard))
+                let isCutShort = if case BackupError.cutShort = error { true } else { false }
                 let end: ContinuousClock.Instant = deadline ?? .now + Self.patience
                 guard isCutShort || (error as? ClientError).map(Self.isRetryable) == true,
                     count < Self.leastAttempts || ContinuousClock.now < end
@@ -143,62 +183,5 @@ struct ShardSource {
         case .refused(let problem): [404, 503, 504].contains(problem.status)
         case .untrusted, .malformedAnswer, .badInput, .cancelled: false
         }
-    }
-}
-
-struct RestoreCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Restore a backup as a new cluster of one node.",
-        discussion: """
-            The folder must be empty. Users, results, services, settings, clients and live leases come from the \
-            backup. The authority, the certificates and the operator token are new. Start the node with dmcheck \
-            start --data DIR, then add nodes as usual. If that first start has --operator-token-file, its token \
-            replaces the new one.
-            """)
-
-    @Argument(
-        help: ArgumentHelp("A file written by dmcheck backup; - for standard input.", valueName: "file"),
-        completion: .file())
-    var file: String
-
-    @Option(help: ArgumentHelp("The new data folder.", valueName: "dir"), completion: .directory)
-    var data: String?
-
-    @Flag(help: "Only verify the checksums of the backup, and change nothing.")
-    var check = false
-
-    @Flag(help: "Print JSON.")
-    var json = false
-
-    func validate() throws {
-        guard check || data != nil else {
-            throw ValidationError("Give --data with the new data folder, or --check to only verify the backup.")
-        }
-    }
-
-    private func verify() throws {
-        let (manifest, bytes) = try BackupReader.check(file)
-        guard !json else { return Terminal.output(try manifest.json(file: file, bytes: bytes)) }
-        Terminal.output(
-            "\(file) is intact: \(manifest.shards) shards of cluster \(manifest.cluster), taken at \(manifest.takenAt), "
-                + "\(bytes) bytes")
-    }
-
-    func run() throws {
-        guard !check, let data else { return try verify() }
-        let report = try Restore.run(file, into: data)
-        defer {
-            Terminal.printError(
-                "dmcheck: warning: users and datasets that were deleted after \(report.takenAt) are back, and later blocks "
-                    + "are gone; repeat those deletions")
-        }
-        guard !json else { return Terminal.output(try report.line) }
-        Terminal.output(
-            """
-            \(data): cluster \(report.cluster) with the \(report.shards) shards that cluster \(report.from) had at \
-            \(report.takenAt)
-            next, as the folder's owner: dmcheck start --data \(data.shellWord); the operator's token is \(data)/operator.token, clients need \
-            \(data)/certs/ca.pem
-            """)
     }
 }

@@ -151,6 +151,20 @@ package struct Registry: Hashable, Sendable {
         }
     }
 
+    /// Takes over a shard's configuration if that is newer, as it can be in a backup.
+    ///
+    /// The shard cannot go back instead. It may have tasks of a new service, tables of a new state version, or times of a
+    /// new era.
+    package mutating func catchUp(with shard: DomainConfiguration) {
+        guard shard.version > configurationVersion else { return }
+        services = shard.services
+        settings = shard.settings
+        clocks = shard.clocks
+        stateVersion = max(stateVersion, shard.stateVersion)
+        configurationVersion = shard.version
+        version = max(version, shard.version)
+    }
+
     mutating func changed(configuration: Bool) {
         version += 1
         if configuration { configurationVersion = version }

@@ -406,12 +406,14 @@ final class Datasets {
             try $0.datasets.catalog.allIDs() + $0.datasets.tables.parts(includingErased: true).map(\.id)
         }
         if let catalog = current.first(where: { $0.context.shard == DatasetID.catalog }) {
+            let copied = try catalog.datasets.catalog.publishedRecords()
             for shard in current {
                 for part in shard.datasets.wholeParts {
                     try DatasetRecovery(stores: catalog.stores).catchUp(
                         part.id, terms: part.terms, endOfRows: shard.datasets.tables.endOfRows(of: part.id))
                 }
             }
+            for record in copied { try DatasetRecovery(stores: catalog.stores).forgetReadings(after: record) }
         }
         let records: [DatasetRecord] = try current.flatMap { try $0.datasets.catalog.publishedRecords() }
         for shard in current {

@@ -71,6 +71,17 @@ extension ShardMachine {
     /// Checks the integrity of every page. O(size of the file).
     package func checkFile() throws(StoreError) { try file.check() }
 
+    /// The shard's copy of the services and settings.
+    package var configuration: DomainConfiguration { context.configuration }
+
+    /// The datasets in the catalog; none in the other shards.
+    package func listedDatasets() throws -> [DatasetRecord] {
+        try context.version.includes(.datasets) ? parts.datasets.catalog.publishedRecords() : []
+    }
+
+    /// Whether the shard has all its rows of a dataset.
+    package func holdsWhole(_ dataset: DatasetID) -> Bool { parts.datasets.whole(dataset) != nil }
+
     /// Makes the channels and slots of a backup's shards consistent, in shard order, and commits. All shards must be
     /// open and otherwise unused.
     ///

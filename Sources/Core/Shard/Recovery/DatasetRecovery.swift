@@ -39,6 +39,19 @@ struct DatasetRecovery: UsesChannels, UsesDatasets {
         datasets.announce(terms, of: id)
     }
 
+    /// Takes back the readings of a group that ended after the catalog was copied, so that one is due again.
+    ///
+    /// The shards that were copied before such a reading lack its new members, and would show the others as having left.
+    func forgetReadings(after copied: DatasetRecord) throws {
+        guard let group = copied.terms?.group else { return }
+        try datasets.reviseTerms(of: copied.id) { terms in
+            guard let newest = terms.group, newest.reading != group.reading else { return }
+            // Sources that were changed or erased meanwhile must not come back.
+            guard newest.edition == group.edition, newest.sources.count == group.sources.count else { return }
+            terms.group = group
+        }
+    }
+
     /// Uploads that are under way are dropped too, because rows that they have stored may be lost.
     func dropDatasets(thatDifferFrom inventory: ShardInventory) throws {
         let whole: Set<DatasetID> = try Set(catalog.publishedIDs()).intersection(inventory.wholeDatasets)

@@ -23,6 +23,8 @@ package struct RestoreReport: Codable, Hashable, Sendable {
     package var takenAt: String
     /// Shards restored.
     package var shards: Int
+    /// The names of the datasets of which the backup has only some rows.
+    package var droppedDatasets: [String]
 }
 
 /// `dmcheck restore`: turns a backup into the data folder of a *new* single-node cluster.
@@ -44,16 +46,7 @@ package enum Restore {
         if file != "-", stat(file, &kind) == 0, kind.st_mode & S_IFMT == S_IFREG { _ = try BackupReader.check(file) }
         // Open the backup before switching users: the folder's owner may not be allowed to read it.
         let backup = try BackupReader(path: file)
-        let manifest: Backup = backup.manifest
-        // The members are replaced, so their keys do not matter.
-        let anyKey = [UInt8](repeating: 0, count: Registry.Member.keyBytes)
-        guard let image = Base64URL.decode(manifest.registry),
-            let registry = (try? Registry(encoded: image)) ?? Registry(firstRelease: image, key: anyKey),
-            registry.cluster == manifest.cluster, registry.shardCount == manifest.shards
-        else { throw BackupError.damaged(file: file, detail: "its registry cannot be read") }
-        guard registry.stateVersion <= StateVersion.newest else {
-            throw BackupError.tooNew(file: file, format: Int(registry.stateVersion))
-        }
+        let registry = try Registry(of: backup.manifest, in: file)
         let folder = DataFolder(path: path)
         guard contents(of: folder).isEmpty else { throw BackupError.occupied(folder: folder.path) }
         let before = FileOwner(of: folder.path)
@@ -96,13 +89,14 @@ package enum Restore {
     private static let placeholderName: String = "restored"
 
     private static func fill(
-        _ folder: DataFolder, from backup: BackupReader, _ old: Registry
+        _ folder: DataFolder, from backup: BackupReader, _ saved: Registry
     ) throws -> RestoreReport {
         let manifest = backup.manifest
         let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max)).description
         try extract(backup, into: folder)
-        let applied = try adopt(folder, manifest, ClusterKeys(old.secrets).forShards, by: cluster)
+        var old = saved
+        let (applied, droppedDatasets) = try adopt(folder, &old, by: cluster)
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
             cluster: cluster, node: node.description, hosts: [], mayFound: true, now: Date())
         let token = OperatorToken(for: Founding.operatorName)
@@ -122,7 +116,8 @@ package enum Restore {
         let registry = old.founded(as: cluster, by: founder, operator: first, secrets: secrets)
         try writeLog(folder, node, registry, applied)
         return RestoreReport(
-            cluster: cluster, from: manifest.cluster, takenAt: manifest.takenAt, shards: manifest.shards)
+            cluster: cluster, from: manifest.cluster, takenAt: manifest.takenAt, shards: manifest.shards,
+            droppedDatasets: droppedDatasets)
     }
 
     /// Extracts the shard files as generation 1.
@@ -139,23 +134,27 @@ package enum Restore {
         try open?.stream.sync()
     }
 
-    /// Checks every shard file, assigns it to the new cluster, and reconciles the shards with each other.
+    /// Checks every shard file, assigns it to the new cluster, and reconciles the shards and the registry.
     ///
-    /// - Returns: the applied index of each shard.
+    /// - Returns: the applied index of each shard, and the names of the datasets that were dropped.
     private static func adopt(
-        _ folder: DataFolder, _ manifest: Backup, _ keys: ShardKeys, by cluster: String
-    ) throws -> [UInt64] {
+        _ folder: DataFolder, _ registry: inout Registry, by cluster: String
+    ) throws -> (applied: [UInt64], droppedDatasets: [String]) {
+        let keys = ClusterKeys(registry.secrets).forShards
+        var census = DatasetCensus()
         var machines: [ShardID: ShardMachine] = [:]
-        for shard in ShardID.all(count: manifest.shards) {
+        for shard in ShardID.all(count: registry.shardCount) {
             let machine = try ShardMachine(
                 path: folder.shard(shard, generation: 1), shard: shard, keys: keys,
-                cluster: manifest.cluster, creating: false)
+                cluster: registry.cluster, creating: false)
             try machine.checkFile()
             try machine.adopt(by: cluster)
+            try census.add(machine)
+            registry.catchUp(with: machine.configuration)
             machines[shard] = machine
         }
         try ShardMachine.reconcile(machines)
-        return try machines.keys.sorted().compactMap { try machines[$0]?.checkpoint() }
+        return (try machines.keys.sorted().compactMap { try machines[$0]?.checkpoint() }, census.incomplete)
     }
 
     /// Writes `node.db`: the identity, the registry and one replica per group. Each log starts after the applied index.
@@ -204,5 +203,21 @@ package enum Restore {
             try? FileManager.default.removeItem(atPath: "\(folder.path)/\(name)")
         }
         if !existed { try? FileManager.default.removeItem(atPath: folder.path) }
+    }
+}
+
+extension Registry {
+    /// The registry in the manifest of a backup file.
+    init(of manifest: Backup, in file: String) throws(BackupError) {
+        // The members are replaced, so their keys do not matter.
+        let anyKey = [UInt8](repeating: 0, count: Registry.Member.keyBytes)
+        guard let image = Base64URL.decode(manifest.registry),
+            let registry = (try? Registry(encoded: image)) ?? Registry(firstRelease: image, key: anyKey),
+            registry.cluster == manifest.cluster, registry.shardCount == manifest.shards
+        else { throw .damaged(file: file, detail: "its registry cannot be read") }
+        guard registry.stateVersion <= StateVersion.newest else {
+            throw .tooNew(file: file, format: Int(registry.stateVersion))
+        }
+        self = registry
     }
 }

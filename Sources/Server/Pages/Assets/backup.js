@@ -7,6 +7,8 @@ import { sleep } from "./common.js";
 const largestBytes = 1 << 30;
 // With the pauses, they outlast an election.
 const attempts = 20;
+// How often a backup begins, if datasets are replaced meanwhile.
+const starts = 3;
 
 /** @param {Blob} data @returns {Promise<string>} */
 async function digest(data) {
@@ -38,23 +40,48 @@ async function copyShard(shard, room) {
   return backupPart(`shard-${shard}`, data, sha256);
 }
 
-/** @param {(text: string) => void} say @returns {Promise<File>} */
-export async function makeBackup(say) {
-  if (!crypto.subtle) throw new Error("A browser can verify a backup only over HTTPS, or on the node's own machine.");
-  const manifest = await call("GET", "/v1/backup");
-  const text = new Blob([JSON.stringify(manifest)]);
-  let file = new Blob(["dmcheck-backup\n", backupPart("manifest", text, await digest(text))]);
-  for (let shard = 1, failures = 0; shard <= manifest.shards; ) {
-    say(`Copying part ${shard} of ${manifest.shards}…`);
+/**
+ * @template Value
+ * @param {() => Promise<Value>} attempt
+ * @returns {Promise<Value>}
+ */
+async function retrying(attempt) {
+  for (let count = 1; ; count++) {
     try {
-      file = new Blob([file, await copyShard(shard, largestBytes - file.size)]);
-      [shard, failures] = [shard + 1, 0];
+      return await attempt();
     } catch (error) {
       const isFinal = error instanceof RangeError || [401, 403, 409].includes(/** @type {any} */ (error).status);
-      if (isFinal || ++failures === attempts) throw error;
+      if (isFinal || count === attempts) throw error;
       await sleep(1);
     }
   }
+}
+
+/**
+ * The name of a dataset that was replaced since the manifest. The copied shards hold neither of its forms whole.
+ * @param {{ datasets?: Record<string, number> }} manifest
+ * @returns {Promise<string | undefined>}
+ */
+async function replacedSince({ datasets: before }) {
+  const { datasets: after } = await retrying(() => call("GET", "/v1/backup"));
+  if (!before || !after) throw new Error("A node of an earlier release has answered. Nothing was saved. Try again after its upgrade.");
+  return Object.keys(before).find(name => Object.hasOwn(after, name) && after[name] !== before[name]);
+}
+
+/** @param {(text: string) => void} say @param {number} [startsLeft] @returns {Promise<File>} */
+export async function makeBackup(say, startsLeft = starts) {
+  if (!crypto.subtle) throw new Error("A browser can verify a backup only over HTTPS, or on the node's own machine.");
+  const manifest = await retrying(() => call("GET", "/v1/backup"));
+  const text = new Blob([JSON.stringify(manifest)]);
+  let file = new Blob(["dmcheck-backup\n", backupPart("manifest", text, await digest(text))]);
+  for (let shard = 1; shard <= manifest.shards; shard++) {
+    say(`Copying part ${shard} of ${manifest.shards}…`);
+    file = new Blob([file, await retrying(() => copyShard(shard, largestBytes - file.size))]);
+  }
+
+  const replaced = await replacedSince(manifest);
+  if (replaced && startsLeft > 1) return makeBackup(say, startsLeft - 1);
+  if (replaced) throw new Error(`The dataset “${replaced}” was replaced during the backup. Nothing was saved. Please try again.`);
   const name = `dmcheck-${manifest.takenAt.slice(0, 19).replaceAll(":", "")}.backup`;
   return new File([file, backupPart("end", new Blob(), await digest(file))], name);
 }

@@ -16,6 +16,9 @@ extension Endpoints {
         [
             Route(BeginBackup.self) { _, call in
                 try await call.run(AuthenticationCall(as: .operator))
+                // This also brings the node's copy of the registry up to date.
+                let stateVersion = try await call.run(RegistryReadCall()).stateVersion
+                let datasets = try await stateVersion < StateVersion.datasets ? [:] : datasetNumbers(call)
                 guard let found = try environment.backups?.registry() else {
                     throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
                 }
@@ -24,6 +27,7 @@ extension Endpoints {
                     $0.takenAt = environment.now().text
                     $0.shards = found.shards
                     $0.registry = Base64URL.encode(found.image)
+                    $0.datasets = datasets
                 }
             },
             Route(NoteBackup.self) { _, call in
@@ -57,6 +61,17 @@ extension Endpoints {
                 return .text(200, ReadSnapshot.contentType, Array(piece.readableBytesView))
             },
         ]
+    }
+
+    private func datasetNumbers(_ call: Call) async throws -> [String: Int] {
+        var numbers: [String: Int] = [:]
+        var after = ""
+        while true {
+            let page = try await call.run(QueryCall.datasets(after: after, limit: ShardMessages.Limits.datasets))
+            for record in page.records { numbers[record.name.text] = record.id.rawValue }
+            guard page.hasMore, let last = page.records.last else { return numbers }
+            after = last.name.text
+        }
     }
 
     private func snapshot(of shard: ShardID, _ call: Call) async throws

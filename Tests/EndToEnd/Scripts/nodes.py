@@ -1,0 +1,106 @@
+"""A real node on free ports, and a real backup of it that can be held between two copies."""
+
+import http.client
+import json
+import os
+import subprocess
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from machine import ROOT, built_program
+
+sys.path.append(str(ROOT / "Tests/Tools/Damage"))
+from damage import PATIENCE_SECONDS, wait_until  # noqa: E402
+
+ENVIRONMENT = {**os.environ, "DMCHECK_BLUESKY_URL": "http://127.0.0.1:9", "DMCHECK_X_URL": "http://127.0.0.1:9", "no_proxy": "*"}
+
+
+def dmcheck(*words, stdin=subprocess.DEVNULL, **variables):
+    return subprocess.run(
+        [built_program(), *words], env=ENVIRONMENT | variables, stdin=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+
+
+def succeed(*words, **options):
+    run = dmcheck(*words, **options)
+    assert run.returncode == 0, f"{words}: {run.stderr}"
+    return run
+
+
+class Node:
+    """It runs within a `with` statement. Its calls need --insecure-http."""
+
+    def __init__(self, data, *options, host="127.0.0.1"):
+        self.data, self.log = data, data.with_suffix(".log")
+        self.command = [built_program(), "start", "--data", data, "--http", f"{host}:0", "--peer", "127.0.0.1:0", *options]
+
+    def __enter__(self):
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(self.command, env=ENVIRONMENT, stdout=log, stderr=log)
+        try:
+            wait_until(lambda: "serving" in self.log.read_text() or self.process.poll() is not None, "the node serves")
+            assert self.process.poll() is None, self.log.read_text()
+            self.address = json.loads((self.data / "node.json").read_text())["http"]
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+    def exchange(self, method, path, body, headers):
+        connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
+        try:
+            connection.request(method, path, body, headers)
+            answer = connection.getresponse()
+            return answer, answer.read()
+        finally:
+            connection.close()
+
+    def lines(self, method, path, body=None, token=None):
+        """The JSON values in the answer. A body that is a text is sent as a file."""
+        headers = {
+            "Authorization": "Bearer " + (token or (self.data / "operator.token").read_text().strip()),
+            "Content-Type": "text/csv" if isinstance(body, str) else "application/json",
+        }
+        answer, content = self.exchange(method, path, json.dumps(body) if isinstance(body, dict) else body, headers)
+        assert answer.status < 300, f"{method} {path}: {answer.status} {content}"
+        return [json.loads(line) for line in content.splitlines()]
+
+    def call(self, method, path, body=None, token=None):
+        return next(iter(self.lines(method, path, body, token)), None)
+
+    def items(self, path):
+        return self.call("GET", path)["items"]
+
+
+def back_up(node, file, shard, meanwhile, into_pipe=False, as_before_0_7=False):
+    """Runs dmcheck backup through a relay, which calls `meanwhile` whenever the copy of that shard is due."""
+
+    class Relay(BaseHTTPRequestHandler):
+        def forward(self):
+            if self.path == f"/v1/backup/shards/{shard}":
+                meanwhile()
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            answer, content = node.exchange(self.command, self.path, body, dict(self.headers))
+            if as_before_0_7 and self.path == "/v1/backup":
+                content = json.dumps({key: value for key, value in json.loads(content).items() if key != "datasets"}).encode()
+            self.send_response_only(answer.status)
+            self.send_header("Content-Type", answer.getheader("Content-Type"))
+            self.send_header("Content-Length", len(content))
+            self.end_headers()
+            self.wfile.write(content)
+
+        do_GET = do_POST = forward
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Relay) as relay, open(file if into_pipe else os.devnull, "wb") as output:
+        threading.Thread(target=relay.serve_forever, args=(0.02,), daemon=True).start()
+        access = ["--url", f"http://127.0.0.1:{relay.server_port}", "--token-file", node.data / "operator.token"]
+        try:
+            return subprocess.run(
+                [built_program(), "backup", "--out", "-" if into_pipe else file, *access], env=ENVIRONMENT, stdout=output,
+                stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
+        finally:
+            relay.shutdown()
