@@ -26,7 +26,7 @@ tests:
           - exp_labels: {severity: ticket, job: dmcheck, instance: c}
             exp_annotations:
               summary: c does not answer
-              description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt on the other nodes."
+              description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt if another node can take over."
               runbook: one-node-is-lost
       - eval_time: 10m
         alertname: DmcheckMajorityDown
@@ -59,6 +59,66 @@ tests:
             exp_annotations:
               summary: "16 shards have no leader: their users can be neither leased nor reported"
               runbook: a-majority-is-lost
+
+  - name: one of three is cut off, and two serve
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_shards_without_leader{job="dmcheck", instance="a"}'
+        values: '16x20'
+      - series: 'dmcheck_shards_without_leader{job="dmcheck", instance="b"}'
+        values: '0x10 16x10'
+      - series: 'dmcheck_shards_without_leader{job="dmcheck", instance="c"}'
+        values: '0x10 16x10'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: DmcheckShardsWithoutLeader
+      # Then the other two lose each other as well.
+      - eval_time: 15m
+        alertname: DmcheckShardsWithoutLeader
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "16 shards have no leader: their users can be neither leased nor reported"
+              runbook: a-majority-is-lost
+
+  - name: shards wait for a dead node, at first without a node that could take over
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_shards_moving{job="dmcheck", instance="a", stage="waiting"}'
+        values: '16x60'
+      - series: 'dmcheck_members{job="dmcheck", instance="a", health="alive"}'
+        values: '2x30 3x30'
+      - series: 'dmcheck_replication_factor{job="dmcheck", instance="a"}'
+        values: '3x60'
+    alert_rule_test:
+      - eval_time: 29m
+        alertname: DmcheckMoveStuck
+      - eval_time: 29m
+        alertname: DmcheckMoveUnfinished
+      - eval_time: 55m
+        alertname: DmcheckMoveStuck
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "16 shards cannot move: a node that they need is not alive"
+              runbook: one-node-is-lost
+
+  - name: the authority was replaced, and the old one lasts another half an hour
+    interval: 1m
+    input_series:
+      - series: 'dmcheck_former_authority_expiry_timestamp_seconds{job="dmcheck", instance="a"}'
+        values: '1800x40'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: DmcheckAuthorityReplaced
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "older copies of ca.pem stop working in 20m 0s"
+              description: "A node was removed, or has returned with an empty folder. Give Prometheus and your other programs the new certs/ca.pem."
+              runbook: one-node-is-lost
+      - eval_time: 35m
+        alertname: DmcheckAuthorityReplaced
 
   - name: a node of three cannot reach another
     interval: 1m

@@ -1,5 +1,5 @@
 # Alerts. Severity `page` needs attention now, and `ticket` today. Each node reports its own view of the cluster, and
-# the worst value counts. `runbook` names a section of the manual's Runbooks.md.
+# usually the worst value counts. `runbook` names a section of the manual's Runbooks.md.
 groups:
   - name: dmcheck-cluster
     rules:
@@ -10,7 +10,7 @@ groups:
           severity: ticket
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt on the other nodes."
+          description: "Shards that still have a majority keep serving, but may not survive a second loss. After replaceAfterSeconds the node's replicas are rebuilt if another node can take over."
           runbook: one-node-is-lost
 
       - alert: DmcheckMajorityDown
@@ -23,7 +23,8 @@ groups:
           runbook: a-majority-is-lost
 
       - alert: DmcheckShardsWithoutLeader
-        expr: max(dmcheck_shards_without_leader) > 0
+        # The median, because a node that is cut off sees no leader although the others serve.
+        expr: quantile(0.5, dmcheck_shards_without_leader) > 0
         for: 1m
         labels:
           severity: page
@@ -54,7 +55,10 @@ groups:
           runbook: one-node-is-lost
 
       - alert: DmcheckMoveStuck
-        expr: max(dmcheck_shards_moving{stage="waiting"}) > 0
+        # With too few nodes no move is possible, and DmcheckUnderReplicated says so.
+        expr: >-
+          max(dmcheck_shards_moving{stage="waiting"}) > 0
+          unless max(dmcheck_members{health="alive"}) < max(dmcheck_replication_factor)
         for: 15m
         labels:
           severity: ticket
@@ -131,6 +135,15 @@ groups:
           summary: "the cluster's certificate authority ends within half a year"
           description: "After that no client trusts any node. Removing a node makes a new authority."
           runbook: a-certificate-has-expired
+
+      - alert: DmcheckAuthorityReplaced
+        expr: min(dmcheck_former_authority_expiry_timestamp_seconds - time() > 0)
+        labels:
+          severity: ticket
+        annotations:
+          summary: "older copies of ca.pem stop working in {{ $value | humanizeDuration }}"
+          description: "A node was removed, or has returned with an empty folder. Give Prometheus and your other programs the new certs/ca.pem."
+          runbook: one-node-is-lost
 
       - alert: DmcheckCertificateEnds
         expr: dmcheck_certificate_expiry_timestamp_seconds - time() < 21 * 86400

@@ -153,7 +153,8 @@ metadata:
 spec:
   accessModes: [ReadWriteOnce]
   resources:
-    requests: {storage: 50Gi}
+    # Seven kept backups and the one that is being written. With three nodes, each can be as large as a node's volume.
+    requests: {storage: 80Gi}
 ---
 apiVersion: batch/v1
 kind: CronJob

@@ -269,6 +269,8 @@ public struct Cluster: Model {
     @Always public var survivesFailures: Int? = nil
     /// `true` if the answering node reaches no majority. The members that it calls dead may be serving.
     public var minority: Bool?
+    /// After the certificate authority was replaced: when older copies of `ca.pem` stop working. `nil` once they have.
+    public var formerAuthorityEndsAt: Date?
 
     package static let schemaNote =
         "status: unavailable if not healthy, else degraded if a member does not answer, or a voter is missing or "

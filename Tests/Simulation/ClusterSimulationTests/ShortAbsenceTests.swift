@@ -88,7 +88,19 @@ struct ShortAbsenceTests {
         #expect(absence.snapshots == 4)
     }
 
-    @Test("so they do for a node that is not dead, but never catches up")
+    @Test("if no node can take over from a lost one, its shards wait, and every group keeps its voters")
+    func nobodyTakesOver() throws {
+        let absence = try Absence(seed: 5, replaceAfterSeconds: 30)
+        try absence.cluster.run(for: .seconds(60))
+        let view = try absence.three.view(at: absence.staying[0])
+        #expect(view.members.count { $0.state == .lost } == 1)
+        #expect(view.shards.map(\.move?.stage) == Array(repeating: .waiting, count: 4))
+        for replicas in view.shards.map(\.replicas) + [view.registryReplicas] {
+            #expect(replicas.map(\.role) == [.voter, .voter, .voter])
+        }
+    }
+
+    @Test("the entries also leave for a node that is not dead, but never catches up")
     func boundedInTimeBehindFirewall() throws {
         let absence = try Absence(seed: 6, replaceAfterSeconds: 30)
         absence.cluster.closePort(of: absence.away)

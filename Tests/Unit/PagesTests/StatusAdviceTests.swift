@@ -33,6 +33,20 @@ struct StatusAdviceTests {
         #expect(report.summary.last == "degraded: n3 is not keeping up. Nothing is lost, but no other node may fail.")
     }
 
+    @Test("a lost node counts as replaced only when others have its replicas")
+    func lost() {
+        var cluster = threeNodes()
+        silence(2, as: "dead", in: &cluster)
+        cluster.members[2].state = "lost"
+        for index in cluster.shards.indices { cluster.shards[index].target = ["n1", "n2"] }
+        #expect(
+            ClusterReport(cluster).notes[0] == "n3 is dead, and its shards wait, because no other node can take over")
+        for index in cluster.shards.indices { cluster.shards[index].target.append("n4") }
+        #expect(ClusterReport(cluster).notes[0] == "n3 is dead, and is being replaced")
+        for index in cluster.shards.indices { cluster.shards[index].replicas.removeAll { $0.node == "n3" } }
+        #expect(ClusterReport(cluster).notes[0] == "n3 is dead, and replaced")
+    }
+
     @Test("a voter of the registry alone makes the cluster degraded")
     func registry() {
         var cluster = threeNodes()

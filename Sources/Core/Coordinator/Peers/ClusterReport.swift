@@ -167,10 +167,10 @@ extension ClusterView.Move {
             self.init(to: successor, stage: .leading)
         } else if let missing = missing ?? successor {
             self.init(to: missing, stage: .waiting)
-        } else if target.voters.count <= node.ring.voterCount / 2,
+        } else if target.voters.count < node.ring.voterCount,
             let lost = node.registry.members.first(where: { $0.state == .lost })
         {
-            // A leaving node keeps its vote, because too few voters would remain without it and the lost nodes.
+            // No node can take over from the lost one, so the shard keeps its voters.
             self.init(to: lost.node, stage: .waiting)
         } else {
             self.init(to: nil, stage: .removing)

@@ -58,7 +58,7 @@ struct RingTarget: Sendable {
         case .registry:
             GroupTarget(
                 voters: registryVoters, learners: registryLearners,
-                voterCount: max(registryVoters.count, 1), leader: nil)
+                voterCount: max(registryVoters.count, min(voterCount, Self.registryVoterLimit)), leader: nil)
         case .shard(let shard): target(of: shard)
         }
     }

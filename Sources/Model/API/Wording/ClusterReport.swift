@@ -60,6 +60,7 @@ package struct ClusterReport: Sendable {
         }
         lines += addressNotes + voterNotes + cluster.shards.flatMap(stalls)
         lines += damage(includingReplaced: true)
+        if let end = cluster.formerAuthorityEndsAt { lines.append(Wording.formerAuthority(endsAt: end)) }
         if cluster.underReplicated > 0 {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
         }
@@ -70,7 +71,18 @@ package struct ClusterReport: Sendable {
         if member.blocked == true { return "\(member.name) does not answer over TCP, although it was just heard" }
         guard member.health != "alive" else { return nil }
         let reason = member.diskStalled == true ? ": its disk does not answer" : ""
-        return "\(member.name) is \(member.health)" + (member.state == "lost" ? ", and replaced" : reason)
+        return "\(member.name) is \(member.health)"
+            + (member.state == "lost" ? ", and \(replacement(of: member))" : reason)
+    }
+
+    /// What has become of a lost member's replicas.
+    private func replacement(of member: Cluster.Member) -> String {
+        let held = cluster.shards.filter { $0.replicas.contains { $0.node == member.name } }
+        guard !held.isEmpty else { return "replaced" }
+        let hasSuccessor = held.contains { shard in
+            shard.target.count >= shard.replicas.count { $0.role == "voter" } || shard.move?.stage == "joint"
+        }
+        return hasSuccessor ? "is being replaced" : "its shards wait, because no other node can take over"
     }
 
     /// One line for the running moves, and one for each set of nodes that blocks the others.

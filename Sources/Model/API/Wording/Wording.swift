@@ -4,6 +4,12 @@ import Foundation
 package enum Wording {
     package static func time(_ moment: Date) -> String { JSONCoding.text(moment) }
 
+    /// For the log and the status, while clients that trust only the replaced authority are still served.
+    package static func formerAuthority(endsAt end: Date) -> String {
+        "the certificate authority was replaced, so older copies of ca.pem stop working at \(time(end)): "
+            + "give Prometheus and your other programs the new certs/ca.pem from any node"
+    }
+
     /// A duration in its two largest units.
     package static func duration(seconds: Double) -> String {
         let whole = Int(seconds.rounded())

@@ -1,14 +1,16 @@
+import API
 import Coordinator
 import Cryptography
 import Foundation
 import HTTPServer
 import Logging
 import PeerNetwork
+import Routes
 import ServiceLifecycle
 
 /// Renews the node's certificate when the authority changes, and well before it expires. On the founding node, also
 /// deletes `ca.key` once the registry stores the key. Files that are damaged while the node runs are written again.
-struct CertificateRenewer: Service {
+struct CertificateRenewer: ServiceLifecycle.Service {
     let folder: DataFolder
     let node: String
     /// The certificates that the node has started with.
@@ -16,7 +18,7 @@ struct CertificateRenewer: Service {
     let network: ClusterNetwork
     /// The certificate of the HTTP port; `nil` for plain HTTP.
     let served: ServedCertificate?
-    let advertise: String
+    let hosts: [String]
     let logger: Logger
 
     /// Check interval. Renewal starts a month before expiry, and a cross-certificate lasts a day.
@@ -68,12 +70,15 @@ struct CertificateRenewer: Service {
         }
         let authority = try CertificateAuthority(
             certificateDER: secrets.authorityCertificate, keyDER: secrets.authorityKey)
-        let chain = try secrets.crossCertificates.map { try Certificate(der: $0) }.filter { now < $0.notValidAfter }
+        let chain = try secrets.crossCertificates(validAt: now)
+        if let end = secrets.formerAuthorityEnd(after: now) {
+            logger.warning("\(Wording.formerAuthority(endsAt: end))")
+        }
         guard
             authority.certificate != contents.authority || chain != contents.node.chain
-                || contents.node.needsRenewal(hosts: [advertise], now: now)
+                || contents.node.needsRenewal(hosts: hosts, now: now)
         else { return contents }
-        try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: [advertise], now: now)
+        try certificates.renew(&contents, by: authority, chain: chain, node: node, hosts: hosts, now: now)
         // Shown before it is stored: a client with the new `ca.pem` does not trust the old certificate.
         try served?.renew(contents.node.forClients())
         try certificates.store(contents)

@@ -123,6 +123,20 @@ extension NodeConfiguration {
     /// Whether `text` is an operator's token.
     package static func isOperatorToken(_ text: String) -> Bool { Registry.Operator(token: text, node: nil) != nil }
 
+    /// A warning if the cluster has operators already, and ``operatorToken`` is none of theirs.
+    func ignoredTokenWarning(in registry: Registry) -> String? {
+        guard let given = operatorToken.flatMap({ Registry.Operator(token: $0, node: nil) }),
+            !registry.operators.isEmpty,
+            !registry.operators.contains(where: { $0.name == given.name && $0.secret == given.secret })
+        else { return nil }
+        return
+            "the token in --operator-token-file is ignored, because it counts only for a new or restored cluster; the "
+            + "present tokens stay valid. To change one, use dmcheck operator create and dmcheck operator revoke"
+    }
+
+    /// The hosts that the node's certificate names, besides loopback. A command with `--data` connects to that of `http`.
+    var certifiedHosts: [String] { ["0.0.0.0", "::"].contains(http.host) ? [advertise] : [advertise, http.host] }
+
     /// Where the node listens for peers.
     var boundPeer: HostPort { HostPort(host: peerAddress ?? peer.host, port: peer.port) }
 

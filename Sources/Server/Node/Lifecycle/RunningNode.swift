@@ -77,7 +77,7 @@ package final class RunningNode: Sendable {
             try await Founding.open(configuration, in: folder, logger: logger)
         }
         let certificates = try CertificateFolder(path: folder.certificates).prepare(
-            cluster: found.identity.cluster, node: found.identity.node, hosts: [configuration.advertise],
+            cluster: found.identity.cluster, node: found.identity.node, hosts: configuration.certifiedHosts,
             mayFound: found.registry == nil, now: Date())
         if Date() < certificates.authority.notValidBefore || certificates.authority.notValidAfter <= Date() {
             logger.error(
@@ -136,7 +136,7 @@ package final class RunningNode: Sendable {
             })
         let renewer = CertificateRenewer(
             folder: folder, node: found.identity.node, first: certificates, network: link.network,
-            served: certificate, advertise: configuration.advertise, logger: logger)
+            served: certificate, hosts: configuration.certifiedHosts, logger: logger)
         let reconnector = MemberReconnector(
             network: link.network, host: services.host, node: found.node, configuration: configuration,
             certificate: certificates.node, logger: logger)
@@ -181,6 +181,9 @@ package final class RunningNode: Sendable {
         logger.notice(
             "serving",
             metadata: ["http": "\(identity.http)", "cluster": "\(identity.cluster)", "shards": "\(identity.shards)"])
+        if let warning = link.network.registry.flatMap(configuration.ignoredTokenWarning) {
+            logger.warning("\(warning)")
+        }
         #if DEBUG
             logger.notice("this is the quick build, which is slow under load; Scripts/install builds the optimised one")
         #endif

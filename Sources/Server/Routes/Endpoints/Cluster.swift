@@ -1,6 +1,7 @@
 import API
 import Coordinator
 import Cryptography
+import Foundation
 import HashRing
 import ShardMessages
 import Values
@@ -10,7 +11,8 @@ extension Endpoints {
     package var cluster: [Route] {
         [
             Route(ShowCluster.self) { operation, call in
-                let cluster = Cluster(try await call.run(ClusterCall(digest: operation.digest)))
+                var cluster = Cluster(try await call.run(ClusterCall(digest: operation.digest)))
+                cluster.formerAuthorityEndsAt = environment.registry()?.secrets.formerAuthorityEnd(after: Date())
                 return environment.addressFindings().added(to: cluster)
             },
             Route(DrainNode.self) { operation, call in
@@ -175,5 +177,17 @@ extension Cluster.Shard {
                 $0.stalledSeconds = shard.moveStalledSeconds
             }
         }
+    }
+}
+
+extension ClusterSecrets {
+    /// The certificates by which clients that trust a replaced authority accept the present one.
+    package func crossCertificates(validAt now: Date) throws -> [Certificate] {
+        try crossCertificates.map { try Certificate(der: $0) }.filter { now < $0.notValidAfter }
+    }
+
+    /// When the next of the replaced authorities ends; `nil` if all have.
+    package func formerAuthorityEnd(after now: Date) -> Date? {
+        try? crossCertificates(validAt: now).map(\.notValidAfter).min()
     }
 }

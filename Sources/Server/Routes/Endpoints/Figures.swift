@@ -87,7 +87,7 @@ extension Endpoints {
         let view = await cluster
         guard let figures = environment.figures() else { return }
         clusterGauges.show(figures)
-        if let known = environment.registry() { clusterGauges.show(lastBackup: known.lastBackupAt) }
+        if let known = environment.registry() { clusterGauges.show(known) }
         if let view { clusterGauges.show(view, by: figures.node) }
     }
 

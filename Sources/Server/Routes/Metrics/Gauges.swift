@@ -122,8 +122,12 @@ struct ClusterGauges: Sendable {
         clockOffset.record(Double(own.clockOffsetMilliseconds) / 1000)
     }
 
-    func show(lastBackup: Timestamp) {
-        registry.gauge("dmcheck_last_backup_timestamp_seconds").record(lastBackup.onCalendar.milliseconds / 1000)
+    func show(_ known: Registry) {
+        registry.gauge("dmcheck_last_backup_timestamp_seconds").record(
+            known.lastBackupAt.onCalendar.milliseconds / 1000)
+        if let end = known.secrets.formerAuthorityEnd(after: Date()) {
+            registry.gauge("dmcheck_former_authority_expiry_timestamp_seconds").record(end.timeIntervalSince1970)
+        }
     }
 
     /// Records the node's own gauges. Unknown values are omitted, because a zero would trigger an alert.

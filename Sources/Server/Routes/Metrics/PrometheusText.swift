@@ -64,6 +64,8 @@ private enum MetricHelp {
     static let texts = [
         "dmcheck_alarms_total": "Alarms raised; the log says which.",
         "dmcheck_authority_expiry_timestamp_seconds": "When the cluster's certificate authority expires.",
+        "dmcheck_former_authority_expiry_timestamp_seconds":
+            "After the certificate authority was replaced: when older copies of ca.pem stop working.",
         "dmcheck_build_info": "Always 1; its label is the version of this node's program.",
         "dmcheck_certificate_expiry_timestamp_seconds":
             "When the certificate for clients, peers or browsers expires, or its authority if that is earlier.",

@@ -155,7 +155,9 @@ package final class RuntimeObserver: Sendable {
                 "a replica makes no progress: check the disks of both nodes and the network between them",
                 metadata: ["group": "\(group)", "node": "\(node)", "seconds": "\(seconds)"])
         case .memberLost(let node):
-            logger.warning("a node has been dead too long: replacing its replicas", metadata: ["node": "\(node)"])
+            logger.warning(
+                "a node has been dead too long: its replicas move if another node can take over",
+                metadata: ["node": "\(node)"])
         case .storeFault(let shard):
             logger.error("a shard's store failed a query", metadata: ["shard": "\(shard)"])
         case .damaged(let group, let detail):

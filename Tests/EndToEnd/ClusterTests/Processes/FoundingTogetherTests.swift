@@ -77,6 +77,9 @@ extension RealNodes {
             try await eventually(within: .seconds(60), "it has joined") { Files.exists(nodes[0].authority) }
             let after = try await members(nodes)
             #expect(after["n1"] != before["n1"] && after["n2"] == before["n2"] && after["n3"] == before["n3"])
+            try await log(of: nodes[1], has: "older copies of ca.pem stop working at")
+            let status = try await run("node list", at: [nodes[1]]).output
+            #expect(status.contains("older copies of ca.pem stop working at"))
 
             let removal = try await run("node remove n3 --wait --timeout 2m", at: [nodes[2]])
             #expect(removal.status == 0, "\(removal.errorOutput)")
@@ -106,6 +109,9 @@ extension RealNodes {
             let time = metrics.output.firstMatch(of: /\ndmcheck_last_backup_timestamp_seconds (\S+)/)
                 .flatMap { Double($0.1) }
             #expect(abs(try #require(time) - Date().timeIntervalSince1970) < 600)
+            let end = metrics.output.firstMatch(of: /\ndmcheck_former_authority_expiry_timestamp_seconds (\S+)/)
+                .flatMap { Double($0.1) }
+            #expect(abs(try #require(end) - 86_400 - Date().timeIntervalSince1970) < 600)
         }
     }
 }
