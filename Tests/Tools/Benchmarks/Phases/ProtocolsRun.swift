@@ -59,7 +59,7 @@ struct ProtocolsRun {
         let ring = try microseconds(rounds: 10) { try HashRing(members: members, shardCount: 1024) }
         return Figure(
             zones == 1 ? "ringToRendezvous" : "zonedRingToRendezvous", ring / baseline, "times", goal: .atMost(2.5),
-            "time for a ring of 100 nodes and 1024 shards, divided by that of plain rendezvous hashing")
+            "a ring of 100 nodes \(zones == 1 ? "without" : "with") zones and 1024 shards, against rendezvous hashing")
     }
 
     /// For each shard, the three highest scores of the members.
