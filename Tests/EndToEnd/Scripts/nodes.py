@@ -50,6 +50,11 @@ class Node:
         self.process.kill()
         self.process.wait()
 
+    def later(self, seconds):
+        """Moves the clock ahead for the next start."""
+        self.command = [ROOT / "Tests/Tools/ShiftedClock/run", str(seconds), *self.command]
+        return self
+
     def exchange(self, method, path, body, headers):
         connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
         try:

@@ -188,7 +188,9 @@ class EveryOperation(BackupTest):
                 self.assertNotIn("starting again", backup.stderr)
             with self.restored(file) as copy:
                 self.expect_old_or_new(copy, node, f"changed before shard {shard}")
-                copy.group = node.group
+            copy.group = node.group
+            # The leases in the backup have expired by then.
+            with copy.later(3600):
                 self.expect_to_work(copy)
 
         with ThreadPoolExecutor(SHARDS) as pool:
@@ -209,8 +211,9 @@ class EveryOperation(BackupTest):
         """All that waits is handed out, a new job gets the true answers, and the groups have their true members."""
         node.register(9, invite=node.call("POST", "/v1/invites", {"uses": 1, "expiresInSeconds": 600})["invite"])
         node.call("POST", "/v1/clients/9/vouch", {})
-        for client in (VOUCHED, PLAIN):
-            node.call("POST", f"/v1/clients/{client}/reset", {})
+        for dataset in node.items("/v1/datasets"):
+            if dataset.get("everySeconds"):
+                node.call("PATCH", f"/v1/datasets/{dataset['name']}", {"everySeconds": 0})
         node.call("PUT", "/v1/datasets/job", table(range(60, 75)))
         node.finish(9)
         answers = [(row["accountID"], row["verdict"]) for row in node.items("/v1/datasets/job/rows")]
