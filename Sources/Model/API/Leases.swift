@@ -165,6 +165,8 @@ public struct Lease: Model {
     public var maxConnections: UInt32?
     /// Which list to read, `followings` or `followers`, if the service's setting or its name says so.
     @Field(.listDirection) public var direction: String? = nil
+    /// Set if the service has a question of its own. A client that does not know the service must give the lease back.
+    public var ownChecker: Bool?
     /// Set if results may carry ``CheckResult/flags``. They may once all nodes of the cluster know them.
     public var takesFlags: Bool?
     /// Set if results may carry ``CheckResult/currentName`` and `listSize`, and lists may have entries without a name.
@@ -175,6 +177,7 @@ public struct Lease: Model {
     package static let schemaNote =
         "users: those still to be reported; dead: past its deadline, still reportable for a while; "
         + "slow: half of its time has passed without a report; nextPart: the next part of an incomplete list; "
+        + "ownChecker: only a checker that was written for this service may answer; "
         + "takesFlags: results may carry flags; takesIDs: also currentName, listSize and entries without a name; "
         + "takesCounts: also listSize and hidden on the row that completes a list; "
         + "wantsProfile: the user's result should carry a profile"

@@ -47,3 +47,10 @@ package enum Question: String, Hashable, Sendable, CaseIterable, CodedByProxy {
 
 /// `out`: the names in a user's lists. `in`: the lists that name the user.
 package enum RelationDirection: String, Hashable, Sendable, CaseIterable { case out, `in` }
+
+extension ServiceName {
+    /// Whether it names the service of a ``Question`` on some platform.
+    package var isBuiltIn: Bool {
+        Question.allCases.contains { question in Platform.allCases.contains { question.service(on: $0) == self } }
+    }
+}

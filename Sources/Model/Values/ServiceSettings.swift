@@ -44,6 +44,8 @@ package struct ServiceSettings: Hashable, Sendable {
     package var minimumAgreement = 900_000
     /// Whether, with sampling, clients of one network are barred from confirming each other.
     package var distinctNetworks = true
+    /// Whether the service asks a question that the platform's checker does not answer.
+    package var ownChecker: Bool = false
 
     package enum Trust: String, Hashable, Sendable, CaseIterable { case off, sampled }
 
@@ -80,13 +82,18 @@ package struct ServiceSettings: Hashable, Sendable {
         get { resumeDaily ? 1 : 0 }
         set { resumeDaily = newValue == 1 }
     }
+
+    fileprivate var storedOwnChecker: Int {
+        get { ownChecker ? 1 : 0 }
+        set { ownChecker = newValue == 1 }
+    }
 }
 
 /// The settings that are stored as one number each. Their order is stored too: only append.
 package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
     case bucketSize, leaseSeconds, graceSeconds, maxLeaseSeconds, maxOutstanding, maxAttempts, maxWaitSeconds
     case epochSeconds, coolDownSeconds, redundancy, maxDepth, dailyBudget, maxConnections
-    case trust, trustAfter, spotCheckShare, minimumAgreement, distinctNetworks, resumeDaily
+    case trust, trustAfter, spotCheckShare, minimumAgreement, distinctNetworks, resumeDaily, ownChecker
 
     /// How the stored number appears in the interface.
     package enum Form: Sendable {
@@ -138,6 +145,7 @@ package enum ServiceSettingName: String, Hashable, Sendable, CaseIterable {
         case .minimumAgreement: (\.minimumAgreement, .share, 3)
         case .distinctNetworks: (\.storedDistinctNetworks, .flag, 3)
         case .resumeDaily: (\.storedResumeDaily, .flag, StateVersion.accounts)
+        case .ownChecker: (\.storedOwnChecker, .flag, StateVersion.ownCheckers)
         }
     }
 }

@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 11
+    package static let newest: UInt32 = 12
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -52,4 +52,6 @@ package enum StateVersion {
     package static let recoveryEvents: UInt32 = 11
     /// From this version on, an account can leave a sender's own followers or follows even if their reading was cut short.
     package static let departuresByTies: UInt32 = 11
+    /// Added the setting `ownChecker`.
+    package static let ownCheckers: UInt32 = 12
 }

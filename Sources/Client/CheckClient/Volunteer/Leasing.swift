@@ -131,6 +131,11 @@ extension Volunteer {
             held.patience = max(held.patience, Double(ServiceSettings().leaseSeconds))
         }
         if configuration.isAlone, let platform = concurrentPlatform { held.rowsPerReport = platform.usersPerRequest }
+        let needsOtherChecker = lease.ownChecker == true && configuration.platform != nil
+        if needsOtherChecker {
+            held.unanswered = held.waiting.count
+            held.waiting = []
+        }
         reusePaidResults(in: &held, now: now)
         setAside.apply(to: &held, now: now)
         if configuration.platform != nil, let saved = configuration.saved.lists?[lease.id] {
@@ -142,6 +147,7 @@ extension Volunteer {
         totals.leases += 1
         if !held.hasLists { hasHeldVerdicts = true }
         applyListRefusal()
+        if needsOtherChecker { leave(lease.service, now: now) }
     }
 
     /// The number of leases to request: one for each worker that will soon have nothing to do.

@@ -57,7 +57,7 @@ extension Volunteer {
         for service in offered { services.directions[service.name] = service.direction }
         services.listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
         if let wanted = configuration.service {
-            let reason = offered.first { $0.name == wanted }.flatMap { obstacle(to: $0, on: platform) }
+            let reason = obstacle(to: wanted, among: offered, on: platform)
             if let reason { stop(.failed(reason), now: now) } else { services.replace(with: [wanted]) }
             return
         }
@@ -72,6 +72,20 @@ extension Volunteer {
         }
         // Without a usable service, request the built-in one. The cluster's error then explains why.
         services.replace(with: suitable.isEmpty ? [platform.builtInService] : suitable)
+    }
+
+    /// Why a platform's checker cannot serve the service that its user has named. An older node offers none.
+    private func obstacle(to name: String, among offered: [OfferedService], on platform: PlatformTerms) -> String? {
+        if let service = offered.first(where: { $0.name == name }) { return obstacle(to: service, on: platform) }
+        guard !offered.isEmpty else { return nil }
+        return "the cluster offers no service \(name) to --checker \(platform.name); check that it exists and is not "
+            + "revoked, and if it has ownChecker=true, give its checker with --checker exec:COMMAND"
+    }
+
+    /// Stops asking for a service that has got `ownChecker` since the last listing.
+    mutating func leave(_ service: String, now: Double) {
+        guard !services.drop(service) else { return }
+        stop(.failed("the service \(service) has ownChecker=true; give its checker with --checker exec:COMMAND"), now: now)
     }
 
     /// Why a platform's checker cannot serve a service.

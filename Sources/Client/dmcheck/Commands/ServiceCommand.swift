@@ -41,6 +41,7 @@ struct ServiceCommand: AsyncParsableCommand {
                 dmcheck service set dmcheck trust=sampled spotCheckShare=0.1
                 dmcheck service set followings maxDepth=3 discoverFor=followings,dmcheck
                 dmcheck service set fans --schema users --platform bluesky direction=followers
+                dmcheck service set group-chats --platform bluesky ownChecker=true
 
                 With an empty "discoverFor=", users found in lists are stored but not checked. With maxDepth=0, they \
                 are not added. "dmcheck service show NAME" lists all settings.
@@ -68,10 +69,20 @@ struct ServiceCommand: AsyncParsableCommand {
             let call = Call.setService(name, try change()).verbatim
             let (service, isNew) = try await cluster.connected { try await $0.createOrChange(call) }
             if isNew {
-                let notice = "created the new service \(name); for all services see \(cluster.advice("service list"))"
-                if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
+                tell("created the new service \(name); for all services see \(cluster.advice("service list"))")
+                if service.value.settings["ownChecker"] != .bool(true) { tell(warning(about: service.value)) }
             }
             Terminal.output(cluster.json ? try service.json.line : service.value.text)
+        }
+
+        private func tell(_ notice: String) {
+            if cluster.json { Terminal.printError("dmcheck: \(notice)") } else { Terminal.output(notice) }
+        }
+
+        private func warning(about service: Service) -> String {
+            let answer = service.schema == "users" ? "lists of follows" : "each account's setting for direct messages"
+            return "the checker \"\(service.platform)\" of any volunteer will answer it with \(answer); "
+                + "if it asks something else, run \(cluster.advice("service set \(name) ownChecker=true"))"
         }
 
         private func change() throws -> ServiceChange {

@@ -61,7 +61,14 @@ extension ServiceChange {
     func refusal(for name: ServiceName, in registry: Registry) -> Refusal? {
         settings.compactMap { Refusal.ifOutside($0.name.allowed, $0.value, $0.name.rawValue) }.first
             ?? discoveryRefusal(of: name, in: registry) ?? directionRefusal(of: name, in: registry)
-            ?? contradiction(of: name, in: registry)
+            ?? ownCheckerRefusal(of: name) ?? contradiction(of: name, in: registry)
+    }
+
+    private func ownCheckerRefusal(of name: ServiceName) -> Refusal? {
+        guard name.isBuiltIn, settings.contains(Setting(name: .ownChecker, value: 1)) else { return nil }
+        return .invalidFields(
+            field: "ownChecker",
+            detail: "The platform's checker answers the built-in service \(name). Create a service with another name.")
     }
 
     private func directionRefusal(of name: ServiceName, in registry: Registry) -> Refusal? {

@@ -77,14 +77,7 @@ package struct WaitingReasons: Sendable {
 
     /// Advice on how to get a volunteer for these accounts. A suggested command that costs money includes `--limit`.
     package func remedy(for service: Service, accounts: Int) -> String {
-        let platform: Platform = service.platform
-        let cents: Int = accounts * platform.definition.terms.centsPerUser
-        let token: String =
-            " --checker-token-file FILE --limit \(accounts)\" (\"dmcheck login \(platform)\" writes the file; it costs at most "
-            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(service.schema == .users ? ", and the accounts in lists count too" : ""))"
-        let start: String =
-            "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
-            + ", or hand out the link of \"dmcheck invite create\"."
+        let start: String = Self.howToStartVolunteer(for: service, accounts: accounts)
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
         var bars: String =
             " If a client is running but idle, it may have given these accounts back, or already reported them."
@@ -95,14 +88,34 @@ package struct WaitingReasons: Sendable {
         return start + (agreeing > 1 ? " Each needs \(agreeing) volunteers that agree." : "") + bars
     }
 
+    private static func howToStartVolunteer(for service: Service, accounts: Int) -> String {
+        let ownChecker = "\"dmcheck work --service \(service.name) --checker exec:COMMAND\""
+        guard !service.settings.ownChecker else { return "Run \(ownChecker) with the service's own checker." }
+
+        let platform: Platform = service.platform
+        let cents: Int = accounts * platform.definition.terms.centsPerUser
+        let token: String =
+            " --checker-token-file FILE --limit \(accounts)\" (\"dmcheck login \(platform)\" writes the file; it costs at most "
+            + "\(cents / 100).\(cents % 100 / 10)\(cents % 10) USD\(service.schema == .users ? ", and the accounts in lists count too" : ""))"
+        let start: String =
+            "Run \"dmcheck work --checker \(platform)" + (platform.definition.terms.needsToken ? token : "\"")
+            + ", or hand out the link of \"dmcheck invite create\"."
+        guard !service.name.isBuiltIn else { return start }
+
+        let question = service.schema == .users ? "follows" : "direct messages"
+        return "If the service has a question of its own, run \"dmcheck service set \(service.name) ownChecker=true\" "
+            + "and \(ownChecker). If it asks about \(question): \(start)"
+    }
+
     /// How the operator can get unconfirmed results confirmed or accepted.
     static func howToConfirm(in service: Service) -> String {
         guard service.settings.trust == .sampled else { return "Hand out the link of \"dmcheck invite create\"." }
         let set: String = "dmcheck service set \(service.name)"
         let networks: String =
             " Volunteers in one network do not confirm each other, unless you run \"\(set) distinctNetworks=false\"."
+        let options = service.settings.ownChecker ? " --service \(service.name) --checker exec:COMMAND" : ""
         return
-            "To confirm them, run \"dmcheck work\" as the operator, vouch for a volunteer (\"dmcheck client vouch ID\") "
+            "To confirm them, run \"dmcheck work\(options)\" as the operator, vouch for a volunteer (\"dmcheck client vouch ID\") "
             + "or invite more. Within an hour of a vouched volunteer's work, only trusted ones confirm."
             + (service.settings.distinctNetworks ? networks : "")
             + " To accept the results as they are, run \"\(set) trust=off\"."

@@ -99,8 +99,10 @@ extension Endpoints {
         -> API.Page<OfferedService>
     {
         let client = try await call.run(ClientCall(client: operation.id))
-        let offered = (environment.registry()?.services ?? []).filter {
-            $0.state != .revoked && client.capability.services?.contains($0.name) != false
+        let offered = (environment.registry()?.services ?? []).filter { service in
+            // Volunteers of every release give all that is offered here to their platform's checker.
+            let suitsClient = client.capability.services?.contains(service.name) ?? !service.settings.ownChecker
+            return suitsClient && service.state != .revoked
         }
         return try Page(call.page, of: offered) { service in
             .with {

@@ -170,7 +170,10 @@ extension JSONWriter {
         field("attempt", lease.attempt)
         field("schema", lease.schema.rawValue)
         field("maxConnections", ifPresent: lease.lists?.maxConnections)
-        if let direction = registry?.service(lease.service)?.direction { field("direction", direction.rawValue) }
+        if let service = registry?.service(lease.service) {
+            if let direction = service.direction { field("direction", direction.rawValue) }
+            if service.settings.ownChecker { field("ownChecker", true) }
+        }
         if let registry, registry.stateVersion >= StateVersion.datasets { field("takesFlags", true) }
         if let registry, registry.stateVersion >= StateVersion.accounts { field("takesIDs", true) }
         if let registry, registry.stateVersion >= StateVersion.jobs { field("takesCounts", true) }

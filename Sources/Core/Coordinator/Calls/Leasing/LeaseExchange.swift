@@ -376,7 +376,9 @@ struct LeaseExchange: Operation {
             retryAfterSeconds: reachedLimit?.retrySeconds ?? Limits.emptyRetrySeconds)
         answer.limit = reachedLimit?.limit
         answer.refusingShards = search.refusingShards
-        let others = node.registry.services.filter { $0.name != order.service && $0.state == .active }
+        let others = node.registry.services.filter {
+            $0.name != order.service && $0.state == .active && !$0.settings.ownChecker
+        }
         answer.servicesWithWork = others.map(\.name).filter { ShardSearch(for: $0).mayFindMore(by: node.leasing) }
         return answer
     }
