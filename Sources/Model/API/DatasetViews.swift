@@ -218,7 +218,7 @@ package struct DatasetCurve: Model {
 package struct DatasetWaits: Model {
     package enum Reason: String, Sendable {
         case noVolunteer, paused, noService, unconfirmed, behind, noVouchedVolunteer, sender, source, coolDown,
-            throttled
+            throttled, network
     }
 
     package struct Wait: Model {
@@ -233,6 +233,7 @@ package struct DatasetWaits: Model {
         package static let schemaName: String = "DatasetWait"
         package static let schemaNote: String =
             "reason: noVolunteer, paused, noService, unconfirmed or behind; or, with a sentence in text, noVouchedVolunteer, "
+            + "network (its budget is used up), "
             + "sender (one cannot be used) or source (a group was not read whole); or, with client and until, coolDown or throttled"
         package init() {}
     }

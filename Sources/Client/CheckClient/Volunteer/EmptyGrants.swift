@@ -19,7 +19,7 @@ extension Volunteer {
         } else if reasons.contains(.cap) {
             say(
                 waitingFor: .others,
-                "this volunteer holds its maximum of \(grant.cap) leases; waiting for other processes with its profile"
+                "this volunteer holds its maximum of \(grant.cap) leases (maxOutstanding); waiting for other processes with its profile"
             )
         } else if !reasons.isEmpty, reasons.allSatisfy({ $0 == .paused }) {
             let names = services.names.sorted().joined(separator: ", ")
@@ -29,7 +29,8 @@ extension Volunteer {
         } else if reasons.contains(.network) {
             say(
                 waitingFor: .network,
-                "clients in this network hold too many users that they have not reported; waiting for their results")
+                "clients in this network have taken too many users without reporting them, so it gets no work for up "
+                    + "to an hour; leave it running, or ask the operator to raise the setting unreportedUsersPerSource")
         } else {
             announceLackOfWork(grant)
         }
@@ -44,7 +45,7 @@ extension Volunteer {
         let window = VolunteerNotice.duration(Double(capability.windowSeconds ?? CommonLimits.lookupWindowSeconds))
         say(
             waitingFor: .ownLimit,
-            "waiting \(VolunteerNotice.duration(pause)) for this volunteer's own limit of \(users) users in \(window)"
+            "waiting \(VolunteerNotice.duration(pause)) for this volunteer's own limit of \(users) users in \(window) (usersPerWindow)"
         )
     }
 

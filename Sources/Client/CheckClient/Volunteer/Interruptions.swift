@@ -61,7 +61,7 @@ extension Volunteer {
         let seconds: Double = end.timeIntervalSince1970 - clockOffset - now
         say(
             waitingFor: .coolDown,
-            "this volunteer has given the waiting users back, and a cool-down keeps it from them until \(time(in: seconds, from: now)); "
+            "this volunteer has given the waiting users back, and a cool-down (coolDownSeconds) keeps it from them until \(time(in: seconds, from: now)); "
                 + "leave it running, or ask the operator to run \"dmcheck client vouch \(configuration.clientID)\"")
     }
 
@@ -70,7 +70,7 @@ extension Volunteer {
         leasing.pause(min(seconds, Limits.longestPauseSeconds), now: now)
         say(
             waitingFor: .throttle,
-            "this volunteer is throttled, and gets no work until \(time(in: seconds, from: now)); "
+            "this volunteer is throttled (settings under malfunction), and gets no work until \(time(in: seconds, from: now)); "
                 + "leave it running, or ask the operator to run \"dmcheck client reinstate \(configuration.clientID)\"")
     }
 

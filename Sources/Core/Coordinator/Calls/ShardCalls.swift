@@ -188,6 +188,15 @@ extension QueryCall {
         }
     }
 
+    /// The number of networks whose clients get no more users, because they have not reported `budget` of them.
+    package static func networksAtLimit(of budget: Int) -> Self where Answer == Int {
+        Self(ofAll: .openWork) {
+            if case .openWork(let work) = $0 { work.sources } else { nil }
+        } sum: { (parts: [[SourceRecord]], now) in
+            parts.joined().count { $0.use.room(in: budget, at: now) <= 0 }
+        }
+    }
+
     package static func restrictions(in shard: ShardID) -> Self where Answer == [Restriction] {
         Self(.statistics, of: .shard(shard)) { if case .statistics(let part) = $0 { part.restrictions } else { nil } }
     }

@@ -76,7 +76,8 @@ package struct DatasetPace {
         answer.waits = try await access.privateProgress(of: [record])[0]?.waits(progress, of: record.name) ?? []
         guard progress.accounts(where: \.waitsForQuestion) > 0 else { return answer }
         let reasons = try await WaitingReasons(
-            registry: access.run(RegistryReadCall()), totals: access.run(QueryCall.statistics()).totals)
+            registry: access.run(RegistryReadCall()), totals: access.run(QueryCall.statistics()).totals,
+            asking: access.environment.performer)
         answer.waits += Platform.allCases.flatMap { waits(on: $0, reasons) }
         return answer
     }
@@ -92,6 +93,7 @@ package struct DatasetPace {
             wait.platform = platform.rawValue
             wait.service = service?.text
             wait.client = restriction.map { "\($0.client)" }
+            wait.text = reason == .network ? reasons.networkLimit : nil
             wait.until = restriction?.until.date
             wait.accounts = progress.accounts { $0.platform == platform && matches($0) }
             if wait.accounts > 0 { waits.append(wait) }
@@ -121,6 +123,7 @@ package struct DatasetPace {
         for restriction in reasons.totals.restrictions(on: services) where isIdle {
             note(restriction.service == nil ? .throttled : .coolDown, under: restriction, where: isOpen)
         }
+        if isIdle, reasons.networkLimit != nil { note(.network, where: isOpen) }
         if !isPresent, isIdle {
             let isStarting: Bool = platform == .bluesky && access.environment.ownVolunteer(for: record) == .starting
             if !isStarting { note(.noVolunteer, where: isOpen) }

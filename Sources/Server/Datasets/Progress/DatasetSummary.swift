@@ -22,7 +22,9 @@ extension DatasetAccess {
         // These follow the progress, so that they are final when nothing waits. They are read side by side, because on
         // a busy node each read waits for the writes before it.
         async let obstaclesRead: Obstacles? =
-            isWaiting ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals())) : nil
+            isWaiting
+            ? Obstacles(reasons: WaitingReasons(registry: registry, totals: totals(), asking: environment.performer))
+            : nil
         async let figuresRead: [DatasetFigures?] =
             registry.stateVersion < StateVersion.jobs ? ids.map { _ in nil } : run(QueryCall.figures(of: ids))
         async let talliesRead: [DatasetTally]? = hasContacts ? run(QueryCall.tallies(of: ids)) : nil
@@ -88,9 +90,7 @@ private struct Obstacles {
                 $0.platform == platform && !$0.needsSecondClient && unattended.contains(where: $0.waits)
             }
             let idle: [ServiceName] = unattended.map { $0.service(on: platform) }
-            sentences += reasons.totals.restrictions(on: idle).map(WaitingReasons.sentence).filter {
-                !sentences.contains($0)
-            }
+            sentences += reasons.limits(on: idle).filter { !sentences.contains($0) }
             if count > 0, !reasons.totals.isAllInCoolDown(idle),
                 let service = idle.first.flatMap({ registry.service($0) })
             {

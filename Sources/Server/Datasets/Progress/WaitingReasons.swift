@@ -6,10 +6,35 @@ import Values
 package struct WaitingReasons: Sendable {
     package let registry: Registry
     package let totals: ShardStatistics
+    /// They are counted only while a service is idle.
+    private var networksAtLimit: Int = 0
 
-    package init(registry: Registry, totals: ShardStatistics) {
+    package init(registry: Registry, totals: ShardStatistics, asking node: any CallPerforming) async {
         self.registry = registry
         self.totals = totals
+        guard totals.leasesGranted > 0, totals.services.contains(where: \.counts.isIdle) else { return }
+
+        // This only explains a wait, so a shard that cannot be read does not fail the request.
+        let count = QueryCall<Int>.networksAtLimit(of: registry.settings.unreportedUsersPerSource)
+        networksAtLimit = (try? await node.run(count, for: .node, stale: StaleRead())) ?? 0
+    }
+
+    /// Says that a network has used up its budget, if one has.
+    var networkLimit: String? {
+        guard networksAtLimit > 0 else { return nil }
+        let budget = registry.settings.unreportedUsersPerSource
+        let networks = networksAtLimit == 1 ? "one network" : "\(networksAtLimit) networks"
+        return
+            "The volunteers of \(networks) get no work for up to an hour, because they took \(budget) accounts and did "
+            + "not report them. If they are yours, mend their checker, and run "
+            + "\"dmcheck settings set unreportedUsersPerSource=\(2 * budget)\"."
+    }
+
+    /// The cool-down, the throttle and the budget that keep volunteers from these services.
+    func limits(on names: [ServiceName]) -> [String] {
+        let restrictions = totals.restrictions(on: names).map(Self.sentence)
+        guard let networkLimit, names.contains(where: { counts(of: $0).isIdle }) else { return restrictions }
+        return [networkLimit] + restrictions
     }
 
     package func counts(of name: ServiceName) -> ShardCounts {
@@ -30,7 +55,7 @@ package struct WaitingReasons: Sendable {
         let trust: ServiceTrust = totals.trust.services.first { $0.service == name } ?? ServiceTrust(service: name)
         let others: Int = waiting - trust.awaitingSecond - trust.awaitingThird
         guard counts.leased == 0 || others <= 0 else { return [] }
-        var sentences: [String] = totals.restrictions(on: [name]).map(Self.sentence)
+        var sentences: [String] = limits(on: [name])
         if others > 0, !totals.isAllInCoolDown([name]) {
             sentences.append(
                 "\(Self.accounts(others)) for a volunteer (service \(name)), and none is checking them now. "
@@ -49,16 +74,16 @@ package struct WaitingReasons: Sendable {
     }
 
     /// Says which client cannot get the work, until when, and how the operator can end that earlier.
-    static func sentence(for restriction: Restriction) -> String {
+    private static func sentence(for restriction: Restriction) -> String {
         let client: ClientID = restriction.client
         guard let service = restriction.service else {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
-                + "To end that now, run \"dmcheck client reinstate \(client)\"."
+                + "To end that now, run \"dmcheck client reinstate \(client)\". The settings under malfunction decide it."
         }
         return "Some accounts wait for another volunteer (service \(service)). The client \(client) did not report "
             + "them, so it cannot get them again before \(restriction.until.text). Other clients can take them now. "
             + "If it is your own client and you believe all its results, \"dmcheck client vouch \(client)\" ends its "
-            + "cool-down."
+            + "cool-down (coolDownSeconds)."
     }
 
     /// Why the service grants no leases, and what to do.
@@ -80,7 +105,8 @@ package struct WaitingReasons: Sendable {
         let start: String = Self.howToStartVolunteer(for: service, accounts: accounts)
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
         var bars: String =
-            " If a client is running but idle, it may have given these accounts back, or already reported them."
+            " If a client is running but idle, it may have given these accounts back, already reported them, or "
+            + "reached its usersPerWindow or maxOutstanding."
         if totals.clients.contains(where: { $0.state == .quarantined && $0.count > 0 }) {
             bars += " A client that is quarantined (\"dmcheck client list\") gets none."
         }

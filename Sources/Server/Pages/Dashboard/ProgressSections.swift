@@ -179,6 +179,7 @@ struct ProgressSections {
             return Self.advice(
                 id, "\(who). A volunteer is throttled, and gets no work until \(end). To end that now, reinstate it.",
                 .button("Reinstate", call: "POST /v1/clients/\(client)/reinstate", about: "volunteer \(client)"))
+        case .network: return Self.advice(id, "\(who). \(wait.text ?? "")")
         case .noVolunteer where platform == .x:
             let folder: String = setup.dataFolder.map { " --data \(PlainWords.shellWord($0))" } ?? ""
             // Reading lists costs more than looking up their owners, but `--limit` still bounds the total cost.

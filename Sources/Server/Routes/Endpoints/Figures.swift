@@ -22,9 +22,7 @@ extension Endpoints {
                     report = try await statistics(call)
                 }
                 var stats: Stats = Stats(report)
-                let sentences: [String] =
-                    environment.registry().map { WaitingReasons(registry: $0, totals: report.statistics.totals).all }
-                    ?? []
+                let sentences: [String] = await waitingReasons(by: report.statistics.totals)?.all ?? []
                 if !sentences.isEmpty { stats.waitingFor = sentences }
                 return stats
             },
@@ -47,6 +45,12 @@ extension Endpoints {
                 return .text(200, PrometheusRegistry.contentType, environment.metrics.exposition())
             },
         ]
+    }
+
+    /// `nil` while this node has no registry.
+    func waitingReasons(by totals: ShardStatistics) async -> WaitingReasons? {
+        guard let registry = environment.registry() else { return nil }
+        return await WaitingReasons(registry: registry, totals: totals, asking: environment.performer)
     }
 
     /// The cluster's totals and recent rates.

@@ -24,7 +24,8 @@ extension Endpoints {
             answer.leased == 0 || services.all.count > 1
                 || registry.service(services.all[0])?.settings.trust == .sampled
         else { return answer }
-        let reasons = WaitingReasons(registry: registry, totals: try await call.run(QueryCall.statistics()).totals)
+        let reasons = try await WaitingReasons(
+            registry: registry, totals: call.run(QueryCall.statistics()).totals, asking: environment.performer)
         let sentences: [String] = services.all.flatMap(reasons.sentences)
         if !sentences.isEmpty { answer.waitingFor = sentences }
         return answer

@@ -104,9 +104,7 @@ private struct LocalAPI: PageSource {
     func totals() async throws -> WorkTotals {
         let report: StatisticsReport = try await asProblem { try await endpoints.statistics(call) }
         let totals: ShardStatistics = report.statistics.totals
-        let reasons: WaitingReasons? = endpoints.environment.registry().map {
-            WaitingReasons(registry: $0, totals: totals)
-        }
+        let reasons: WaitingReasons? = await endpoints.waitingReasons(by: totals)
         let services: [(name: ServiceName, counts: Counts)] = totals.services.map { part in
             var counts: Counts = Counts(part.counts, now: report.now)
             counts.waitingFor = reasons?.sentences(for: part.service)

@@ -32,7 +32,7 @@ struct EmptyGrantTests {
         #expect(world.waits == [.ownLimit])
         #expect(
             world.notices.contains(
-                .waiting(.ownLimit, "waiting 1 s for this volunteer's own limit of 200 users in 1 s")))
+                .waiting(.ownLimit, "waiting 1 s for this volunteer's own limit of 200 users in 1 s (usersPerWindow)")))
     }
 
     @Test(
