@@ -54,7 +54,7 @@ package enum CheckerLine: Hashable, Sendable {
 
 extension DecodingError {
     /// Which field is wrong, and how.
-    fileprivate var fault: String {
+    var fault: String {
         switch self {
         case .keyNotFound(let key, _): return "\(key.stringValue) is missing"
         case .typeMismatch(let type, let context):

@@ -175,7 +175,7 @@ package struct AttemptError: Error {
         if text.contains("invalidProxyResponse") { return "the proxy refuses to connect" }
         if text.contains("EOF during") { return "the connection closed during the TLS handshake" }
         if NetworkFault(error) == .closed { return closed }
-        return text.replacing("\n", with: " ")
+        return error.inWords.replacing("\n", with: " ")
     }
 }
 

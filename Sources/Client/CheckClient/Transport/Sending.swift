@@ -120,7 +120,8 @@ extension ClusterClient {
     private func failingOver<Result: Sendable>(
         onlyAt place: Int? = nil, _ request: (NodeRoute, Connections.Pool) async throws -> Result
     ) async throws(ClientError) -> Result {
-        let clock = ContinuousClock()
+        // A request that times out because the computer sleeps must still be repeated.
+        let clock = SuspendingClock()
         let start = clock.now
         func now() -> Double { (clock.now - start) / .seconds(1) }
         let routes: [NodeRoute] = routes
@@ -162,7 +163,7 @@ extension ClusterClient {
             case .wait(let seconds, _):
                 told = nil
                 do {
-                    try await clock.sleep(for: .seconds(seconds))
+                    try await Task.sleep(for: .seconds(seconds))
                 } catch {
                     throw .cancelled
                 }

@@ -39,7 +39,7 @@ struct CheckerRuns {
                 feed.yield(.platformFailed(run: name, failure))
                 return
             } catch {
-                failure = Task.isCancelled ? nil : String(describing: error)
+                failure = Task.isCancelled ? nil : error.inWords
             }
             feed.yield(.runEnded(run: name, failure: failure))
         }

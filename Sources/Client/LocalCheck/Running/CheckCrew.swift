@@ -198,7 +198,7 @@ struct CheckCrew: Sendable {
     private func workload(on platform: Platform, _ client: ClusterClient) async throws -> Workload {
         var load = Workload()
         for question in questions {
-            let counts: Counts = try await client.send(.counts(service: question.service(on: platform).text))
+            let counts: Counts = try await client.counts(of: question.service(on: platform))
             load.add(
                 Workload(
                     finished: counts.done + counts.failed, unfinished: counts.unfinished,
@@ -240,13 +240,23 @@ struct CheckCrew: Sendable {
     private func unreadLists(on platform: Platform, _ client: ClusterClient) async throws -> Int {
         var count: Int = 0
         for question in questions where question != .dm {
-            count += try await client.send(.counts(service: question.service(on: platform).text)).unfinished
+            count += try await client.counts(of: question.service(on: platform)).unfinished
         }
         return count
     }
 }
 
 extension ClusterClient {
+    /// Asks twice if necessary, because a request runs out of time while the process is stopped, as by Ctrl-Z.
+    fileprivate func counts(of service: ServiceName) async throws -> Counts {
+        do {
+            return try await send(.counts(service: service.text))
+        } catch {
+            guard error.isTransient else { throw error }
+            return try await send(.counts(service: service.text))
+        }
+    }
+
     /// Marks any number of users, in calls that are far below the limit of one.
     package func mark(_ names: [String], for service: String) async throws {
         let perCall: Int = 2000

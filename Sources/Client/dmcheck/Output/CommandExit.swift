@@ -26,7 +26,7 @@ package struct CommandExit: Hashable, Sendable {
             switch Dmcheck.exitCode(for: error) {
             case .success: self.init(standardOutput: message, standardError: "", code: 0)
             case .validationFailure: self.init(standardOutput: "", standardError: message, code: 2)
-            default: self.init(failure: "\(error)")
+            default: self.init(failure: error.inWords)
             }
         }
     }

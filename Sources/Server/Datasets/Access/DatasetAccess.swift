@@ -32,12 +32,17 @@ package struct DatasetAccess: Sendable {
     /// A change of leader must not end work that has taken minutes. So a step is repeated for up to 30 seconds.
     private static let attempts: Int = 120
     private static let pause: Duration = .milliseconds(250)
+    /// A request times out after this. If it took longer, the process was suspended, which does not count as waiting.
+    private static let longestAttempt: Duration = .seconds(10)
     /// Shards that work on the steps of one call at the same time.
     private static let shardsAtOnce: Int = 16
 
     package let environment: Environment
     package let caller: Caller
     private let stale: StaleRead?
+    /// Whether even a call's first request is repeated. That suits a caller in the node's own process, which has no
+    /// other node to turn to.
+    package var isAlwaysPatient: Bool = false
 
     package init(_ environment: Environment, caller: Caller, stale: StaleRead? = nil) {
         self.stale = stale
@@ -50,18 +55,20 @@ package struct DatasetAccess: Sendable {
     /// - Parameter patiently: repeats the request while a shard has no leader. The first request of a call does not,
     ///   so that its caller learns at once that the cluster is down.
     package func run<Answer>(_ call: some CoordinatorCall<Answer>, patiently: Bool = true) async throws -> Answer {
-        var attemptsLeft: Int = patiently ? Self.attempts : 1
-        let end: ContinuousClock.Instant = .now + Self.pause * Self.attempts
+        var attemptsLeft: Int = patiently || isAlwaysPatient ? Self.attempts : 1
+        var timeLeft: Duration = Self.pause * Self.attempts
         var mayBeApplied: Bool = false
         while true {
+            let began = ContinuousClock.now
             let result: Result<Answer, Refusal> = await environment.performer.result(
                 of: call, for: caller, stale: stale)
             guard case .failure(let refusal) = result, refusal.isPassing else {
                 return try result.mapError(environment.performer.error(for:)).get()
             }
             attemptsLeft -= 1
+            timeLeft -= min(.now - began, Self.longestAttempt) + Self.pause
             mayBeApplied = mayBeApplied || refusal == refusal.afterAChange
-            guard attemptsLeft > 0, .now < end else { throw mayBeApplied ? refusal.afterAChange : refusal }
+            guard attemptsLeft > 0, timeLeft > .zero else { throw mayBeApplied ? refusal.afterAChange : refusal }
             try await Task.sleep(for: Self.pause)
         }
     }

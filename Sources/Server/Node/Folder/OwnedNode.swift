@@ -111,15 +111,7 @@ package final class StoppedNode {
 struct RefusedChange: Error, CustomStringConvertible {
     let description: String
 
-    init(_ refusal: Refusal) {
-        if case .conflict(let reason) = refusal {
-            description = reason
-        } else if case .notFound(let reason) = refusal {
-            description = reason
-        } else {
-            description = "\(refusal)"
-        }
-    }
+    init(_ refusal: Refusal) { description = "\(refusal)" }
 }
 
 /// The queue of operator changes in a stopped node's folder. It stores only hashes of secrets.

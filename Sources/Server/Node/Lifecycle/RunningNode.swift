@@ -40,7 +40,9 @@ package final class RunningNode: Sendable {
         serving: Task<Void, any Error>
     ) {
         self.http = http
-        self.datasets = datasets
+        var patient = datasets
+        patient.isAlwaysPatient = true
+        self.datasets = patient
         ownerSocket = socket
         self.host = host
         self.group = group

@@ -64,3 +64,15 @@ extension HTTPProblem {
     /// Names the damaged file and the way to recover.
     package init(damage: any Error) { self.init(slug: .internalError, detail: "\(damage)", outcome: .unknown) }
 }
+
+// A command that runs a node in its own process meets these errors without HTTP in between.
+
+extension HTTPProblem: CustomStringConvertible {
+    package var description: String { detail }
+}
+
+extension Refusal: CustomStringConvertible {
+    package var description: String {
+        if case .internalError(let cause) = self { cause } else { HTTPProblem(self, trace: "").detail }
+    }
+}
