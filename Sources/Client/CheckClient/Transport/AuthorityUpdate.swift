@@ -33,17 +33,16 @@ package struct AuthorityUpdate: Sendable {
         let known = remembered()
         learn(known, for: client)
         var believed: Authority?
-        var distrust: String?
-        var clockError: ClientError?
+        var distrust: Distrust?
         do {
             believed = try await client.send(.authority)
-        } catch .untrusted(let reason) {
-            // The dates are those of one unverified certificate, so the members are still asked.
-            if ClientError.untrusted(reason).isAboutClock { clockError = .untrusted(reason) }
-            distrust = reason
+        } catch .untrusted {
+            distrust = client.latestDistrust.withLock { $0 }
         } catch {
             // That node gave no usable answer. The next call to the cluster reports the reason.
         }
+        // The dates are those of one unverified certificate, so the members are still asked.
+        let clockError: ClientError? = distrust?.cause == .dates ? distrust?.error : nil
         if known.isEmpty { learn(believed?.members ?? [], for: client) }
         let isPresent = believed.map { Self.certificate($0.certificate) == present } ?? false
         // A single node is trusted only at first contact, because a removed node would keep naming the old authority.
@@ -68,7 +67,7 @@ package struct AuthorityUpdate: Sendable {
         // Otherwise no node is reachable, or the new authority is still cross-signed by the old one.
         guard let distrust else { return false }
         throw .badInput(
-            "the node's certificate is not trusted: \(distrust); if the cluster has another authority, "
+            "the node's certificate is not trusted: \(distrust.observation); if the cluster has another authority, "
                 + "too few of the members known here confirm it: "
                 + "ask its operator for a new invite link, or for the new ca.pem to give with --ca")
     }
@@ -91,9 +90,9 @@ package struct AuthorityUpdate: Sendable {
                 checked = .now
                 do throws(ClientError) { _ = try await check(client) } catch {
                     // The volunteer names a wrong clock, and goes on when it is corrected.
-                    if !error.isAboutClock { return error }
+                    guard case .untrusted = error else { return error }
                 }
-            } else if client.sawUntrustedNode.exchange(false, ordering: .relaxed) {
+            } else if client.latestDistrust.withLock({ $0.take() }) != nil {
                 // The members may not agree yet. Only the hourly check gives up.
                 _ = try? await check(client)
             } else if asked.duration(to: .now) >= .seconds(Limits.memberCheckSeconds) {

@@ -9,9 +9,6 @@ import Values
 ///
 /// TLS reports a certificate outside its period like one of another authority, but the remedy is a different one.
 struct CertificateDates: Error {
-    /// Part of every reason that ``fault(at:)`` gives.
-    fileprivate static let mark: String = "this machine's clock says"
-
     private let start: Date
     private let end: Date
 
@@ -45,17 +42,11 @@ struct CertificateDates: Error {
 
     private func fault(on now: Date) -> String? {
         guard now < start || now > end else { return nil }
-        return "it is valid from \(Self.text(start)) to \(Self.text(end)), but \(Self.mark) \(Self.text(now))"
+        return
+            "it is valid from \(Self.text(start)) to \(Self.text(end)), but this machine's clock says \(Self.text(now))"
     }
 
     private static func text(_ date: Date) -> String {
         String(Timestamp(date).text.prefix(16)).replacing("T", with: " ") + " UTC"
-    }
-}
-
-extension ClientError {
-    /// Whether a certificate was refused because of its dates.
-    var isAboutClock: Bool {
-        if case .untrusted(let reason) = self { reason.contains(CertificateDates.mark) } else { false }
     }
 }

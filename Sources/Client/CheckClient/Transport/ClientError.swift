@@ -41,10 +41,8 @@ extension ClientError: CustomStringConvertible {
         switch self {
         case .refused(let problem): problem.advice
         case .unreachable: "check --url and that a node runs there"
-        case .untrusted where isAboutClock: "correct this machine's clock; if it is right, tell the cluster's operator"
-        case .untrusted: "give the cluster's certs/ca.pem with --ca"
         case .malformedAnswer: "check that --url names a node"
-        case .badInput: nil
+        case .untrusted, .badInput: nil
         case .cancelled: "repeating the call is safe"
         }
     }

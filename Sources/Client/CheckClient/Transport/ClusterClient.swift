@@ -34,7 +34,7 @@ public final class ClusterClient: Sendable {
     package let preferred = Atomic<Int>(0)
     let silent: SilentNodes
     /// Set when a node's certificate was refused: the cluster may have a new authority.
-    let sawUntrustedNode = Atomic<Bool>(false)
+    let latestDistrust: Mutex<Distrust?> = Mutex(nil)
     /// The TLS configuration, if it was replaced after initialization.
     private let changedTrust = Mutex<TLSConfiguration?>(nil)
 

@@ -92,6 +92,8 @@ package struct AttemptError: Error {
     private(set) var isSilence: Bool = false
     /// Whether the node has also left questions over new connections unanswered.
     private(set) var isNodeGone: Bool = false
+    /// Set if the node's certificate was refused.
+    private(set) var distrust: Distrust?
 
     package init(failure: FailOver.Failure?, error: ClientError) {
         self.failure = failure
@@ -107,14 +109,16 @@ package struct AttemptError: Error {
         } else if String(describing: error).contains("WRONG_VERSION_NUMBER") {
             // The server does not speak TLS, so retrying cannot help.
             self.init(failure: .untrusted, error: .badInput("\(node) does not speak TLS; write \(node.inOtherScheme)"))
-        } else if node.description.hasPrefix("http://"), proxy == nil, reason.hasSuffix(Self.closed) {
+        } else if node.description.hasPrefix("http://"), proxy == nil, NetworkFault(error) == .closed {
             self.init(
                 failure: .unreachable,
                 error: .unreachable("\(reason); if the node speaks TLS, write \(node.inOtherScheme)"))
         } else if error is NIOTooManyBytesError {
             self.init(failure: nil, error: .malformedAnswer("\(node) sent an answer that is too large"))
         } else if Self.isAboutCertificate(error) {
-            self.init(failure: .untrusted, error: .untrusted(reason))
+            let distrust = Distrust(cause: Self.isUnverified(error) ? .unverified : .other, observation: reason)
+            self.init(failure: .untrusted, error: distrust.error)
+            self.distrust = distrust
         } else {
             self.init(failure: .unreachable, error: .unreachable(reason))
             isSilence = NetworkFault(error) == .silence
@@ -154,13 +158,15 @@ package struct AttemptError: Error {
         }
     }
 
-    private static let closed = "the connection closed before the answer"
-    static let unverified: String = "it is signed by another authority"
+    /// The TLS library gives its reasons only as text.
+    private static func isUnverified(_ error: any Error) -> Bool {
+        String(describing: error).contains("CERTIFICATE_VERIFY_FAILED")
+    }
 
     /// A short description of a network error.
     package static func reason(_ error: any Error) -> String {
         let text = String(describing: error)
-        if text.contains("CERTIFICATE_VERIFY_FAILED") { return unverified }
+        if isUnverified(error) { return "it is signed by another authority" }
         if text.contains("CERTIFICATE_REQUIRED") { return "that is the node's peer port (--peer), not its HTTP port" }
         if text.contains("failedToValidateHostname") { return "it is issued for another host" }
         if text.contains("Connection refused") { return "connection refused" }
@@ -174,7 +180,7 @@ package struct AttemptError: Error {
         }
         if text.contains("invalidProxyResponse") { return "the proxy refuses to connect" }
         if text.contains("EOF during") { return "the connection closed during the TLS handshake" }
-        if NetworkFault(error) == .closed { return closed }
+        if NetworkFault(error) == .closed { return "the connection closed before the answer" }
         return error.inWords.replacing("\n", with: " ")
     }
 }

@@ -199,12 +199,12 @@ extension ClusterClient {
         if failed.isSilence {
             silent.insert(route.node, isOnNewConnection: !mayReuse || failed.isNodeGone, hasOthers: routes.count > 1)
         }
-        guard case .untrusted(let reason) = failed.error else { throw failed }
-        sawUntrustedNode.store(true, ordering: .relaxed)
-        guard reason.hasSuffix(AttemptError.unverified), let fault = await CertificateDates.fault(at: route) else {
-            throw failed
+        guard var distrust = failed.distrust else { throw failed }
+        if distrust.cause == .unverified, let fault = await CertificateDates.fault(at: route) {
+            distrust = Distrust(cause: .dates, observation: fault)
         }
-        throw AttemptError(failure: .untrusted, error: .untrusted(fault))
+        latestDistrust.withLock { $0 = distrust }
+        throw AttemptError(failure: .untrusted, error: distrust.error)
     }
 }
 
