@@ -130,6 +130,9 @@ package enum Limits {
     /// Failed requests in a row that end the volunteer, if they may have been charged or the platform has never
     /// answered. They take half a minute.
     static let platformFailuresBeforeExit = 6
+    /// Accounts in a row for which X may leave out who can write to them, before the volunteer stops paying: half a
+    /// request, since some accounts of a request do not exist.
+    static let accountsWithoutField: Int = 50
     /// Failed requests in a row before the leases go back. They take two minutes.
     static let platformFailuresBeforeRelease = 8
     /// Look-ups at a platform pause while this many results wait for the cluster: two requests to X.

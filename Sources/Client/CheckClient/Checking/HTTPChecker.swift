@@ -41,11 +41,13 @@ package struct HTTPChecker: Checker {
         try await ask(about: job.users, for: job.service, say: say)
     }
 
-    /// Skips a user whose look-up fails. Throws after several failures in a row.
+    /// Goes on after a failure, unless it is one of several in a row. The run fails in any case, so that the volunteer
+    /// asks again about the users without a result.
     private func ask(
         about users: [UserReference], for service: ListService?, say: @Sendable (CheckerLine) async -> Void
     ) async throws {
         var failures = 0
+        var lastFailure: CheckerFailure?
         for user in users {
             try Task.checkCancellation()
             do {
@@ -53,10 +55,11 @@ package struct HTTPChecker: Checker {
                 failures = 0
             } catch let failure as CheckerFailure {
                 failures += 1
-                guard failures < Limits.checkerFailures else { throw failure }
-                await say(.remark(failure.description))
+                lastFailure = failure
+                if failures == Limits.checkerFailures { break }
             }
         }
+        if let lastFailure { throw lastFailure }
     }
 
     private func ask(about user: UserReference, for service: ListService?) async throws -> CheckerLine {

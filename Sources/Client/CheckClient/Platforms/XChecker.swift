@@ -16,8 +16,10 @@ package actor XChecker: Checker {
     private let api: any PlatformAPI
     private let tokens: XTokenFile
     private let now: @Sendable () -> Date
-    /// Whether X has ever shown `receives_your_dm` to this checker.
-    private var hasSeenField = false
+    /// Whether X has shown this token its owner or `receives_your_dm`. It shows neither to an app's token.
+    private var isUsersToken: Bool = false
+    /// The accounts that have lacked `receives_your_dm` since the last one that had it.
+    private var accountsWithoutField: Set<String> = []
     /// Whether the volunteer's own account may be verified; `nil` until X was asked.
     private var isVerified: Bool?
     /// How many answers in a row have had the status 429.
@@ -103,6 +105,7 @@ package actor XChecker: Checker {
         }
         // The following look-up will be refused too, and reports the reason.
         guard response.status == 200 else { return true }
+        isUsersToken = true
         let answer: Bool = response.decoded(as: Answer.self)?.data?.mayBeVerified ?? true
         isVerified = answer
         return answer
@@ -200,18 +203,31 @@ package actor XChecker: Checker {
     }
 
     /// Throws if the token cannot see `receives_your_dm`: every further request would be paid for in vain.
+    ///
+    /// X leaves the field out for a few accounts. Other volunteers give those back, so a lease may have no others.
     private func requireField(in answer: Lookup) throws(PlatformFailure) {
         let accounts = answer.data ?? []
         if accounts.contains(where: { $0.receivesYourDM != nil }) {
-            hasSeenField = true
+            isUsersToken = true
+            accountsWithoutField = []
             return
         }
-        // One account without the field says nothing about a token that has worked.
-        guard accounts.count > (hasSeenField ? 1 : 0) else { return }
-        if answer.errors?.contains(where: { $0.type?.hasSuffix("/field-hydration-failure") == true }) == true {
+        guard !accounts.isEmpty else { return }
+
+        let ids = Set(accounts.compactMap { $0.username ?? $0.id })
+        let isFirstTime = !ids.isSubset(of: accountsWithoutField)
+        accountsWithoutField.formUnion(ids)
+        let hasFailed = answer.errors?.contains { $0.type?.hasSuffix("/field-hydration-failure") == true } == true
+        let areMany = accountsWithoutField.count >= Limits.accountsWithoutField
+        if hasFailed, isFirstTime || areMany {
             throw .temporary("X failed to fill in receives_your_dm", mayBeCharged: true)
         }
-        throw .permanent(appTokenRefusal, mayBeCharged: true)
+        guard isUsersToken || hasFailed else { throw .permanent(appTokenRefusal, mayBeCharged: true) }
+        guard !areMany else {
+            throw .permanent(
+                "X has left out receives_your_dm for \(accountsWithoutField.count) accounts in a row, and charges for "
+                    + "them; try again later, or \(remedy)", mayBeCharged: true)
+        }
     }
 }
 

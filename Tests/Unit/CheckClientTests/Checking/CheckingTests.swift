@@ -92,9 +92,8 @@ struct CheckingTests {
                 .json(200, #"{"screenName":"a","verdict":"dm"}"#), .json(500, "broken"),
                 .json(200, #"{"screenName":"c","verdict":"unknown"}"#),
             ])
-        #expect(asked.failure == nil)
-        #expect(
-            asked.said.count == 3 && asked.said.first == result("a", .dm) && asked.said.last == result("c", .unknown))
+        #expect(asked.failure?.description.contains("answers 500 for b") == true, "so that b is tried again")
+        #expect(asked.said == [result("a", .dm), result("c", .unknown)])
         #expect(asked.requests.first?.body == #"{"screenName":"a"}"#)
     }
 

@@ -73,9 +73,14 @@ final class XCheckerTests: Sendable {
         #expect(await x.lookups == 0)
     }
 
-    @Test("answers without receives_your_dm end the work")
+    @Test("a few accounts without receives_your_dm are skipped, and many in a row end the work")
     func missingField() async throws {
-        let run = try await PlatformRun(checker(XStandIn()), "blank1", "blank2")
+        let checker = try checker(XStandIn())
+        for number in 1...48 {
+            let few = try await PlatformRun(checker, "blank0", "blank\(number)")
+            #expect(few.failure == nil)
+        }
+        let run = try await PlatformRun(checker, "blank49", "blank50")
         #expect(run.finalReason.contains("receives_your_dm"))
         #expect(run.failure?.mayBeCharged == true)
     }
