@@ -60,8 +60,13 @@ package enum Limits {
     static let leaseWaitSeconds = 3
     /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
-    /// Consecutive checker failures after which the lease is given back.
+    /// Failures in a row after which a checker rests, or counts as broken if it has never worked. An account that has
+    /// caused as many is given back.
     package static let checkerFailures = 3
+    /// Failures in a row after which the lease is given back. With the rests between them, they take two minutes.
+    static let checkerFailuresBeforeRelease: Int = 6
+    /// The pause before a lease's next run, after a failure of the checker, and after the same failure again.
+    static let retrySeconds: (first: Double, later: Double) = (1, 4)
     /// The first back-off for a checker that keeps failing. It doubles with each further failure.
     static let firstRestSeconds = 15.0
     /// The longest back-off: one platform window, after which most rate limits reset.

@@ -8,14 +8,19 @@ extension Volunteer {
         if let platform = configuration.platform { return startSingleRun(platform, now: now) }
         for place in leases.indices {
             let lease = leases[place]
-            guard case .none(let notBefore) = lease.run, now >= max(notBefore, checker.restUntil), now < lease.deadline,
-                !lease.waiting.isEmpty, !lease.releasing, runs[lease.id] == nil, runs.count < configuration.workers
+            guard case .none(let notBefore) = lease.run, now < lease.deadline,
+                !lease.waiting.isEmpty, !lease.releasing, runs[lease.id] == nil, runs.count < configuration.workers,
+                isDue(max(notBefore, checker.restUntil), now: now)
             else { continue }
-            let wanted = min(lease.waiting.count, checker.largestRun, budget.available(now: now))
+            let wanted = min(
+                lease.suspects.sizeOfNextRun(from: lease.waiting), checker.largestRun, budget.available(now: now))
             guard wanted > 0 else { break }
             let count = min(wanted, window.available(now: now))
             // Later leases wait too. Otherwise small leases could starve a large one.
-            guard count == wanted || (count > 0 && !window.opensSoon(now: now)) else { break }
+            guard count == wanted || (count > 0 && !window.opensSoon(now: now)) else {
+                wake(at: window.nextOpening(now: now), now: now)
+                break
+            }
             window.take(count, now: now)
             startRun(of: lease.waiting.prefix(count).map { (place, $0) }, now: now)
         }
@@ -50,6 +55,8 @@ extension Volunteer {
         if configuration.platform != nil {
             platformRuns[name] = PlatformRun(
                 users.map { (leases[$0.place].id, $0.user) }, pageCharge: pageCharge, at: now, after: checker.failures)
+        } else {
+            programRuns[name] = (users.map(\.user), checker.failures)
         }
         announcedWaits.subtract([.window, .dailyLimit])
         noteRequest()
@@ -113,7 +120,7 @@ extension Volunteer {
         guard configuration.platform == nil else {
             return endPlatformRun(lease, failure: failure.map { .temporary($0, mayBeCharged: true) }, now: now)
         }
-        guard runs.removeValue(forKey: lease) != nil else { return }
+        guard runs.removeValue(forKey: lease) != nil, let run = programRuns.removeValue(forKey: lease) else { return }
         if case .stopping = phase { return }
         guard let place = leases.firstIndex(where: { $0.id == lease }),
             case .underWay(_, let isProductive) = leases[place].run
@@ -121,19 +128,26 @@ extension Volunteer {
             if let failure { say(.checkerFailed(failure)) }
             return
         }
-        let left = leases[place].beingChecked.values.sorted { $0.screenName < $1.screenName }
+        let left = run.users.filter { leases[place].beingChecked[$0.screenName.lowercased()] != nil }
         leases[place].lists = leases[place].lists.mapValues { ListProgress(nextPart: $0.nextPart) }
         leases[place].beingChecked = [:]
         leases[place].run = .none(notBefore: now)
         if let failure = failure ?? (isProductive || left.isEmpty ? nil : "it ended without a single result") {
+            totals.crashes += 1
+            let failuresAlone = leases[place].suspects.noteFailure(leaving: left, of: run.users.count)
+            if failuresAlone >= Limits.checkerFailures { return blame(left[0], at: place, for: failure) }
+
             leases[place].waiting += left
             say(.checkerFailed(failure))
-            if checkerFailed(failure, now: now) {
-                let pause = Limits.firstPauseSeconds * Double(1 << min(2 * checker.failures, 10))
-                leases[place].run = .none(notBefore: now + pause)
-            } else {
-                giveUp(at: place)
+            // Runs that fail together, or on the same user, say no more about the checker than one of them.
+            if failuresAlone <= 1, checker.failures <= run.earlierFailures {
+                let isSearching = leases[place].waiting.first.map(leases[place].suspects.awaitsOwnRun) == true
+                checkerFailed(failure, isSearching: isSearching, now: now)
             }
+            let isRepeated = failuresAlone > 1
+            leases[place].run = .none(
+                notBefore: now + (isRepeated ? Limits.retrySeconds.later : Limits.retrySeconds.first))
+            if checker.failures >= Limits.checkerFailuresBeforeRelease { giveUp(at: place) }
         } else if !left.isEmpty {
             leases[place].unanswered += left.count
             leases[place].unanswerable += left.map(\.screenName)
@@ -143,16 +157,38 @@ extension Volunteer {
 
     /// Cancels hung runs and stops work on expiring leases. Their results are reported and the other users given back.
     mutating func watchLeases(now: Double) {
-        for (lease, end) in runs where now >= end { abandonRun(of: lease) }
+        wake(at: budget.nextIncrease(now: now), now: now)
+        for (lease, end) in runs.filter(\.value.isFinite).sorted(by: <) where isDue(end, now: now) {
+            abandonRun(of: lease)
+        }
         for place in leases.indices {
             if case .stopping = phase { return }
             let lease = leases[place]
-            let isOver = lease.endsAt.map { now >= $0 } ?? false
-            guard isOver || lease.hangsAt.map({ now >= $0 }) ?? false else { continue }
-            say(isOver ? .leaseOver(users: lease.unchecked) : .checkerHangs(users: lease.unchecked))
-            giveUp(at: place)
-            if lease.isInRun { _ = checkerFailed("it does not answer", now: now) }
+            wake(at: lease.deadline, now: now)
+            if isDue(lease.endsAt, now: now) {
+                say(.leaseOver(users: lease.unchecked))
+                giveUp(at: place)
+                guard lease.isInRun else { continue }
+            } else if let run = programRuns[lease.id], isDue(lease.hangsAt, now: now) {
+                let left = run.users.filter { lease.beingChecked[$0.screenName.lowercased()] != nil }
+                leases[place].beingChecked = [:]
+                leases[place].waiting += left.dropFirst()
+                leases[place].run = .none(notBefore: now)
+                if let first = left.first { blame(first, at: place, for: "it does not answer") }
+                abandonRun(of: lease.id)
+            } else {
+                continue
+            }
+            totals.crashes += 1
+            checkerFailed("it does not answer", now: now)
         }
+    }
+
+    private mutating func blame(_ user: UserReference, at place: Int, for failure: String) {
+        leases[place].forgetList(of: user.screenName)
+        leases[place].unanswered += 1
+        leases[place].unanswerable.append(user.screenName)
+        say(.failsOn(screenName: user.screenName, failure))
     }
 
     /// Ends work on a lease: its next report gives back what has no result.
@@ -165,24 +201,22 @@ extension Volunteer {
         abandonRun(of: leases[place].id)
     }
 
-    /// Counts a failure and returns whether to retry the same users.
+    /// Counts a failure.
     ///
-    /// Repeated failures may be caused by one user or by the platform, so the volunteer backs off and tries another
-    /// lease. If the checker has never worked, the volunteer stops instead. It stops at once if a retry would have to
+    /// Repeated failures may be caused by one user or by the platform, so the volunteer backs off.
+    /// If the checker has never worked, the volunteer stops instead. It stops at once if a retry would have to
     /// wait for the platform's limit.
-    private mutating func checkerFailed(_ failure: String, now: Double) -> Bool {
+    private mutating func checkerFailed(_ failure: String, isSearching: Bool = false, now: Double) {
         checker.failed()
-        totals.crashes += 1
         let isLastTry =
             !checker.hasWorked && runs.isEmpty && window.nextMoment(now: now) >= now + Limits.shownWaitSeconds
-        guard checker.failures >= Limits.checkerFailures || isLastTry else { return true }
+        guard checker.failures >= Limits.checkerFailures || isLastTry else { return }
         if checker.hasWorked {
             let rest = checker.restAfterFailures(now: now)
             say(.resting(failures: checker.failures, seconds: rest))
-        } else {
+        } else if isLastTry || !isSearching {
             stop(.failed("the checker does not give a single result: \(failure); try it by hand on one user"), now: now)
         }
-        return false
     }
 
     /// Cancels the runs of a lease, except those that another lease still waits for.

@@ -19,12 +19,12 @@ extension Volunteer {
         let spacing: Double = configuration.requestsPerSecond.map { 1 / $0 } ?? 0
         // After a failure, one request finds out whether the platform is back.
         while runs.count < (checker.failures > 0 ? 1 : platform.requestsInFlight),
-            now >= max(checker.restUntil, nextTurn - spacing)
+            isDue(max(checker.restUntil, nextTurn - spacing), now: now)
         {
             let pages: (begun: WaitingPage?, new: WaitingPage?) = nextPages(now: now)
             // The longest list may be one turn early: a wait before each of its pages would add up.
             let pagesLeft: Int = pages.begun.map { $0.remaining / platform.usersPerPage + 1 } ?? 0
-            guard now >= nextTurn || pagesLeft > 0 && pagesLeft + 1 >= totals.outlook.longest else { return }
+            guard pagesLeft > 0 && pagesLeft + 1 >= totals.outlook.longest || isDue(nextTurn, now: now) else { return }
             let batch: [(place: Int, user: UserReference)] = pages.begun == nil ? nextBatch(platform, now: now) : []
             if !batch.isEmpty {
                 startRun(of: batch, now: now)
@@ -49,7 +49,7 @@ extension Volunteer {
     }
 
     /// The longest of the lists that have begun, and of those that have not.
-    private func nextPages(now: Double) -> (begun: WaitingPage?, new: WaitingPage?) {
+    private mutating func nextPages(now: Double) -> (begun: WaitingPage?, new: WaitingPage?) {
         var (begun, new): (WaitingPage?, WaitingPage?)
         guard leases.reduce(0, { $1.hasLists ? $0 + $1.backlog : $0 }) < Limits.unreportedEntries else {
             return (nil, nil)
@@ -57,7 +57,7 @@ extension Volunteer {
         for (place, lease) in leases.enumerated() where lease.hasLists && now < lease.deadline {
             for user in lease.waiting {
                 guard let list = lease.lists[user.screenName], let position = list.position,
-                    position.notBefore ?? now <= now
+                    isDue(position.notBefore ?? now, now: now)
                 else { continue }
                 let page = WaitingPage(place: place, user: user, position: position, remaining: list.remaining)
                 if position.cursor == nil {
@@ -71,7 +71,7 @@ extension Volunteer {
     }
 
     /// Users of one service whose profiles are needed, from as many leases as it takes to fill a request.
-    private func nextBatch(_ platform: PlatformTerms, now: Double) -> [(place: Int, user: UserReference)] {
+    private mutating func nextBatch(_ platform: PlatformTerms, now: Double) -> [(place: Int, user: UserReference)] {
         let size: Int = min(platform.usersPerRequest, budget.available(now: now))
         let underWay: Int = leases.reduce(0) { $1.hasLists ? $0 : $0 + $1.beingChecked.count + $1.backlog }
         let hasRoom: Bool =
@@ -91,12 +91,6 @@ extension Volunteer {
             leasing.inFlight && leaseRequest?.request.waitSeconds == 0 || mayAskForLeases(now: now)
         else { return batches.first?.users ?? [] }
         return []
-    }
-
-    /// When a run may start that cannot now.
-    func concurrentMoments(now: Double) -> [Double] {
-        guard concurrentPlatform != nil, leases.contains(where: { !$0.waiting.isEmpty }) else { return [] }
-        return [max(nextTurn, checker.restUntil)] + leases.flatMap { $0.lists.values.compactMap(\.position?.notBefore) }
     }
 
     // MARK: Leases

@@ -60,6 +60,7 @@ struct HeldLease: Sendable {
     var unanswerable: [String] = []
     /// How often a platform's answer has left each user out.
     var omissions: [UserReference: Int] = [:]
+    var suspects: Suspects = Suspects()
     /// The number of output lines that were not results.
     var remarks = 0
     /// Whether the next report gives back the remaining users.
@@ -91,8 +92,9 @@ struct HeldLease: Sendable {
     /// Sets the deadline, and schedules a renewal after two thirds of the remaining time. A short lease is renewed
     /// after one third, so that it outlasts a minute without a node.
     mutating func extend(to deadline: Double, now: Double) {
-        self.deadline = deadline
-        let left: Double = max(0, deadline - now)
+        // A node before 0.6.0 does not show that its clock was set forward.
+        self.deadline = min(deadline, now + max(length, Double(Limits.shortLeaseSeconds)))
+        let left: Double = max(0, self.deadline - now)
         renewAt = now + left * (left < Double(2 * Limits.shortLeaseSeconds) ? 1 : 2) / 3
     }
 
@@ -128,8 +130,8 @@ struct HeldLease: Sendable {
     /// Whether no user is waiting or being checked.
     var isChecked: Bool { waiting.isEmpty && beingChecked.isEmpty }
 
-    /// Whether to keep renewing. Sending the parts of a long list may take longer than the lease.
-    var needsRenewal: Bool { renewable && (!isChecked || (hasLists && !rows.isEmpty)) }
+    /// Whether to keep renewing. Sending a long list, or any report to a busy cluster, may take longer than the lease.
+    var needsRenewal: Bool { renewable && !(isChecked && rows.isEmpty) }
 
     /// The number of users that are waiting or being checked.
     var unchecked: Int { waiting.count + beingChecked.count }
@@ -166,18 +168,10 @@ struct HeldLease: Sendable {
         }.count
     }
 
-    /// Whether to send a report now.
-    func isReportDue(now: Double, stopping: Bool) -> Bool {
-        if stopping || isChecked || backlog >= rowsPerReport { return true }
-        guard let first = rows.first else { return false }
-        return now >= reportAt(first)
-    }
-
-    /// The latest time for the next report; `nil` if there is nothing to report.
-    var reportAt: Double? { rows.first.map(reportAt) }
-
-    /// A report is due at the oldest row's maximum age, or shortly before the deadline if that is earlier.
-    private func reportAt(_ first: Row) -> Double {
-        min(first.since + Limits.reportAgeSeconds, max(first.since, deadline - Limits.reportAgeSeconds))
+    /// When the next report is due: at once if it is full or the last, and otherwise at the oldest row's maximum age or
+    /// shortly before the deadline. `nil` if there is nothing to report.
+    var reportAt: Double? {
+        if isChecked || backlog >= rowsPerReport { return -.infinity }
+        return rows.first.map { min($0.since + Limits.reportAgeSeconds, deadline - Limits.reportAgeSeconds) }
     }
 }

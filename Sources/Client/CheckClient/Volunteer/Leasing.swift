@@ -112,7 +112,7 @@ extension Volunteer {
 
     /// Lists the leases again when due, because other processes with this profile may have ended.
     mutating func checkOtherLeases(now: Double) {
-        guard let look = checkOtherLeasesAt, now >= look, leaseListing.isReady(now) else { return }
+        guard isDue(checkOtherLeasesAt, now: now), isDue(leaseListing.readyAt, now: now) else { return }
         leaseListing.begin()
         call(.listLeases)
     }
@@ -153,6 +153,7 @@ extension Volunteer {
     /// The number of leases to request: one for each worker that will soon have nothing to do.
     func wantedLeases(now: Double) -> Int {
         guard noMoreLeases == nil else { return 0 }
+        if trialSize != nil { return leases.allSatisfy(\.isChecked) ? 1 : 0 }
         if let platform = concurrentPlatform { return demand(platform, now: now).leases }
         let supplied = leases.count {
             // A single list may take hours.
@@ -161,13 +162,20 @@ extension Volunteer {
         return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
     }
 
-    func mayAskForLeases(now: Double) -> Bool {
-        leasing.isReady(now) && now >= checker.restUntil && canAffordLease(now: now) && wantedLeases(now: now) > 0
+    /// The most users to lease while the checker has not given a result yet.
+    private var trialSize: Int? {
+        guard configuration.triesCheckerFirst, !checker.hasWorked else { return nil }
+        return concurrentPlatform?.usersPerRequest ?? Limits.usersOfFirstRun
+    }
+
+    mutating func mayAskForLeases(now: Double) -> Bool {
+        isDue(leasing.readyAt, now: now) && isDue(checker.restUntil, now: now) && canAffordLease(now: now)
+            && wantedLeases(now: now) > 0
     }
 
     mutating func askForLeases(now: Double) {
         guard mayAskForLeases(now: now) else { return }
-        guard window.available(now: now) > 0 else {
+        guard isDue(window.nextMoment(now: now), now: now) else {
             announceWindowWait(now: now)
             return
         }
@@ -181,7 +189,7 @@ extension Volunteer {
             var request = LeaseRequest(service: service, count: wantedLeases(now: now), waitSeconds: wait)
             if now >= omitsNewFieldsUntil {
                 request.leaseSeconds = configuration.leaseSeconds
-                request.maxUsers = concurrentPlatform.flatMap { demand($0, now: now).users }
+                request.maxUsers = trialSize ?? concurrentPlatform.flatMap { demand($0, now: now).users }
                 fitToLimits(&request, now: now)
             }
             leaseRequest = (request, "\(configuration.keyPrefix)-\(leaseRequests)")
@@ -272,7 +280,9 @@ extension Volunteer {
     mutating func renewLeases(now: Double) {
         for place in leases.indices {
             let lease = leases[place]
-            guard lease.needsRenewal, now >= lease.renewAt, lease.renewal.isReady(now) else { continue }
+            guard lease.needsRenewal, isDue(lease.renewAt, now: now), isDue(lease.renewal.readyAt, now: now) else {
+                continue
+            }
             leases[place].renewal.begin()
             call(.renew(lease: lease.id))
         }
@@ -309,8 +319,10 @@ extension Volunteer {
     mutating func reportLeases(now: Double, stopping: Bool) {
         for place in leases.indices {
             let lease = leases[place]
-            guard lease.report.isReady(now), lease.isReportDue(now: now, stopping: stopping) else { continue }
-            if case .stopping(let until, _) = phase, isPaying, lease.isInRun, now < until - Limits.lastReportSeconds {
+            guard isDue(lease.report.readyAt, now: now), stopping || isDue(lease.reportAt, now: now) else { continue }
+            if case .stopping(let until, _) = phase, isPaying, lease.isInRun,
+                !isDue(until - Limits.lastReportSeconds, now: now)
+            {
                 continue
             }
             let count = lease.rowsOfNextReport
@@ -325,7 +337,7 @@ extension Volunteer {
             leases[place].reporting = Array(lease.rows.prefix(count))
             leases[place].rows.removeFirst(count)
             // One save serves all waiting rows. A save for each report would slow a volunteer more, the more it is behind.
-            if lease.hasLists, concurrentPlatform != nil, !leases[place].reporting.allSatisfy(\.isSaved) {
+            if lease.hasLists, configuration.platform != nil, !leases[place].reporting.allSatisfy(\.isSaved) {
                 isWorkSaved = false
             }
             leases[place].report.begin()

@@ -26,7 +26,7 @@ extension Volunteer {
     /// Starts the next run on a platform that allows one request at a time, if the platform's and the volunteer's
     /// limits allow it.
     mutating func startSingleRun(_ platform: PlatformTerms, now: Double) {
-        guard runs.isEmpty, now >= checker.restUntil, backlog < Limits.unreportedResults else { return }
+        guard runs.isEmpty, isDue(checker.restUntil, now: now), backlog < Limits.unreportedResults else { return }
         for (place, lease) in leases.enumerated() where runs.isEmpty && !lease.waiting.isEmpty && now < lease.deadline {
             if let service = lease.listService {
                 startListRun(at: place, of: service, platform, now: now)

@@ -7,9 +7,6 @@ struct Retry: Sendable {
     private(set) var notBefore = -Double.infinity
     private var failures = 0
 
-    /// Whether the call may be made.
-    func isReady(_ now: Double) -> Bool { !inFlight && now >= notBefore }
-
     /// When the call may be made; `nil` while it is under way.
     var readyAt: Double? { inFlight ? nil : notBefore }
 

@@ -44,7 +44,7 @@ extension Volunteer {
     /// Asks which services there are, at the start and then periodically. Only a platform's checker knows which of them
     /// it can serve.
     mutating func listServices(now: Double) {
-        guard configuration.platform != nil, serviceListing.isReady(now) else { return }
+        guard configuration.platform != nil, isDue(serviceListing.readyAt, now: now) else { return }
         serviceListing.begin()
         call(.listServices)
     }
@@ -85,7 +85,9 @@ extension Volunteer {
     /// Stops asking for a service that has got `ownChecker` since the last listing.
     mutating func leave(_ service: String, now: Double) {
         guard !services.drop(service) else { return }
-        stop(.failed("the service \(service) has ownChecker=true; give its checker with --checker exec:COMMAND"), now: now)
+        stop(
+            .failed("the service \(service) has ownChecker=true; give its checker with --checker exec:COMMAND"),
+            now: now)
     }
 
     /// Why a platform's checker cannot serve a service.

@@ -53,6 +53,12 @@ struct LookupBudget: Sendable {
     /// When the daily limit allows look-ups again; `nil` if it does now.
     func reopening(now: Double) -> Double? { now < closedUntil ? closedUntil : firstMoment(withRoomFor: 1, now: now) }
 
+    /// When the daily limit next allows more than it does now.
+    func nextIncrease(now: Double) -> Double? {
+        guard perDay < .max else { return nil }
+        return now < closedUntil ? closedUntil : recent.lazy.map { $0.at + Self.daySeconds }.first { $0 > now }
+    }
+
     private func firstMoment(withRoomFor count: Int, now: Double) -> Double? {
         var used = 0
         for entry in recent.reversed() where entry.at + Self.daySeconds > now {

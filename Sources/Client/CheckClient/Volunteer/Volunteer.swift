@@ -34,6 +34,9 @@ package struct VolunteerConfiguration: Sendable {
     /// Whether the job has no other volunteer. It then leases as many lists as possible and starts with the longest.
     /// A crash loses at most one bucket of look-ups.
     package var isAlone: Bool = false
+    /// Whether it leases only the users of one small run until its checker has given a result. Users that are leased
+    /// and not reported count against the budget of its whole network.
+    package var triesCheckerFirst: Bool = false
     /// The client's id, for messages that name an operator's command.
     var clientID: String = "ID"
 
@@ -88,6 +91,8 @@ package struct Volunteer: Sendable {
     var budget: LookupBudget
     /// The runs of a platform's checker, by their names.
     var platformRuns: [String: PlatformRun] = [:]
+    /// The users of each run of another checker, and the checker's failures before it.
+    var programRuns: [String: (users: [UserReference], earlierFailures: Int)] = [:]
     /// The earliest start of the next run that keeps the request rate.
     var nextTurn: Double = 0
     var setAside = SetAsideUsers()
@@ -137,6 +142,8 @@ package struct Volunteer: Sendable {
     private var nextCall = 0
     var effects: [VolunteerEffect] = []
     private var wakeAt: Double?
+    /// The earliest time for which a step waits.
+    private var nextDue: Double = .infinity
     /// The waits that were already announced. Progress clears them.
     var announcedWaits: Set<VolunteerNotice.Wait> = []
 
@@ -183,9 +190,19 @@ package struct Volunteer: Sendable {
         if lost.leases > 0, !leases.contains(where: { $0.deadline <= now || $0.renewal.inFlight }) {
             announceLostLeases()
         }
-        watchLeases(now: now)
-        advance(now: now)
-        surveyLists()
+        // One step can make an earlier one possible.
+        var started: Int
+        repeat {
+            started = effects.count
+            nextDue = .infinity
+            watchLeases(now: now)
+            surveyLists()
+            advance(now: now)
+        } while effects.count > started && !isFinished
+        if nextDue.isFinite, nextDue != wakeAt, !isFinished {
+            wakeAt = nextDue
+            effects.append(.wake(at: nextDue))
+        }
         defer { effects = [] }
         guard !isWorkSaved else { return effects }
         isWorkSaved = true
@@ -232,14 +249,14 @@ package struct Volunteer: Sendable {
     private mutating func advance(now: Double) {
         switch phase {
         case .registering:
-            if registration.isReady(now) {
+            if isDue(registration.readyAt, now: now) {
                 registration.begin()
                 call(.register)
             }
             checkLeases(now: now)
         case .listingLeases:
             listServices(now: now)
-            if !services.names.isEmpty, leaseListing.isReady(now) {
+            if !services.names.isEmpty, isDue(leaseListing.readyAt, now: now) {
                 leaseListing.begin()
                 call(.listLeases)
             }
@@ -256,10 +273,21 @@ package struct Volunteer: Sendable {
             if let noMoreLeases, leases.isEmpty { finish(.failed(noMoreLeases)) }
         case .stopping(let until, let outcome):
             reportLeases(now: now, stopping: true)
-            if (leases.isEmpty && !leasing.inFlight) || now >= until { finish(outcome) }
+            if (leases.isEmpty && !leasing.inFlight) || isDue(until, now: now) { finish(outcome) }
         case .finished: break
         }
-        planWake(now: now)
+    }
+
+    private var isFinished: Bool { if case .finished = phase { true } else { false } }
+
+    /// Whether a step's time has come. If it has not, the volunteer wakes then.
+    mutating func isDue(_ time: Double?, now: Double) -> Bool {
+        wake(at: time, now: now)
+        return time.map { $0 <= now } ?? false
+    }
+
+    mutating func wake(at time: Double?, now: Double) {
+        if let time, time > now { nextDue = min(nextDue, time) }
     }
 
     mutating func call(_ call: VolunteerCall) {
@@ -373,50 +401,6 @@ extension Volunteer {
     mutating func forgetLease(_ lease: String) {
         ownLeases.remove(lease)
         isWorkSaved = false
-    }
-
-    /// Schedules the next wake-up.
-    private mutating func planWake(now: Double) {
-        var moments: [Double] = []
-        switch phase {
-        case .registering: moments += [registration.readyAt].compactMap(\.self)
-        case .listingLeases: moments += [leaseListing.readyAt, serviceListing.readyAt].compactMap(\.self)
-        case .working: moments += workMoments(now: now)
-        case .stopping(let until, _):
-            moments += [until, until - Limits.lastReportSeconds] + leases.compactMap(\.report.readyAt)
-        case .finished: return
-        }
-        // Everything due now is already done, so only future times need a wake-up.
-        guard let next = moments.filter({ $0 > now && $0.isFinite }).min(), next != wakeAt else { return }
-        wakeAt = next
-        effects.append(.wake(at: next))
-    }
-
-    private func workMoments(now: Double) -> [Double] {
-        var moments: [Double] = []
-        for lease in leases {
-            if lease.needsRenewal, let ready = lease.renewal.readyAt {
-                moments.append(max(lease.renewAt, ready))
-            }
-            if let ready = lease.report.readyAt {
-                if lease.isChecked { moments.append(ready) }
-                if let due = lease.reportAt { moments.append(max(due, ready)) }
-            }
-            if case .none(let notBefore) = lease.run, !lease.waiting.isEmpty {
-                moments.append(max(notBefore, checker.restUntil))
-            }
-            moments += [lease.endsAt, lease.hangsAt].compactMap(\.self)
-        }
-        if leases.contains(where: { !$0.waiting.isEmpty && !$0.isInRun }), let opening = window.nextOpening(now: now) {
-            moments.append(opening)
-        }
-        if wantedLeases(now: now) > 0, let ready = leasing.readyAt {
-            moments.append(max(ready, window.nextMoment(now: now), checker.restUntil))
-        }
-        moments += runs.values + concurrentMoments(now: now)
-        if let reopening = budget.reopening(now: now) { moments.append(reopening) }
-        if let look = checkOtherLeasesAt, let ready = leaseListing.readyAt { moments.append(max(look, ready)) }
-        return moments
     }
 }
 

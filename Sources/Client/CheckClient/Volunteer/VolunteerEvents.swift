@@ -126,7 +126,8 @@ package enum VolunteerNotice: Hashable, Sendable {
     case notAsked(screenName: String)
     case moreRemarks
     case checkerFailed(String)
-    case checkerHangs(users: Int)
+    /// The checker fails or hangs because of this user.
+    case failsOn(screenName: String, String)
     case resting(failures: Int, seconds: Double)
     case waiting(Wait, String)
     case registeringAgain
@@ -140,7 +141,7 @@ package enum VolunteerNotice: Hashable, Sendable {
             .waiting(.ownLimit, _), .waiting(.network, _), .waiting(.pause, _), .waiting(.dailyLimit, _), .limitReached:
             false
         case .rowRefused, .moreRefused, .reportRefused, .leasesLost, .leaseOver, .unanswered, .checkerRemark, .notAsked,
-            .moreRemarks, .checkerFailed, .checkerHangs, .resting, .waiting, .registeringAgain, .notSaved,
+            .moreRemarks, .checkerFailed, .failsOn, .resting, .waiting, .registeringAgain, .notSaved,
             .listGivenBack, .serviceLeftOut, .listsRefused:
             true
         }
@@ -177,11 +178,11 @@ extension VolunteerNotice: CustomStringConvertible {
             "the checker reported on \(name), which it was not asked about; that result is ignored"
         case .moreRemarks: "further messages are not shown; a checker must write only results to its standard output"
         case .checkerFailed(let reason): "the checker failed: \(reason)"
-        case .checkerHangs(let users):
-            "the checker does not answer any more and was stopped; giving \(count(users, "user")) back"
+        case .failsOn(let name, let reason):
+            "the checker fails on \(name) (\(reason)), so that user is given back; it should answer \"unknown\" for "
+                + "an account that it cannot judge"
         case .resting(let failures, let seconds):
-            "the checker failed \(failures) times in a row, so its remaining users are given back; trying again in "
-                + Self.duration(seconds)
+            "the checker failed \(failures) times in a row; trying again in \(Self.duration(seconds))"
         case .waiting(_, let reason): reason
         case .registeringAgain: "the cluster does not know this volunteer; registering again"
         case .limitReached(let users):

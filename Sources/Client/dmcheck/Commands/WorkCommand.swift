@@ -175,6 +175,7 @@ struct WorkCommand: AsyncParsableCommand {
             seed: .random(in: .min ... .max, using: &generator), saved: saved?.found ?? SavedWork(),
             platform: platform, limit: limit, limitPerDay: limitPerDay, direction: direction)
         if byID || choice == .demo { configuration.isByID = true }
+        configuration.triesCheckerFirst = choice != .demo
         configuration.leaseSeconds = Limits.shortLeaseSeconds
         configuration.requestsPerSecond = try platform.map {
             try PlatformAddresses().pace(of: $0.platform)

@@ -54,6 +54,7 @@ struct OwnVolunteer: Sendable {
         var configuration = VolunteerConfiguration(
             keyPrefix: String(UInt64.random(in: .min ... .max), radix: 36), seed: .random(in: .min ... .max),
             saved: saved.found, platform: Self.platform.definition.terms)
+        configuration.triesCheckerFirst = true
         configuration.leaseSeconds = Limits.shortLeaseSeconds
         configuration.requestsPerSecond = pace
         let outcome: VolunteerOutcome = try await ClusterClient.with(node.operatorsClient()) {

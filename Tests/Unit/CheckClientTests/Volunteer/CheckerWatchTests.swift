@@ -106,7 +106,7 @@ struct CheckerWatchTests {
         #expect(world.begun.last == "b")
     }
 
-    @Test("a checker that goes silent is stopped after one lease length, and its results are reported")
+    @Test("a checker that goes silent is stopped after one lease length, and goes on without the user that it hung on")
     func fallsSilent() {
         var world = holding(10)
         world.check("a", 4)
@@ -116,8 +116,12 @@ struct CheckerWatchTests {
         #expect(world.abandoned.isEmpty)
         world.pass(10)
         #expect(world.abandoned == ["a"])
-        #expect(world.notices.contains(.checkerHangs(users: 6)))
-        #expect(world.reports.first?.report == Report(results: [], release: true))
+        #expect(world.notices.contains(.failsOn(screenName: "a_4", "it does not answer")))
+        world.answer(.renewed(Renewal(deadline: Date(timeIntervalSince1970: world.now + 1200))))
+        world.endRun("a")
+        world.check("a")
+        #expect(world.reports.first?.report.results.count == 5)
+        #expect(world.reports.first?.report.release == true)
     }
 
     @Test("a checker that has answered everything and does not exit is stopped, and blocks no other lease")
@@ -135,23 +139,24 @@ struct CheckerWatchTests {
         #expect(world.begun == ["a", "b"])
     }
 
-    @Test("if a user crashes the checker, the volunteer gives the lease back, pauses and takes the next")
-    func oneBadUser() {
-        var world = holding(3)
+    @Test("a checker that keeps failing rests, and gives its lease back after two minutes")
+    func keepsFailing() {
+        var world = holding(100)
         world.check("a", 1)
-        for _ in 0..<3 {
+        for pause in [1.0, 1, 15, 30, 60] {
             world.endRun("a", failure: "exit status 1")
-            world.pass(5)
+            world.pass(pause)
         }
         #expect(world.notices.contains(.resting(failures: 3, seconds: 15)))
-        world.answer(.received(Receipt(accepted: 1, remaining: 2, state: "open")))
+        world.answer(.received(Receipt(accepted: 1, remaining: 99, state: "open")))
+        #expect(world.reports.isEmpty)
+        world.endRun("a", failure: "exit status 1")
         #expect(world.reports.last?.report == Report(results: [], release: true))
         world.answer(.received(Receipt(accepted: 0, remaining: 0, state: "released")))
+        #expect(world.leaseRequests.isEmpty)
+        world.pass(120)
         world.answer(world.grant(world.lease("b", users: 3)))
-        #expect(!world.begun.contains("b"))
-        world.pass(16)
         #expect(world.begun.last == "b")
-        #expect(world.outcome == nil)
     }
 
     @Test("log lines among a checker's results cause a warning, but not for every line")

@@ -101,13 +101,13 @@ struct ReportingTests {
         #expect(world.notices.contains(.checkerFailed("exit status 3")))
         world.pass(5)
         #expect(world.begun == ["a", "a"])
-        #expect(world.inChecker["a"]?.map(\.screenName) == ["a_1", "a_2"])
+        #expect(world.inChecker["a"]?.map(\.screenName) == ["a_1"], "one by one, since either may be the cause")
     }
 
     @Test("if the checker always crashes, the volunteer gives the lease back and exits")
     func onlyCrashes() {
         var world = holding(3)
-        for _ in 0..<3 {
+        for _ in 0..<4 {
             world.endRun("a", failure: "exit status 127")
             world.pass(20)
         }
