@@ -83,3 +83,25 @@ extension Problem {
         }
     }
 }
+
+extension ClientError {
+    /// The retry delay that the node asked for.
+    var retryAfter: Double? {
+        if case .refused(let problem) = self { problem.retryAfterSeconds } else { nil }
+    }
+
+    /// Whether the cluster has throttled the client. The limit on requests per second has the same status.
+    var isThrottle: Bool {
+        guard case .refused(let problem) = self else { return false }
+        return problem.kind == .rateLimited && problem.detail?.contains("throttled") == true
+    }
+
+    /// Whether the error is transient, so that a retry may succeed.
+    package var isTransient: Bool {
+        switch self {
+        case .refused(let problem): problem.status == 429 || problem.status == 408 || problem.status >= 500
+        case .unreachable, .untrusted, .malformedAnswer, .cancelled: true
+        case .badInput: false
+        }
+    }
+}

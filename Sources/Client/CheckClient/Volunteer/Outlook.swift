@@ -12,15 +12,28 @@ package struct Outlook: Hashable, Sendable {
     /// The accounts that were looked up for their lists, and the pages that their profiles' counts come to.
     var lists: Int = 0, pages: Int = 0
     /// The unfinished ones of those lists: their number, their pages that are still to be read, and those of the longest.
-    var open: Int = 0, pagesLeft: Int = 0, longest: Int = 0
+    private(set) var open: Int = 0, pagesLeft: Int = 0, longest: Int = 0
 
     package init() {}
 
     var pagesPerList: Double { lists == 0 ? Self.usual.pages : Double(pages) / Double(lists) }
 
-    mutating func note(_ run: PlatformRun, at now: Double) {
+    mutating func noteRequest(taking seconds: Double) {
         requests += 1
-        roundTrip += (now - run.startedAt - roundTrip) / 8
+        roundTrip += (seconds - roundTrip) / 8
+    }
+
+    /// Brings the unfinished lists up to date.
+    mutating func survey(_ leases: [HeldLease], usersPerPage: Int) {
+        (open, pagesLeft, longest) = (0, 0, 0)
+        for lease in leases {
+            for list in lease.lists.values where list.position != nil {
+                let pages = list.remaining / usersPerPage + 1
+                open += 1
+                pagesLeft += pages
+                longest = max(longest, pages)
+            }
+        }
     }
 
     /// The requests that these unfinished tasks still take. A list that is not looked up yet counts like those that are.

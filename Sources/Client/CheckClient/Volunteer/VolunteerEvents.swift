@@ -216,3 +216,34 @@ extension VolunteerNotice: CustomStringConvertible {
 
     private func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
 }
+
+/// Leases that the cluster has taken from a volunteer at about the same time. They are announced in one line.
+package struct LostLeases: Hashable, Sendable {
+    package var leases: Int = 0
+    /// Results that can no longer be reported.
+    package var droppedResults: Int = 0
+    /// Paid results, which are reported if their users are leased to this volunteer again.
+    package var keptResults: Int = 0
+    /// Whether the deadlines passed while the process did not run.
+    package var wasAsleep: Bool = false
+    /// The cluster's reason, unless the leases have simply ended.
+    package var refusal: String?
+}
+
+/// A volunteer's counters.
+package struct VolunteerTotals: Hashable, Sendable {
+    /// Users handed to the checker, less those that the platform certainly did not look up. Users in lists count too if
+    /// they cost money.
+    package var checked = 0
+    /// Users whose result the cluster accepted.
+    package var accepted = 0
+    /// Users in the lists that were reported.
+    package var relations = 0
+    /// Rows that the cluster refused.
+    package var refused = 0
+    /// Leases taken, including resumed ones.
+    package var leases = 0
+    /// Failures of the checker.
+    package var crashes = 0
+    package var outlook = Outlook()
+}

@@ -16,9 +16,8 @@ struct SetAsideUsers: Sendable {
     /// Leaves them unanswered in a new lease.
     func apply(to lease: inout HeldLease, now: Double) {
         guard !until.isEmpty else { return }
-        let (count, service): (Int, String) = (lease.waiting.count, lease.service)
-        lease.waiting.removeAll { until[[service, $0.screenName]] ?? now > now }
-        lease.unanswered += count - lease.waiting.count
+        let service = lease.service
+        lease.leaveOut { until[[service, $0.screenName]] ?? now > now }
     }
 
     /// The seconds to wait after a grant. They double while grants bring nothing else.

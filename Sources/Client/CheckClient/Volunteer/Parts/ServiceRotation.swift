@@ -2,25 +2,32 @@ import Values
 
 /// The services that a volunteer works for. It asks them for leases in turn.
 struct ServiceRotation: Sendable {
-    /// The services' names. The first one is asked next. Empty until the cluster has listed its services.
+    private let configuration: VolunteerConfiguration
+    /// The first one is asked next. It is empty only until the cluster has first listed its services.
     private(set) var names: [String]
+    private var listing: Retry = Retry()
     /// The retry delays of the latest consecutive answers that granted no lease.
     private var pauses: [Double] = []
     /// The services that the volunteer cannot work for, and has already told its user about.
-    var leftOut: Set<String> = []
+    private var leftOut: Set<String> = []
     /// The directions that the cluster has listed, by service. A lease from an older node has none.
-    var directions: [String: String] = [:]
+    private var directions: [String: String] = [:]
     /// The services that are known to have the schema `users`.
-    var listServices: Set<String> = []
-    /// Why each service's latest answer was empty, if it was.
-    var emptyReasons: [String: Grant.Reason] = [:]
+    private var listServices: Set<String> = []
+    /// Once it is `false`, none of `listServices` is among `names`.
+    private var takesLists: Bool = true
 
-    init(names: [String]) { self.names = names }
+    init(_ configuration: VolunteerConfiguration) {
+        self.configuration = configuration
+        names = configuration.platform == nil ? [configuration.service ?? ServiceName.dmcheck.text] : []
+    }
 
-    /// Replaces the services. Those that were already known keep their order.
-    mutating func replace(with current: [String]) {
-        let (old, new) = (Set(names), Set(current))
-        names = names.filter(new.contains) + current.filter { !old.contains($0) }
+    /// What the next request names; `nil` for the node's default.
+    var next: String? { configuration.platform == nil ? configuration.service : names.first }
+    var isNextForLists: Bool { next.map(listServices.contains) ?? false }
+
+    func direction(of lease: Lease) -> ListDirection? {
+        configuration.direction(of: lease.service, stated: lease.direction ?? directions[lease.service])
     }
 
     /// Turns to the next service. If no service had work, returns the longest retry delay.
@@ -38,40 +45,54 @@ struct ServiceRotation: Sendable {
         names.removeAll { $0 == name }
         return true
     }
-}
 
-extension Volunteer {
-    /// Asks which services there are, at the start and then periodically. Only a platform's checker knows which of them
-    /// it can serve.
-    mutating func listServices(now: Double) {
-        guard configuration.platform != nil, isDue(serviceListing.readyAt, now: now) else { return }
-        serviceListing.begin()
-        call(.listServices)
+    /// Drops all services for lists, unless there are no others. Returns whether another is left to ask.
+    mutating func dropLists(including known: [String]) -> Bool {
+        listServices.formUnion(known)
+        guard !listServices.isSuperset(of: names) else { return false }
+        names = names.filter { !listServices.contains($0) }
+        takesLists = false
+        return true
     }
 
-    mutating func chooseServices(from offered: [OfferedService], now: Double) {
-        serviceListing.succeeded()
-        serviceListing.pause(Limits.serviceListingSeconds, now: now)
-        guard let platform = configuration.platform else { return }
-        if case .stopping = phase { return }
-        for service in offered { services.directions[service.name] = service.direction }
-        services.listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
+    // MARK: The listing
+
+    /// Asks which services there are, at the start and then periodically. Only a platform's checker knows which of them
+    /// it can serve.
+    mutating func listIfDue(in agenda: inout Agenda) {
+        if configuration.platform != nil { listing.sendIfDue(.listServices, in: &agenda) }
+    }
+
+    mutating func retryListing(after error: ClientError, in agenda: inout Agenda) {
+        listing.retry(after: error, in: &agenda)
+    }
+
+    /// Returns the reason if the volunteer cannot serve the service that its user has named.
+    mutating func choose(from offered: [OfferedService], in agenda: inout Agenda) -> String? {
+        listing.succeeded()
+        listing.pause(Limits.serviceListingSeconds, now: agenda.now)
+        guard let platform = configuration.platform else { return nil }
+        for service in offered { directions[service.name] = service.direction }
+        listServices = Set(offered.filter { $0.schema == "users" }.map(\.name))
         if let wanted = configuration.service {
-            let reason = obstacle(to: wanted, among: offered, on: platform)
-            if let reason { stop(.failed(reason), now: now) } else { services.replace(with: [wanted]) }
-            return
+            names = [wanted]
+            return obstacle(to: wanted, among: offered, on: platform)
         }
+
         var suitable: [String] = []
         for service in offered where service.platform == platform.name {
-            if listRefusal != nil, services.listServices.contains(service.name) { continue }
+            guard takesLists || !listServices.contains(service.name) else { continue }
             if let reason = obstacle(to: service, on: platform) {
-                if services.leftOut.insert(service.name).inserted { say(.serviceLeftOut(reason)) }
+                if leftOut.insert(service.name).inserted { agenda.say(.serviceLeftOut(reason)) }
             } else {
                 suitable.append(service.name)
             }
         }
         // Without a usable service, request the built-in one. The cluster's error then explains why.
-        services.replace(with: suitable.isEmpty ? [platform.builtInService] : suitable)
+        if suitable.isEmpty { suitable = [platform.builtInService] }
+        // Those that were already known keep their order.
+        names = names.filter(suitable.contains) + suitable.filter { !names.contains($0) }
+        return nil
     }
 
     /// Why a platform's checker cannot serve the service that its user has named. An older node offers none.
@@ -80,14 +101,6 @@ extension Volunteer {
         guard !offered.isEmpty else { return nil }
         return "the cluster offers no service \(name) to --checker \(platform.name); check that it exists and is not "
             + "revoked, and if it has ownChecker=true, give its checker with --checker exec:COMMAND"
-    }
-
-    /// Stops asking for a service that has got `ownChecker` since the last listing.
-    mutating func leave(_ service: String, now: Double) {
-        guard !services.drop(service) else { return }
-        stop(
-            .failed("the service \(service) has ownChecker=true; give its checker with --checker exec:COMMAND"),
-            now: now)
     }
 
     /// Why a platform's checker cannot serve a service.
@@ -106,12 +119,5 @@ extension Volunteer {
         return "the name of the service \(service.name) does not say which list to read; to work for it, give "
             + "--service \(service.name) with --direction followers or --direction followings, or ask an "
             + "operator to set its direction"
-    }
-
-    mutating func serviceListingFailed(_ error: ClientError, now: Double) {
-        // An older node does not have this call.
-        guard error.isTransient else { return chooseServices(from: [], now: now) }
-        serviceListing.failed(retryAfter: error.retryAfter, now: now, jitter: &jitter)
-        announceRetry(.listing, "cannot list the services yet", error, now: now)
     }
 }

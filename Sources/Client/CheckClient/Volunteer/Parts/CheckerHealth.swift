@@ -1,0 +1,53 @@
+import Values
+
+/// The checker's recent results and failures. They decide how many users it gets, and when.
+struct CheckerHealth: Sendable {
+    /// Failures since its last result.
+    private(set) var failures = 0
+    /// Those among them that may have cost money.
+    private(set) var chargedFailures = 0
+    /// Whether it has given any result since the program started.
+    private(set) var hasWorked = false
+    /// No run starts before this time.
+    private(set) var restUntil = -Double.infinity
+    /// Results since its last failure.
+    private var results = 0
+
+    /// The most users that one run gets. All users of a failed run count toward the platform's limit, so runs stay
+    /// small until the checker has answered for a whole window of users.
+    var largestRun: Int {
+        switch results {
+        case 0: Limits.usersOfFirstRun
+        case ..<CommonLimits.lookupsPerWindow: Limits.usersOfEarlyRun
+        default: .max
+        }
+    }
+
+    mutating func succeeded() {
+        (failures, chargedFailures, hasWorked) = (0, 0, true)
+        results += 1
+    }
+
+    mutating func failed() {
+        failures += 1
+        results = 0
+    }
+
+    mutating func noteChargedFailure() { chargedFailures += 1 }
+
+    mutating func rest(_ seconds: Double, now: Double) { restUntil = max(restUntil, now + seconds) }
+
+    /// Starts a pause that doubles with each failure beyond ``Limits/checkerFailures``. Returns its length.
+    mutating func restAfterFailures(now: Double) -> Double {
+        let doublings = min(failures - Limits.checkerFailures, 10)
+        let seconds = min(Limits.longestRestSeconds, Limits.firstRestSeconds * Double(1 << doublings))
+        restUntil = now + seconds
+        return seconds
+    }
+
+    /// Counts a failed request to a platform, and pauses for 1, 2, 4, ... seconds.
+    mutating func backOff(now: Double) {
+        rest(min(Limits.longestRestSeconds, Double(1 << min(failures, 10))), now: now)
+        failures += 1
+    }
+}

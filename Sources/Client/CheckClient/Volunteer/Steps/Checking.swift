@@ -1,0 +1,147 @@
+/// How a volunteer starts its checker, takes the results, and deals with a program that fails.
+extension Volunteer {
+    /// Starts runs as far as the workers and the limits allow.
+    mutating func startRuns() {
+        while let plan = nextRun() { start(plan) }
+        if runs.isIdle, leases.all.contains(where: { !$0.waiting.isEmpty }) {
+            waits.announceWait(for: runs.window, in: &agenda)
+        }
+    }
+
+    private mutating func nextRun() -> RunPlan? {
+        let expectsLease = runs.kind.isConcurrent && isWorking && (requests.awaitsPromptAnswer || wantsLeases())
+        let choice = RunChoice(leases: leases.all, available: spending.available(now: agenda.now), now: agenda.now)
+        return runs.next(from: choice, longestList: counters.outlook.longest, expectsLease: expectsLease, in: &agenda)
+    }
+
+    private mutating func start(_ plan: RunPlan) {
+        spending.charge(plan.charge, now: agenda.now)
+        for (lease, user) in plan.users { leases.change(lease) { $0.begin(user, now: agenda.now) } }
+        let name = runs.begin(plan, now: agenda.now)
+        waits.end(.window, .dailyLimit)
+
+        let users = plan.users.map { $0.user }
+        if let service = leases[plan.users[0].lease]?.listService {
+            agenda.emit(.list(run: name, ListJob(service: service, users: users, page: plan.page)))
+        } else {
+            agenda.emit(.check(run: name, users))
+        }
+    }
+
+    mutating func take(_ found: CheckResult, for lease: String) {
+        var result = found
+        if let profile = found.profile { result.profile = leases[lease]?.wanted(profile, of: found.screenName) }
+        spending.keep(result, now: agenda.now)
+        guard !isStopping || configuration.isPaying else { return }
+
+        switch leases.change(lease, { $0.take(result, in: &agenda) }) {
+        case .ignored, nil: break
+        case .refused(let notice): remark(notice, on: lease)
+        case .taken(let isPaged):
+            // A checker that always crashes in the middle of a list does not work.
+            if result.isFinal { runs.noteSuccess() }
+            // A list that is never begun costs no page.
+            if result.list != nil, !isPaged { counters.outlook.lists += 1 }
+            if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
+        }
+    }
+
+    mutating func remark(_ notice: VolunteerNotice, on lease: String) {
+        leases.change(lease) { $0.remark(notice, in: &agenda) }
+    }
+
+    /// Cancels the runs of a lease, except those that another lease still waits for.
+    mutating func cancelRuns(of lease: String) { runs.cancelRuns(of: lease, evenIfShared: isStopping, in: &agenda) }
+
+    // MARK: The end of a run
+
+    mutating func endRun(_ name: String, failure: String?) {
+        switch runs.kind {
+        case .program: endProgramRun(of: name, failure: failure)
+        case .sequential, .concurrent: endPlatformRun(name, failure: failure.map { .temporary($0, mayBeCharged: true) })
+        }
+    }
+
+    private mutating func endProgramRun(of id: String, failure: String?) {
+        guard let run = runs.end(id), !isStopping else { return }
+        guard let lease = leases[id], lease.isInRun else {
+            if let failure { agenda.say(.checkerFailed(failure)) }
+            return
+        }
+
+        let left = takeBackUsers(of: run, in: id)
+        let hasDoneNothing = !lease.isProductive && !left.isEmpty
+        if let failure = failure ?? (hasDoneNothing ? "it ended without a single result" : nil) {
+            retry(left, of: run, in: id, after: failure)
+        } else if !left.isEmpty {
+            for user in left { leases.change(id) { $0.setAside(user.screenName) } }
+            agenda.say(.unanswered(users: left.count))
+        }
+    }
+
+    /// Returns the users that a program has not answered, in their order.
+    private mutating func takeBackUsers(of run: RunSchedule.Run, in id: String) -> [UserReference] {
+        leases.change(id) { lease in
+            lease.restartLists()
+            lease.endRun(nextAt: agenda.now)
+            return lease.takeBack(run.names(in: id))
+        } ?? []
+    }
+
+    /// They are tried last, because one of them may be the cause.
+    private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
+    {
+        counters.crashes += 1
+        let failuresAlone = leases.change(id) { $0.noteFailure(leaving: users, of: run.users.count) } ?? 0
+        if failuresAlone >= Limits.checkerFailures { return blame(users[0], in: id, for: failure) }
+
+        let isRepeated = failuresAlone > 1
+        leases.change(id) { lease in
+            lease.retry(users)
+            lease.endRun(nextAt: agenda.now + (isRepeated ? Limits.retrySeconds.later : Limits.retrySeconds.first))
+        }
+        agenda.say(.checkerFailed(failure))
+
+        // Another failure on the same user says nothing new about the checker.
+        if !isRepeated, runs.isFirstToFail(run) {
+            countFailure(failure, isSearchingCause: leases[id]?.isSearchingCause == true)
+        }
+        if runs.checker.failures >= Limits.checkerFailuresBeforeRelease { giveUp(id) }
+    }
+
+    private mutating func blame(_ user: UserReference, in lease: String, for failure: String) {
+        leases.change(lease) { $0.giveUp(on: user.screenName) }
+        agenda.say(.failsOn(screenName: user.screenName, failure))
+    }
+
+    private mutating func countFailure(_ failure: String, isSearchingCause: Bool = false) {
+        guard runs.countFailure(isSearchingCause: isSearchingCause, in: &agenda) else { return }
+        stop(.failed("the checker does not give a single result: \(failure); try it by hand on one user"))
+    }
+
+    // MARK: Runs that do not end
+
+    /// Cancels runs that hang, and stops the work on leases that cannot be renewed any more.
+    mutating func watchRuns() {
+        let silence = "it does not answer"
+        runs.cancelOverdue(in: &agenda)
+        for lease in leases.all where !isStopping {
+            // The other leases get its turns from then on.
+            agenda.wake(at: lease.deadline)
+            if agenda.isDue(lease.endsAt) {
+                agenda.say(.leaseOver(users: lease.unchecked))
+                giveUp(lease.id)
+                guard lease.isInRun else { continue }
+            } else if case .program = runs.kind, let run = runs[lease.id], agenda.isDue(lease.hangsAt) {
+                let left = takeBackUsers(of: run, in: lease.id)
+                leases.change(lease.id) { $0.retry(Array(left.dropFirst())) }
+                if let first = left.first { blame(first, in: lease.id, for: silence) }
+                cancelRuns(of: lease.id)
+            } else {
+                continue
+            }
+            counters.crashes += 1
+            countFailure(silence)
+        }
+    }
+}

@@ -1,0 +1,215 @@
+import API
+
+/// How a volunteer gets leases, and parts with them.
+extension Volunteer {
+    // MARK: Asking
+
+    private var demand: LeaseDemand.Amount {
+        guard requests.finalRefusal == nil else { return (0, nil) }
+        return LeaseDemand(
+            configuration: configuration, leases: leases.all, service: services.next,
+            isForLists: services.isNextForLists, cap: requests.cap, outlook: counters.outlook, now: agenda.now
+        ).amount(hasCheckerWorked: runs.checker.hasWorked)
+    }
+
+    private var affordableUsers: Int { spending.affordableUsers(beside: leases.all, now: agenda.now) }
+
+    /// Whether it works on several leases at once, and holds some. They end within seconds.
+    private var isBusy: Bool { runs.kind.isConcurrent && !leases.isEmpty }
+
+    mutating func wantsLeases() -> Bool {
+        guard requests.isDue(in: &agenda), agenda.isDue(runs.checker.restUntil) else { return false }
+        return !spending.isUsedUp && affordableUsers > 0 && demand.leases > 0
+    }
+
+    mutating func askForLeases() {
+        guard wantsLeases() else { return }
+        guard agenda.isDue(runs.window.nextMoment(now: agenda.now)) else {
+            return waits.announceWait(for: runs.window, in: &agenda)
+        }
+
+        // A long poll at one service would keep the volunteer from other services, or from learning that only list
+        // tasks are waiting.
+        let mayWait = services.names.count <= 1 && listRefusal.reason == nil && !isBusy
+        let (count, users) = demand
+        var request = LeaseRequest(
+            service: services.next, count: count, waitSeconds: mayWait ? Limits.leaseWaitSeconds : 0)
+        if requests.maySendNewFields(now: agenda.now) {
+            request.leaseSeconds = configuration.leaseSeconds
+            request.maxUsers = users
+            spending.fit(&request, isForLists: services.isNextForLists, beside: leases.all, now: agenda.now)
+        }
+        requests.send(request, in: &agenda)
+    }
+
+    mutating func take(_ grant: Grant) {
+        let service = requests.service ?? services.names.first ?? ""
+        requests.note(grant)
+        waits.note(grant, of: service)
+        stopIfOnlyListsWait(after: grant, of: service)
+
+        let new = grant.leases.filter { leases[$0.id] == nil }
+        for lease in new { hold(lease) }
+
+        // The held leases may be the reason for an empty answer, so a busy volunteer asks again soon.
+        let asked = min(grant.retryAfterSeconds ?? 1, isBusy ? Limits.idleRetrySeconds : .infinity)
+        let pause = services.advance(wasGranted: !new.isEmpty, pause: asked)
+        if !new.isEmpty {
+            requests.pause(leases.pause(afterGrantOf: new.count), now: agenda.now)
+            waits.endAll()
+            agenda.say(.granted(leases: new.count, users: new.reduce(0) { $0 + $1.users.count }))
+        } else if let pause {
+            let isAtCap = grant.outstanding >= grant.cap
+            requests.pause(pause, untilLeaseEnds: isAtCap && runs.kind.isConcurrent, now: agenda.now)
+            guard leases.isEmpty, !isStopping else { return }
+            waits.announceNoGrant(
+                grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
+        }
+    }
+
+    mutating func leasingFailed(_ error: ClientError) {
+        // The outcome is unknown. If a lease was granted, it will expire.
+        if isStopping, error.isTransient { return requests.finish() }
+        if requests.omitNewFields(after: error, now: agenda.now) { return }
+
+        if error.isThrottle, let seconds = error.retryAfter {
+            // It asks again earlier, because an operator may lift the throttle. That does not count against the client.
+            requests.pause(min(seconds, Limits.longestPauseSeconds), now: agenda.now)
+            waits.announceThrottle(seconds: seconds, in: &agenda)
+        } else if error.kind == .quarantined {
+            requests.pause(Limits.quarantinePauseSeconds, now: agenda.now)
+            waits.announce(.quarantine, "\(error)", in: &agenda)
+        } else if error.kind == .idempotencyMismatch {
+            requests.retry(after: error, in: &agenda)
+        } else if error.isTransient {
+            requests.retry(after: error, in: &agenda)
+            waits.announceRetry(.leasing, "cannot get a lease yet", error, in: &agenda)
+        } else {
+            if !services.drop(requests.service) { requests.stop(after: error) }
+            requests.finish()
+        }
+    }
+
+    // MARK: Resuming
+
+    /// Takes the client's leases, to resume work after a restart or a new registration.
+    mutating func takeListing(_ listed: [Lease]) {
+        leases.noteListing()
+        switch phase {
+        case .listingLeases:
+            isRegisteringAgain = false
+            phase = .working
+            let live = Set(listed.map(\.id))
+            for lease in leases.all where !live.contains(lease.id) && !lease.isReporting { lose(lease.id) }
+            resume(listed)
+            leases.forgetEnded()
+        case .working: resume(listed)
+        case .registering, .stopping, .finished: break
+        }
+    }
+
+    /// Resumes this process's own leases, and adopts leases past their deadline. A live process with the same profile
+    /// would have renewed or returned those.
+    private mutating func resume(_ listed: [Lease]) {
+        let unheld = listed.filter { leases[$0.id] == nil && services.names.contains($0.service) }
+        let neglected = unheld.filter { !leases.isOwn($0) && $0.state == "dead" }
+        for lease in unheld where leases.isOwn(lease) { hold(lease) }
+        for lease in neglected.prefix(demand.leases) where lease.users.count <= affordableUsers { hold(lease) }
+
+        let resumed = unheld.filter(leases.isOwn)
+        if !resumed.isEmpty {
+            agenda.say(.resumed(leases: resumed.count, users: resumed.reduce(0) { $0 + $1.users.count }))
+        }
+
+        let others = unheld.filter { !leases.isOwn($0) }
+        leases.watch(others, in: &agenda)
+        guard !others.isEmpty else { return }
+        let text =
+            "\(others.count) of this volunteer's leases belong to another process with the same profile; "
+            + "this process takes them over if they are not renewed"
+        waits.announce(.others, text, in: &agenda)
+    }
+
+    // MARK: Holding
+
+    private mutating func hold(_ lease: Lease) {
+        // The service has got this setting since the last listing.
+        let needsOtherChecker = lease.ownChecker == true && configuration.platform != nil
+        leases.add(lease, direction: services.direction(of: lease), now: agenda.now) { held in
+            if needsOtherChecker { held.leaveOut { _ in true } }
+            spending.reusePaidResults(in: &held, now: agenda.now)
+        }
+        counters.leases += 1
+        if lease.maxConnections == nil { listRefusal.noteVerdicts() }
+        // A lease for lists may have been on its way.
+        giveUpRefusedLists()
+
+        guard needsOtherChecker, !services.drop(lease.service) else { return }
+        stop(.failed("the service \(lease.service) has ownChecker=true; give its checker with --checker exec:COMMAND"))
+    }
+
+    /// Removes a lease that has ended normally.
+    mutating func end(_ lease: String) {
+        guard let ended = leases.end(lease, now: agenda.now) else { return }
+        requests.noteEndOfLease(now: agenda.now)
+        // A checker that has answered everything ends by itself.
+        if !ended.isChecked { cancelRuns(of: lease) }
+    }
+
+    /// Removes a lease that the cluster no longer accepts.
+    mutating func lose(_ lease: String, after error: ClientError? = nil) {
+        if leases.lose(lease, after: error, wokeAt: agenda.wokeAt) { cancelRuns(of: lease) }
+    }
+
+    /// Ends the work on a lease. Its next report gives back what has no result.
+    mutating func giveUp(_ lease: String) {
+        leases.change(lease) { $0.giveUp() }
+        cancelRuns(of: lease)
+    }
+
+    /// Once a limit is reached and the checker is idle, gives back what is left. The limit of the run also ends the
+    /// volunteer, after its last report has arrived.
+    mutating func enforceLimits() {
+        guard runs.isIdle else { return }
+        if spending.available(now: agenda.now) == 0 {
+            // A list that has begun is finished if its pages are free.
+            for lease in leases.all where !lease.isChecked && (configuration.isPaying || !lease.isPaging) {
+                giveUp(lease.id)
+            }
+        }
+
+        if spending.isUsedUp {
+            guard leases.isEmpty, !requests.isUnderWay else { return }
+            agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
+            finish(.stopped)
+        } else if let reopening = spending.reopening(now: agenda.now) {
+            let pause = VolunteerNotice.duration(reopening - agenda.now)
+            waits.announce(.dailyLimit, "the limit per day is reached; continuing in \(pause)", in: &agenda)
+        }
+    }
+
+    // MARK: Refused lists
+
+    /// Gives back the leases for lists, and asks for no more of them.
+    mutating func stopLists(because reason: String) {
+        guard services.dropLists(including: leases.all.filter(\.hasLists).map(\.service)) else {
+            return stop(.failed(reason))
+        }
+        listRefusal.begin(because: reason)
+        giveUpRefusedLists()
+    }
+
+    private mutating func giveUpRefusedLists() {
+        guard listRefusal.reason != nil else { return }
+        for lease in leases.all where lease.hasLists { giveUp(lease.id) }
+        listRefusal.announceIfWorkGoesOn(in: &agenda)
+    }
+
+    private mutating func stopIfOnlyListsWait(after grant: Grant, of service: String) {
+        guard isWorking else { return }
+        let holdsLists = leases.all.contains { $0.hasLists }
+        let failure = listRefusal.failure(
+            after: grant, of: service, among: services.names, holdsLists: holdsLists, in: &agenda)
+        if let failure { stop(.failed(failure)) }
+    }
+}
