@@ -13,7 +13,7 @@ from pathlib import Path
 
 from machine import ROOT
 from nodes import PATIENCE_SECONDS, back_up, dmcheck, succeed, wait_until
-from office import PLAIN, QUARANTINED, REVERTED, VOUCHED, Office, did, names, table
+from office import LIST, PLAIN, QUARANTINED, REVERTED, VOUCHED, Office, did, names, table
 
 SHARDS = 3
 
@@ -85,6 +85,12 @@ def next_month(node):
     node.finish(only="-bluesky")
 
 
+def read_another_group(node):
+    node.call("PATCH", "/v1/datasets/listed", {"source": LIST + "2"})
+    node.remember_state()
+    next_month(node)
+
+
 # The ways in which each operation is tried.
 CHANGES = {
     "PUT /v1/datasets/{}": [call("PUT", "/v1/datasets/added", table(range(10, 25))), replace, delete_and_add],
@@ -120,7 +126,7 @@ CHANGES = {
     "POST /v1/leases/{}/renew": [on_leases("POST", "/renew", {})],
     "POST /v1/leases/{}/results": [lambda node: node.work("extra")],
     "POST /v1/private-leases": [take_private_lease],
-    "POST /v1/private-leases/{}/results": [next_month],
+    "POST /v1/private-leases/{}/results": [next_month, read_another_group],
 }
 CHANGE_NO_SHARD = {
     # They store nothing.
@@ -246,10 +252,17 @@ class ReplacedDataset(BackupTest):
         self.assertIn("nothing was saved", backup.stderr)
         self.assertEqual(list(file.parent.iterdir()), [])
 
+    def test_a_file_from_a_node_of_an_earlier_release_starts_again(self):
+        file = self.new_path()
+        with self.restored(self.start) as node:
+            backup = back_up(node, file, SHARDS, once(lambda: replace(node)), as_before_0_7=True)
+        self.assertIn("starting again", backup.stderr)
+        self.assertEqual(json.loads(succeed("restore", file, "--check", "--json").stdout)["droppedDatasets"], [])
+
     def test_an_earlier_backup_opens_and_names_what_it_lacks(self):
         file, data, scratch = self.new_path(), self.new_path(), self.new_path().parent
         with self.restored(self.start) as node:
-            backup = back_up(node, file, SHARDS, lambda: replace(node), as_before_0_7=True)
+            backup = back_up(node, file, SHARDS, lambda: replace(node), into_pipe=True, as_before_0_7=True)
         self.assertIn("verify the backup with dmcheck restore --check", backup.stderr)
         for words in ((file, "--check"), ("-", "--check"), (file, "--data", data)):
             with self.subTest(words), file.open() as content:

@@ -4,7 +4,7 @@ import CommandIO
 import Foundation
 import Node
 
-struct RestoreCommand: ParsableCommand {
+struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Restore a backup as a new cluster of one node.",
         discussion: """
@@ -47,7 +47,7 @@ struct RestoreCommand: ParsableCommand {
         case .failure(let error):
             Terminal.printError(
                 "dmcheck: warning: the backup may lack a dataset; to find out, name a folder with room for one shard in "
-                    + "TMPDIR (\(error))")
+                    + "TMPDIR (\(error.inWords))")
         }
 
         guard !json else { return Terminal.output(try CheckClient.JSONValue.object(facts).line) }
@@ -64,8 +64,12 @@ struct RestoreCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        guard !check, let data else { return try verify() }
+    func run() async throws {
+        guard !check, let data else {
+            // After Ctrl-C, the unpacked shard must still be deleted. A terminal would keep the reader waiting.
+            if file == "-", isatty(STDIN_FILENO) == 1 { return try verify() }
+            return try await StopSignals.cancelling(or: CancellationError()) { try verify() }
+        }
         let report = try Restore.run(file, into: data)
         defer {
             warn(about: report.droppedDatasets)

@@ -43,12 +43,12 @@ struct DatasetRecovery: UsesChannels, UsesDatasets {
     ///
     /// The shards that were copied before such a reading lack its new members, and would show the others as having left.
     func forgetReadings(after copied: DatasetRecord) throws {
-        guard let group = copied.terms?.group else { return }
+        let group = copied.terms?.group
         try datasets.reviseTerms(of: copied.id) { terms in
-            guard let newest = terms.group, newest.reading != group.reading else { return }
+            guard let newest = terms.group, newest.reading != group?.reading else { return }
             // Sources that were changed or erased meanwhile must not come back.
-            guard newest.edition == group.edition, newest.sources.count == group.sources.count else { return }
-            terms.group = group
+            let hasSameSources = newest.edition == group?.edition && newest.sources.count == group?.sources.count
+            if hasSameSources { terms.group = group } else { terms.group?.discardLastReading() }
         }
     }
 

@@ -188,7 +188,14 @@ package struct DatasetGroup: Hashable, Sendable, NumberedRecord {
     /// If the last reading was part of the reverted work, schedules a new one. Until then no member counts as missing.
     package mutating func revert(_ work: ClientWork) {
         for position in sources.indices { sources[position].wholeReadings.removeAll { $0.reader.isPart(of: work) } }
-        guard readBy?.isPart(of: work) == true else { return }
+        if readBy?.isPart(of: work) == true { discardLastReading() }
+    }
+
+    /// Schedules a new reading in place of the last one.
+    package mutating func discardLastReading() {
+        guard let reader = readBy else { return }
+        let last = Reading(begunAt: reading, reader: reader)
+        for position in sources.indices { sources[position].wholeReadings.removeAll { $0 == last } }
         readAt = Timestamp(milliseconds: 0)
         readBy = nil
         for position in sources.indices { sources[position].ending = nil }

@@ -69,6 +69,7 @@ private final class ShardUnpacker {
     }
 
     func append(_ chunk: [UInt8], to shard: Int) throws {
+        try Task.checkCancellation()
         if current?.shard != shard {
             try finishShard()
             guard mkdir(folder, 0o700) == 0 else { throw BackupError.writing(folder, errno) }
