@@ -104,7 +104,7 @@ package struct XGroups: GroupSource {
             results[result.accountID] = result
         }
         if withVerdicts, accounts.count > 1, accounts.allSatisfy({ $0.account.receivesYourDM == nil }) {
-            try await requireVerdicts(about: Array(users.prefix(2)))
+            try await requireVerdicts(about: Array(users.prefix(Limits.accountsWithoutField)))
         }
         return GroupPage(
             members: accounts.map { GroupMember(id: $0, name: $1.name, result: results[$0], profile: $1.profile) },

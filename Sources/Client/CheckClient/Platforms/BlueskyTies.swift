@@ -226,5 +226,5 @@ extension Checker {
 }
 
 extension PlatformFailure {
-    init(_ error: any Error) { self = error as? PlatformFailure ?? .temporary("\(error)") }
+    init(_ error: any Error) { self = error as? PlatformFailure ?? .temporary(error.inWords) }
 }

@@ -62,7 +62,8 @@ package struct XLogin: Sendable {
                 }
                 .bind(host: "127.0.0.1", port: port).get()
         } catch {
-            throw PlatformFailure.permanent("cannot listen on 127.0.0.1:\(port) (\(error)); give another --port")
+            throw PlatformFailure.permanent(
+                "cannot listen on 127.0.0.1:\(port) (\(error.inWords)); give another --port")
         }
     }
 

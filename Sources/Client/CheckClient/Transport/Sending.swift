@@ -80,7 +80,7 @@ extension ClusterClient {
         do {
             return try JSONCoding.encode(body)
         } catch {
-            throw .badInput("the request cannot be written as JSON: \(error)")
+            throw .badInput("the request cannot be written as JSON: \(error.inWords)")
         }
     }
 
@@ -112,7 +112,7 @@ extension ClusterClient {
                 nodeTime: response.headers.first(name: "date").flatMap(HTTPDate.moment)?.addingTimeInterval(0.5),
                 isCreated: response.status == .created)
         } catch {
-            throw AttemptError(failure: nil, error: .malformedAnswer("\(response.url?.path ?? ""): \(error)"))
+            throw AttemptError(failure: nil, error: .malformedAnswer("\(response.url?.path ?? ""): \(error.inWords)"))
         }
     }
 

@@ -65,7 +65,8 @@ struct CheckRun: Sendable {
             kept.remove()
             throw CommandFailure("the saved work in \(file) was damaged, and is removed; run the same command again")
         } catch {
-            throw CommandFailure("\(error); the same command goes on where it stopped, and --fresh starts again")
+            throw CommandFailure(
+                "\(error.inWords); the same command goes on where it stopped, and --fresh starts again")
         }
         if !hasAnswers || (try? result.get())?.isAnswered == true {
             kept.remove()
@@ -130,7 +131,7 @@ struct CheckRun: Sendable {
             try FileManager.default.removeItem(atPath: kept.nodeFolder)
             return try await startNode(in: kept, mayMend: false, mayDiscard: false)
         } catch {
-            throw CommandFailure("cannot open the saved work (\(error)); give --fresh to start again")
+            throw CommandFailure("cannot open the saved work (\(error.inWords)); give --fresh to start again")
         }
     }
 

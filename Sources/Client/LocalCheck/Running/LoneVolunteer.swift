@@ -94,7 +94,7 @@ final class LoneVolunteer: Sendable {
             return try await ClusterClient.with(client) { [run] _ in await run.run(stops: stops.stream) }
         } catch {
             await checker.close()
-            return .failed("\(error)")
+            return .failed(error.inWords)
         }
     }
 

@@ -90,7 +90,7 @@ package struct ExecChecker: Checker {
         } catch {
             await Self.end(leader)
             if error is CancellationError || error is CheckerFailure { throw error }
-            throw CheckerFailure("'\(command)' failed: \(error)")
+            throw CheckerFailure("'\(command)' failed: \(error.inWords)")
         }
         await Self.end(leader)
         guard status.isSuccess else { throw CheckerFailure("'\(command)' ended with \(status.words)") }

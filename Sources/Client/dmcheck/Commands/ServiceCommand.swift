@@ -82,7 +82,8 @@ struct ServiceCommand: AsyncParsableCommand {
         private func warning(about service: Service) -> String {
             let answer = service.schema == "users" ? "lists of follows" : "each account's setting for direct messages"
             return "the checker \"\(service.platform)\" of any volunteer will answer it with \(answer); "
-                + "if it asks something else, run \(cluster.advice("service set \(name) ownChecker=true"))"
+                + "if it asks something else, run \(cluster.advice("service set \(name) ownChecker=true")) "
+                + "before you mark accounts"
         }
 
         private func change() throws -> ServiceChange {

@@ -202,7 +202,7 @@ struct WorkCommand: AsyncParsableCommand {
                 do {
                     try await own.vouch(for: id)
                 } catch {
-                    Terminal.printError("dmcheck: warning: this volunteer is not vouched for: \(error)")
+                    Terminal.printError("dmcheck: warning: this volunteer is not vouched for: \(error.inWords)")
                 }
             }
         }
@@ -240,7 +240,7 @@ struct WorkCommand: AsyncParsableCommand {
             guard limitPerDay == nil else {
                 throw CommandFailure("cannot write \(path).state, which --limit-per-day needs; give another --profile")
             }
-            Terminal.printError("dmcheck: \(error)")
+            Terminal.printError("dmcheck: \(error.inWords)")
             return nil
         }
     }

@@ -37,7 +37,8 @@ struct OwnVolunteer: Sendable {
             } catch {
                 if !Task.isCancelled {
                     logger.warning(
-                        "the node's volunteer has stopped, and restarts shortly", metadata: ["cause": "\(error)"])
+                        "the node's volunteer has stopped, and restarts shortly",
+                        metadata: ["cause": "\(error.inWords)"])
                 }
             }
         } while (try? await Task.sleep(for: Self.pause)) != nil
@@ -77,7 +78,8 @@ struct OwnVolunteer: Sendable {
                 }
                 run.afterRegistering = {
                     do { _ = try await owner.send(.vouch(profile.id)) } catch {
-                        logger.warning("the node's volunteer is not vouched for", metadata: ["cause": "\(error)"])
+                        logger.warning(
+                            "the node's volunteer is not vouched for", metadata: ["cause": "\(error.inWords)"])
                     }
                 }
                 // The volunteer is stopped together with the node, so it cannot send a last report. The next start

@@ -113,7 +113,8 @@ package struct StartSettings: Hashable, Sendable {
             return try await FileProvider<JSONSnapshot>(
                 config: ConfigReader(provider: InMemoryProvider(name: "place", values: place)))
         } catch {
-            throw CommandFailure("cannot use the configuration \(file): \(error); give a JSON object with --config")
+            throw CommandFailure(
+                "cannot use the configuration \(file): \(error.inWords); give a JSON object with --config")
         }
     }
 }

@@ -78,7 +78,8 @@ package struct WaitingReasons: Sendable {
         let client: ClientID = restriction.client
         guard let service = restriction.service else {
             return "The volunteer \(client) is throttled, and gets no work until \(restriction.until.text). "
-                + "To end that now, run \"dmcheck client reinstate \(client)\". The settings under malfunction decide it."
+                + "To end that now, run \"dmcheck client reinstate \(client)\". "
+                + "The limits are malfunction.deadShare and malfunction.windowFactor."
         }
         return "Some accounts wait for another volunteer (service \(service)). The client \(client) did not report "
             + "them, so it cannot get them again before \(restriction.until.text). Other clients can take them now. "
@@ -103,6 +104,7 @@ package struct WaitingReasons: Sendable {
     /// Advice on how to get a volunteer for these accounts. A suggested command that costs money includes `--limit`.
     package func remedy(for service: Service, accounts: Int) -> String {
         let start: String = Self.howToStartVolunteer(for: service, accounts: accounts)
+        guard networksAtLimit == 0 else { return "Other networks still get work. \(start)" }
         guard totals.clients.contains(where: { $0.count > 0 }) else { return start }
         var bars: String =
             " If a client is running but idle, it may have given these accounts back, already reported them, or "

@@ -112,6 +112,7 @@ export class Client {
     const services = (await this.call("GET", `clients/${this.identity.id}/services?limit=1000`)).items.filter(isForBrowsers);
     let seconds = 30;
     let coolDownEnd = Infinity;
+    let isNetworkAtLimit = false;
     this.#isLeasing = true;
     // A lease that ends during the call may still be listed.
     const held = new Set(this.#leases);
@@ -119,12 +120,19 @@ export class Client {
     for (let left = services.length; leases.length === 0 && left > 0; left--) {
       const answer = await this.#askForLease(services[this.#turn++ % services.length]);
       leases = answer.leases;
+      isNetworkAtLimit ||= answer.reason === "network";
       if (answer.coolDownUntil) coolDownEnd = Math.min(coolDownEnd, Date.parse(answer.coolDownUntil));
       seconds = Math.min(seconds, answer.retryAfterSeconds ?? 0);
     }
     this.#isLeasing = false;
+    // The service may have got its own checker since the lease was taken.
+    for (const { id } of leases.filter(lease => lease.ownChecker)) await this.call("DELETE", `leases/${id}`).catch(() => {});
+    leases = leases.filter(lease => !lease.ownChecker);
     if (leases.length > 0) return leases;
-    if (this.#leases.size === 0 && coolDownEnd < Infinity) {
+    if (this.#leases.size === 0 && isNetworkAtLimit) {
+      this.page.onStatus("waiting", "Your network has taken too many accounts without reporting them, so it gets no work for up to an hour. "
+        + "Leave this tab open, or ask the organisers to raise unreportedUsersPerSource.");
+    } else if (this.#leases.size === 0 && coolDownEnd < Infinity) {
       this.page.onStatus("waiting", `This tab has given the remaining accounts back, and a cool-down keeps it from them until ${clockTime(coolDownEnd)}. `
         + "Leave it open, or ask the organisers to vouch for you.");
     } else if (this.#leases.size === 0) this.page.onStatus("idle");

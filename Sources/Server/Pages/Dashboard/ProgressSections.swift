@@ -81,7 +81,7 @@ struct ProgressSections {
         guard let volunteers else { return "" }
         // A client that only asks for work does not count while something holds the work back.
         let obstacles: [DatasetWaits.Reason] = [
-            .noVolunteer, .noVouchedVolunteer, .paused, .noService, .coolDown, .throttled,
+            .noVolunteer, .noVouchedVolunteer, .paused, .noService, .coolDown, .throttled, .network,
         ]
         let isHeldBack = waits.waits.contains { obstacles.map(\.rawValue).contains($0.reason) }
         let recently: Date = now.adding(seconds: -Self.presenceSeconds).date

@@ -50,7 +50,8 @@ final class SimulatedChecker {
 
     private func runProgram(_ run: String, on asked: [SimulatedAccount], fails: Bool) -> Script {
         let hangs = !fails && timeline.strikes(.checkerHangs)
-        var end = asked.firstIndex { $0.quirk == .crashesChecker }
+        let crash = asked.firstIndex { $0.quirk == .crashesChecker }
+        var end = plan.failsAtEnd ? nil : crash
         if fails || hangs { end = .random(in: 0...(end ?? asked.count - 1), using: &timeline.random) }
         if plan.answersInBatches, end != nil { end = 0 }
         let omitted = timeline.strikes(.checkerOmits) ? asked[0].name : nil
@@ -66,7 +67,9 @@ final class SimulatedChecker {
             script.lines += begun.map { (0.1, .found(run: run, $0)) }
             if hangs { excused.insert(asked[end].name) } else if asked.count == 1 { noteFailure(on: asked[0]) }
         }
-        if !hangs { script.lines.append((0.2, .runEnded(run: run, failure: end.map { _ in "exit status 1" }))) }
+        if !hangs {
+            script.lines.append((0.2, .runEnded(run: run, failure: (end ?? crash).map { _ in "exit status 1" })))
+        }
         return script
     }
 

@@ -60,6 +60,8 @@ struct VolunteerPlan {
     var bucketSize = 180
     /// Whether a program reads all its users before it writes a result.
     var answersInBatches = false
+    /// Whether a program goes on after an account on which it fails, and reports that at its end, as `http:` does.
+    var failsAtEnd = false
     /// A node before 0.6.0 shows its clock only when a client registers.
     var nodeShowsClock = true
     /// Without a cool-down, as for a volunteer that is vouched for, it can get back at once what it gave back.
@@ -101,6 +103,7 @@ struct VolunteerPlan {
             faultPercents[fault] = .random(in: 1...fault.highestPercent, using: &random)
         }
         chooseSettings(using: &random)
+        failsAtEnd = !answersInBatches && random.happens(40)
     }
 
     private mutating func chooseSettings(using random: inout SplitMix64) {

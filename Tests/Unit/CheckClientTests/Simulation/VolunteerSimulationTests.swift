@@ -72,6 +72,17 @@ struct VolunteerSimulationTests {
         }
     }
 
+    @Test("a server that fails on many accounts of a lease need not rest, and each of them is named")
+    func failingAccounts() {
+        var plan = plan(.programForVerdicts, verdicts: 180)
+        plan.failsAtEnd = true
+        for place in stride(from: 7, to: 180, by: 18) { plan.accounts[place].quirk = .crashesChecker }
+        let simulation = VolunteerSimulation(plan)
+        simulation.run { simulation.seconds > 180 }
+        #expect(simulation.notices.count { if case .failsOn = $0 { true } else { false } } == 10)
+        #expect(simulation.cluster.answered.count == 170)
+    }
+
     @Test(
         "one failure costs seconds, also if it hits all workers",
         arguments: [SimulatedCheckerKind.programForVerdicts, .x, .bluesky], [1...1, 2...2, 2...5])

@@ -69,6 +69,8 @@ struct HeldLease: Sendable {
     /// How often a platform's answer has left each user out.
     private var omissions: [UserReference: Int] = [:]
     private var suspects: Suspects = Suspects()
+    /// Whether a run has hung. The next may hang on its first user.
+    private var hasHung: Bool = false
     /// The number of output lines that were not results.
     private var remarks = 0
     /// Whether the next report gives back the remaining users.
@@ -172,7 +174,9 @@ extension HeldLease {
     /// results may print them all at the end, so it has until ``endsAt``. So has a run for lists: one list may take
     /// several windows of a rate limit.
     var hangsAt: Double? {
-        guard !hasLists, case .underWay(let silentSince, isProductive: true) = run else { return nil }
+        guard !hasLists, case .underWay(let silentSince, let isProductive) = run, isProductive || hasHung else {
+            return nil
+        }
         return silentSince + patience
     }
 
@@ -237,9 +241,11 @@ extension HeldLease {
     }
 
     /// See ``Suspects/noteFailure(leaving:of:)``.
-    mutating func noteFailure(leaving users: [UserReference], of size: Int) -> Int {
-        suspects.noteFailure(leaving: users, of: size)
+    mutating func noteFailure(leaving users: [UserReference], of run: [UserReference]) -> Int {
+        suspects.noteFailure(leaving: users, of: run)
     }
+
+    mutating func noteHang() { hasHung = true }
 
     mutating func endRun(nextAt time: Double) { run = .none(notBefore: time) }
 

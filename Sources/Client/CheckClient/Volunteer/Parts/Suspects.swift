@@ -17,14 +17,25 @@ struct Suspects: Sendable {
 
     /// - Parameters:
     ///   - unanswered: the users that the run has left without a result.
-    ///   - size: the number of all its users.
-    /// - Returns: for a run with one user, how often such a run has failed; otherwise 0.
-    mutating func noteFailure(leaving unanswered: [UserReference], of size: Int) -> Int {
-        let limit = unanswered.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1
-        for user in unanswered { largestRun[user] = limit }
-        guard size == 1, let user = unanswered.first else { return 0 }
+    ///   - run: all its users, in their order.
+    /// - Returns: for a run with one user, how often the checker has failed on it; otherwise 0.
+    mutating func noteFailure(leaving unanswered: [UserReference], of run: [UserReference]) -> Int {
+        let unreached = Self.unreached(unanswered, of: run)
+        let limit = unreached.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1
+        for user in unreached { largestRun[user] = limit }
+        // The checker has gone on after these, so each is a failure of its own.
+        for user in unanswered.dropLast(unreached.count) {
+            largestRun[user] = 1
+            failuresAlone[user] = 1
+        }
+        guard run.count == 1, let user = unanswered.first else { return 0 }
 
         failuresAlone[user, default: 0] += 1
         return failuresAlone[user, default: 0]
+    }
+
+    /// The users after the last one that a run has answered.
+    static func unreached(_ unanswered: [UserReference], of run: [UserReference]) -> ArraySlice<UserReference> {
+        unanswered.suffix(zip(unanswered.reversed(), run.reversed()).prefix { $0 == $1 }.count)
     }
 }

@@ -47,7 +47,7 @@ struct WaitNotices: Sendable {
 
     mutating func announceThrottle(seconds: Double, in agenda: inout Agenda) {
         let text =
-            "this volunteer is throttled (settings under malfunction), and gets no work until "
+            "this volunteer is throttled (malfunction.deadShare or malfunction.windowFactor), and gets no work until "
             + "\(Self.time(in: seconds, from: agenda.now)); \(advice(toRun: "reinstate"))"
         announce(.throttle, text, in: &agenda)
     }

@@ -92,7 +92,7 @@ extension Volunteer {
     private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
     {
         counters.crashes += 1
-        let failuresAlone = leases.change(id) { $0.noteFailure(leaving: users, of: run.users.count) } ?? 0
+        let failuresAlone = leases.change(id) { $0.noteFailure(leaving: users, of: run.users.map(\.user)) } ?? 0
         if failuresAlone >= Limits.checkerFailures { return blame(users[0], in: id, for: failure) }
 
         let isRepeated = failuresAlone > 1
@@ -133,15 +133,23 @@ extension Volunteer {
                 giveUp(lease.id)
                 guard lease.isInRun else { continue }
             } else if case .program = runs.kind, let run = runs[lease.id], agenda.isDue(lease.hangsAt) {
-                let left = takeBackUsers(of: run, in: lease.id)
-                leases.change(lease.id) { $0.retry(Array(left.dropFirst())) }
-                if let first = left.first { blame(first, in: lease.id, for: silence) }
-                cancelRuns(of: lease.id)
+                if lease.isProductive { skipCause(ofHanging: run, in: lease.id, silence) } else { giveUp(lease.id) }
             } else {
                 continue
             }
             counters.crashes += 1
             countFailure(silence)
         }
+    }
+
+    private mutating func skipCause(ofHanging run: RunSchedule.Run, in id: String, _ failure: String) {
+        let left = takeBackUsers(of: run, in: id)
+        let cause = Suspects.unreached(left, of: run.users.map(\.user)).first ?? left.first
+        leases.change(id) { lease in
+            lease.noteHang()
+            lease.retry(left.filter { $0 != cause })
+        }
+        if let cause { blame(cause, in: id, for: failure) }
+        cancelRuns(of: id)
     }
 }

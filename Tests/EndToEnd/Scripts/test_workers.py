@@ -1,0 +1,72 @@
+"""A real node keeps the wrong workers from a service, and tells the operator what keeps the right ones from it."""
+
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from nodes import Node, dmcheck, succeed, wait_until
+
+SECRET = "s" * 43
+CHECKER = """import json, sys
+for line in sys.stdin:
+    print(json.dumps({"screenName": json.loads(line)["screenName"], "verdict": "non_dm"}), flush=True)
+"""
+
+
+class Workers(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.node = self.enterContext(Node(self.folder / "data", "--shards", "1", "--insecure-http"))
+        self.place = ["--data", self.node.data]
+
+    def operate(self, *words):
+        return succeed(*words, *self.place).stdout
+
+    def register(self, number, **capability):
+        body = {"screenName": "ann", "secret": SECRET, "capability": {"usersPerWindow": 10_000, "windowSeconds": 900, **capability}}
+        self.node.call("PUT", f"/v1/clients/{number}", body, token=f"{number}.{SECRET}")
+        return lambda method, path, body=None: self.node.call(method, path, body, token=f"{number}.{SECRET}")
+
+    def add_service(self):
+        said = self.operate("service", "set", "chats", "--platform", "bluesky", "ownChecker=true")
+        self.operate("users", "add", "--user", "ann.example", "--user", "zoe.example")
+        self.operate("users", "mark", "--unmarked", "--service", "chats")
+        return said
+
+    def test_a_service_with_its_own_checker_is_offered_only_to_a_client_that_names_it(self):
+        self.add_service()
+        usual, special = self.register(1), self.register(2, services=["chats"])
+        self.assertNotIn("chats", [service["name"] for service in usual("GET", "/v1/clients/1/services")["items"]])
+        self.assertNotIn("chats", usual("POST", "/v1/leases", {}).get("servicesWithWork", []))
+        self.assertEqual([service["name"] for service in special("GET", "/v1/clients/2/services")["items"]], ["chats"])
+        [lease] = special("POST", "/v1/leases", {"service": "chats", "waitSeconds": 5})["leases"]
+        self.assertIs(lease["ownChecker"], True)
+
+    def test_the_advice_for_such_a_service_gets_it_answered(self):
+        self.assertNotIn("direct messages", self.add_service())
+        advice = self.operate("stats")
+        self.assertIn("dmcheck work --service chats --checker exec:COMMAND", advice)
+        self.assertNotIn("--checker bluesky", advice)
+        (self.folder / "checker.py").write_text(CHECKER)
+        checker = f"exec:{sys.executable} {self.folder}/checker.py"
+        self.operate("work", "--service", "chats", "--checker", checker, "--limit", "2", "--profile", self.folder / "ann.json")
+        self.assertEqual([row["verdict"] for row in self.node.lines("GET", "/v1/export?service=chats")], ["non_dm"] * 2)
+
+    def test_a_new_service_without_the_setting_gets_a_warning_and_a_built_in_one_refuses_it(self):
+        self.assertIn("service set plain ownChecker=true", self.operate("service", "set", "plain", "--platform", "bluesky"))
+        refused = dmcheck("service", "set", "dmcheck-bluesky", "ownChecker=true", *self.place)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("built-in", refused.stderr)
+
+    def test_the_operator_learns_that_a_network_has_spent_its_budget(self):
+        self.operate("settings", "set", "unreportedUsersPerSource=180")
+        self.node.call("PUT", "/v1/datasets/people", "\n".join(["handle", *(f"user{number}.example" for number in range(400))]))
+        self.assertNotIn("unreportedUsersPerSource", self.operate("stats"))
+        client = self.register(1)
+        [lease] = client("POST", "/v1/leases", {"service": "dmcheck-bluesky", "waitSeconds": 5})["leases"]
+        client("DELETE", f"/v1/leases/{lease['id']}")
+        self.assertEqual(client("POST", "/v1/leases", {"service": "dmcheck-bluesky"})["reason"], "network")
+        remedy = "settings set unreportedUsersPerSource=360"
+        wait_until(lambda: remedy in self.operate("stats"), "stats names the setting")
+        self.assertIn(remedy, self.operate("dataset", "show", "people"))
