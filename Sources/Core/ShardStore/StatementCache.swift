@@ -79,6 +79,15 @@ package final class StatementCache {
         try statement(sql).bound(repeat each values).scan(read)
     }
 
+    /// Runs a statement with many parameters, such as one that inserts several rows.
+    package func run(_ sql: StaticString, integers: ArraySlice<Int64>) throws(StoreError) {
+        let statement = try statement(sql)
+        var parameters = statement.beginBinding()
+        for integer in integers { parameters.append(integer) }
+        try statement.endBinding(parameters)
+        _ = try statement.run()
+    }
+
     // MARK: Text that is built at run time
 
     /// Compiles the text for this call alone.

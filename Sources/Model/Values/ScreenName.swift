@@ -64,7 +64,8 @@ extension ScreenName {
         meaning: "id:ID for an account without a name", pattern: "id:[A-Za-z0-9._:%~-]+")
 
     package init(id: AccountID, variant: Int = 0) {
-        ascii = ShortText(Self.idPrefix + id.text + (variant == 0 ? "" : "~\(variant)"))
+        let rest = variant == 0 ? id.ascii : ShortText("\(id.text)~\(variant)")
+        ascii = Self.idPrefix.withBytes { prefix in rest.withBytes { ShortText(prefix, $0) } }
     }
 
     @inlinable @inline(__always)

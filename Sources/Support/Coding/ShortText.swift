@@ -24,6 +24,15 @@ package struct ShortText: Hashable, Comparable, Sendable {
         storage = .inline(words.0, words.1, words.2, count: UInt8(truncatingIfNeeded: bytes.count))
     }
 
+    /// One text from two parts.
+    package init(_ start: UnsafeRawBufferPointer, _ end: UnsafeRawBufferPointer) {
+        self = withUnsafeTemporaryAllocation(byteCount: start.count + end.count, alignment: 1) { whole in
+            whole.copyMemory(from: start)
+            UnsafeMutableRawBufferPointer(rebasing: whole[start.count...]).copyMemory(from: end)
+            return Self(UnsafeRawBufferPointer(whole))
+        }
+    }
+
     @inlinable package static var empty: Self { Self(UnsafeRawBufferPointer(start: nil, count: 0)) }
 
     package init(_ text: String) { self = text.withBytes(Self.init) }
@@ -52,7 +61,7 @@ package struct ShortText: Hashable, Comparable, Sendable {
     @inlinable @inline(__always)
     package func count(from low: Unicode.Scalar, through high: Unicode.Scalar) -> Int {
         guard case .inline(let first, let second, let third, _) = storage else {
-            return withBytes { $0.count { low.value <= $0 && $0 <= high.value } }
+            return withBytes { $0.count(from: low, through: high) }
         }
         return (first.marks(low, high) &+ second.marks(low, high) &+ UInt64(third).marks(low, high)).sumOfBytes
     }
@@ -79,6 +88,20 @@ package struct ShortText: Hashable, Comparable, Sendable {
     @usableFromInline
     package static func < (lhs: Self, rhs: Self) -> Bool {
         lhs.withBytes { left in rhs.withBytes { left.lexicographicallyPrecedes($0) } }
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// The number of bytes from `low` through `high`. Both must be printable ASCII.
+    @inlinable
+    package func count(from low: Unicode.Scalar, through high: Unicode.Scalar) -> Int {
+        let inWords = count & ~7
+        var found = 0
+        for offset in stride(from: 0, to: inWords, by: 8) {
+            found &+= loadUnaligned(fromByteOffset: offset, as: UInt64.self).marks(low, high).sumOfBytes
+        }
+        for offset in inWords..<count where low.value <= self[offset] && self[offset] <= high.value { found &+= 1 }
+        return found
     }
 }
 

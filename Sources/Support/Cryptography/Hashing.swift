@@ -56,13 +56,25 @@ package struct AuthenticationKey: Sendable {
 
     /// The code of a message, 32 bytes.
     package func code(for message: [UInt8]) -> [UInt8] {
+        message.withUnsafeBytes { withCode(for: $0) { Array($0) } }
+    }
+
+    /// The first eight bytes of the code, as a big-endian number.
+    package func shortCode(for message: UnsafeRawBufferPointer) -> Int64 {
+        withCode(for: message) { Int64(bigEndian: $0.load(as: Int64.self)) }
+    }
+
+    private func withCode<Result>(for message: UnsafeRawBufferPointer, _ read: (UnsafeRawBufferPointer) -> Result)
+        -> Result
+    {
         var (inner, outer) = (inner, outer)
         inner.update(message)
-        withUnsafeTemporaryAllocation(byteCount: SHA256.byteCount, alignment: 8) { digest in
+        return withUnsafeTemporaryAllocation(byteCount: SHA256.byteCount, alignment: 8) { digest in
             inner.finalize(into: digest)
             outer.update(UnsafeRawBufferPointer(digest))
+            outer.finalize(into: digest)
+            return read(UnsafeRawBufferPointer(digest))
         }
-        return outer.finalize()
     }
 
     /// A key of 32 bytes for one purpose: the first block of HKDF's second half (RFC 5869, section 2.3).

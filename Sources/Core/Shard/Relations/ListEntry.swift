@@ -52,7 +52,7 @@ extension EntryChunk {
     }
 
     private static let usualMethod: [UInt8] = Array("did:plc:".utf8)
-    private static let base32: [UInt8] = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
+    private static let base32: StaticString = "abcdefghijklmnopqrstuvwxyz234567"
     private static let digitsOfID: Int = 24
 
     var packedEntries: [UInt8] {
@@ -71,10 +71,36 @@ extension EntryChunk {
         return writer.bytes
     }
 
+    /// Adds a list to packed entries without unpacking them. That needs entries that have just these forms, in this order,
+    /// and that are all in the same earlier lists.
+    ///
+    /// - Returns: the new bytes, and those lists.
+    static func adding(list: Int, to packed: [UInt8], ifEqualTo forms: ArraySlice<ListEntry.Form>)
+        -> (packed: [UInt8], earlier: ListSet)?
+    {
+        var reader = ByteReader(packed)
+        guard let ending = try? reader.take([UInt8].self), let earlier = try? ListSet(bytes: reader.take()),
+            earlier.last ?? list < list
+        else { return nil }
+
+        var body = ByteWriter(capacity: packed.count)
+        for form in forms { write(form, head: 0, ending: ending, to: &body) }
+        guard body.bytes == reader.rest() else { return nil }
+
+        var lists = earlier
+        lists.append(list)
+        var writer = ByteWriter(capacity: packed.count)
+        writer.put(ending)
+        writer.put(lists.bytes)
+        writer.raw(body.bytes)
+        return (writer.bytes, earlier)
+    }
+
     /// The lists of most entries, found by a majority vote.
     private var usualLists: ListSet {
         var (leader, lead): (ListSet, Int) = (ListSet(), 0)
-        for case let lists? in entries.lazy.map(\.forms.first?.lists) {
+        for entry in entries where !entry.forms.isEmpty {
+            let lists = entry.forms[0].lists
             if lead == 0 { leader = lists }
             lead += lists == leader ? 1 : -1
         }
@@ -117,12 +143,15 @@ extension EntryChunk {
     private static func bits(of account: AccountID) -> UInt128? {
         account.ascii.withBytes { text in
             guard text.count == usualMethod.count + digitsOfID, text.starts(with: usualMethod) else { return nil }
+            let digits = UnsafeRawBufferPointer(rebasing: text.suffix(digitsOfID))
+            guard digits.count(from: "a", through: "z") + digits.count(from: "2", through: "7") == digitsOfID else {
+                return nil
+            }
+
             var bits: UInt128 = 0
-            for byte in text.dropFirst(usualMethod.count) {
-                let digit: UInt8 =
-                    byte >= UInt8(ascii: "a") ? byte &- UInt8(ascii: "a") : byte &- UInt8(ascii: "2") &+ 26
-                guard digit < 32, base32[Int(digit)] == byte else { return nil }
-                bits = bits << 5 | UInt128(digit)
+            for byte in digits {
+                let zero: UInt8 = byte >= UInt8(ascii: "a") ? UInt8(ascii: "a") : UInt8(ascii: "2") - 26
+                bits = bits &<< 5 | UInt128(truncatingIfNeeded: byte &- zero)
             }
             return bits
         }
@@ -133,6 +162,7 @@ extension EntryChunk {
         let ending: [UInt8] = try reader.take()
         let usualLists: ListSet = try ListSet(bytes: reader.take())
         var entry: ListEntry = ListEntry()
+        entries.reserveCapacity(Limits.namesPerChunk)
         while !reader.atEnd {
             let head: UInt8 = try reader.byte()
             if head != 0 {
@@ -154,7 +184,7 @@ extension EntryChunk {
         guard head.has(Head.hasName) else { return nil }
         let kept: ShortText = try reader.shortText(reader.take())
         guard head.has(Head.hasUsualEnding) else { return try ScreenName.checking(stored: kept).orMalformed() }
-        let whole: ShortText = kept.withBytes { $0 + ending }.withUnsafeBytes(ShortText.init)
+        let whole: ShortText = kept.withBytes { start in ending.withUnsafeBytes { ShortText(start, $0) } }
         return try ScreenName.checking(stored: whole).orMalformed()
     }
 
@@ -163,10 +193,18 @@ extension EntryChunk {
         if head.has(Head.idAsNumber) { return try AccountID(number: reader.take()).orMalformed() }
         guard head.has(Head.idAsBits) else { return nil }
         var bits: UInt128 = 0
-        for shift in stride(from: 0, to: 5 * digitsOfID, by: 8) { bits |= try UInt128(reader.byte()) << shift }
-        var text: [UInt8] = usualMethod
-        text.reserveCapacity(usualMethod.count + digitsOfID)
-        for digit in (0..<digitsOfID).reversed() { text.append(base32[Int(bits >> (5 * digit) & 31)]) }
-        return try AccountID(text.withUnsafeBytes(ShortText.init)).orMalformed()
+        try reader.shortText(5 * digitsOfID / 8).withBytes { stored in
+            withUnsafeMutableBytes(of: &bits) { $0.copyMemory(from: stored) }
+        }
+        bits = UInt128(littleEndian: bits)
+
+        let text = withUnsafeTemporaryAllocation(byteCount: digitsOfID, alignment: 1) { digits in
+            for place in (0..<digitsOfID).reversed() {
+                digits[place] = base32.utf8Start[Int(truncatingIfNeeded: bits) & 31]
+                bits &>>= 5
+            }
+            return usualMethod.withUnsafeBytes { ShortText($0, UnsafeRawBufferPointer(digits)) }
+        }
+        return try AccountID(text).orMalformed()
     }
 }

@@ -74,6 +74,7 @@ final class ListKind: ResultKind {
             list.overlaps = []
         }
         if isPreview { previewed[uid] = list } else { try graph.save(list, of: owner, under: lease) }
+        if list.state != .open, !isPreview { graph.relations.noteEndOfList(of: id) }
         return list.state == .open ? .partial : .whole
     }
 
@@ -130,21 +131,31 @@ final class ListKind: ResultKind {
         throws
     {
         guard !list.isTooLong else { return }
-        let editor: ListEditor = try ListEditor(list, of: owner, in: graph)
-        let keepsIDsApart: Bool = !context.version.includes(.accounts) && owner.depth < settings.maxDepth
-        let ownID: AccountID? = context.version.includes(.accounts) ? result.accountID ?? result.screenName.id : nil
+        var editor = try ListEditor(list, of: owner, in: graph)
+        let keepsIDs = context.version.includes(.accounts)
+        let keepsIDsApart: Bool = !keepsIDs && owner.depth < settings.maxDepth
+        let ownID: AccountID? = keepsIDs ? result.accountID ?? result.screenName.id : nil
+        var forms: [ListEntry.Form] = []
+        // One for each form, if ids are kept apart.
+        var users: [UserReference] = []
+        forms.reserveCapacity(result.list?.related.count ?? 0)
+        for user in result.list?.related ?? [] {
+            let name: ScreenName? = user.screenName.isID ? nil : user.screenName
+            let account: AccountID? = keepsIDs ? user.screenName.id ?? user.accountID : nil
+            let isOwner: Bool = account != nil && ownID != nil ? account == ownID : name == result.screenName
+            guard !isOwner, name != nil || account != nil, try !graph.hides(name, account) else { continue }
+            forms.append(editor.form(name, account))
+            if keepsIDsApart { users.append(user) }
+        }
+
+        let unchanged = list.id.number > 1 && list.size + forms.count <= limit ? try editor.addUnchanged(forms) : 0
         var hasAccounts: Bool = list.hasAccounts
         var isTooLong: Bool = false
-        for user in result.list?.related ?? [] where !isTooLong {
-            let name: ScreenName? = user.screenName.isID ? nil : user.screenName
-            let account: AccountID? = context.version.includes(.accounts) ? user.screenName.id ?? user.accountID : nil
-            let isOwner: Bool = account != nil && ownID != nil ? account == ownID : name == result.screenName
-            guard !isOwner, name != nil || account != nil, try !graph.hides(name, account),
-                try editor.add(name, account)
-            else { continue }
+        for index in unchanged..<forms.count where !isTooLong {
+            guard try editor.add(forms[index]) else { continue }
             isTooLong = editor.list.size > limit
-            if keepsIDsApart, let account = user.accountID {
-                try graph.relations.named.keep(account, of: graph.key(user.screenName), in: list.id)
+            if keepsIDsApart, let account = users[index].accountID {
+                try graph.relations.named.keep(account, of: graph.key(users[index].screenName), in: list.id)
                 hasAccounts = true
             }
         }

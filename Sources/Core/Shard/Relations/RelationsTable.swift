@@ -53,6 +53,7 @@ final class RelationsTable {
     private let sql: StatementCache
     private let tombstones: Tombstones
     private var open: OpenSegment
+    private var newKeys: NewOwnersKeys = NewOwnersKeys()
 
     init(_ context: ShardContext, tombstones: Tombstones) throws {
         self.context = context
@@ -96,9 +97,13 @@ final class RelationsTable {
     }
 
     /// Writes chunks of one owner, each beside its stored state. A chunk without entries is deleted.
-    func save(_ changes: [(chunk: EntryChunk, stored: EntryChunk?)]) throws {
+    ///
+    /// - Parameter knownKeys: for new chunks, by their numbers, the keys of all labels, if the caller has them. A label that
+    ///   occurs twice counts twice towards the size of the segment, which is stored.
+    func save(_ changes: [(chunk: EntryChunk, stored: EntryChunk?)], knownKeys: [Int: [NameKey]] = [:]) throws {
         guard let owner = changes.first?.chunk.owner else { return }
-        let segment: Int = try segment(of: owner) ?? open.number
+        let earlierSegment: Int? = try segment(of: owner)
+        let segment: Int = earlierSegment ?? open.number
         var added: [(key: Int64, chunk: Int)] = []
         for case (let chunk, var stored) in changes {
             if let stored { try named.forgetAccounts(in: stored, keeping: chunk) }
@@ -112,19 +117,38 @@ final class RelationsTable {
                 try named.save(emptied, replacing: old)
                 stored = nil
             }
-            added += try write(chunk, replacing: stored, in: segment).map { ($0, chunk.number) }
+            try write(chunk, in: segment)
+            let gained =
+                try knownKeys[chunk.number]?.map { Self.indexKey($0, segment) }
+                ?? replaceKeys(of: stored, by: chunk, in: segment)
+            added += gained.map { ($0, chunk.number) }
         }
-        for (key, chunk) in added.sorted(by: <) {
-            try sql.run("INSERT OR IGNORE INTO list_keys VALUES(?, ?, ?)", key, owner, chunk)
-        }
-        guard segment == open.number, !added.isEmpty else { return }
+        guard !added.isEmpty else { return }
+
+        try insert(added, of: owner)
+        newKeys.add(added.map { $0.key }, of: owner, areFirst: earlierSegment == nil)
+        guard segment == open.number else { return }
         open.keys += added.count
         if open.keys >= Limits.keysPerSegment { open = OpenSegment(number: segment + 1) }
         try context.store("segment", open)
     }
 
-    /// Writes a chunk and deletes the keys that it has lost. Returns those that it has gained.
-    private func write(_ chunk: EntryChunk, replacing stored: EntryChunk?, in segment: Int) throws -> [Int64] {
+    /// Adds a list to a whole chunk, if it has just these forms. Returns the lists that they were in before.
+    func add(_ list: ListID, toChunk number: Int, ifEqualTo forms: ArraySlice<ListEntry.Form>) throws -> ListSet? {
+        let stored: [UInt8]? = try sql.first(
+            "SELECT entries FROM list_chunks WHERE owner = ? AND chunk = ?", list.owner, number
+        ) { try $0[0] }
+        guard let stored, let (packed, earlier) = EntryChunk.adding(list: list.number, to: stored, ifEqualTo: forms)
+        else {
+            return nil
+        }
+        try sql.run("UPDATE list_chunks SET entries = ? WHERE owner = ? AND chunk = ?", packed, list.owner, number)
+        return earlier
+    }
+
+    func noteEndOfList(of owner: OwnerID) { newKeys.forget(owner) }
+
+    private func write(_ chunk: EntryChunk, in segment: Int) throws {
         if chunk.isEmpty {
             try sql.run("DELETE FROM list_chunks WHERE owner = ? AND chunk = ?", chunk.owner, chunk.number)
         } else {
@@ -132,6 +156,12 @@ final class RelationsTable {
                 "INSERT INTO list_chunks VALUES(NULL, ?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE SET entries = ?5",
                 chunk.owner, chunk.number, chunk.list, segment, chunk.packedEntries)
         }
+    }
+
+    // MARK: Keys
+
+    /// Deletes the keys that a chunk has lost. Returns those that it has gained.
+    private func replaceKeys(of stored: EntryChunk?, by chunk: EntryChunk, in segment: Int) throws -> [Int64] {
         func keys(of chunk: EntryChunk) -> [Int64] {
             chunk.entries.flatMap(\.forms).flatMap(\.labels).map { Self.indexKey(tombstones.key($0), segment) }
         }
@@ -148,7 +178,28 @@ final class RelationsTable {
         return Array(after.subtracting(before))
     }
 
-    // MARK: Keys
+    /// Starting a statement costs about as much as inserting a row, so one statement takes ten.
+    private func insert(_ keys: [(key: Int64, chunk: Int)], of owner: OwnerID) throws {
+        var values: [Int64] = []
+        for (key, chunk) in keys.sorted(by: { $0.key == $1.key ? $0.chunk < $1.chunk : $0.key < $1.key }) {
+            values.append(key)
+            values.append(owner.rawValue)
+            values.append(Int64(chunk))
+        }
+
+        let oneRow: StaticString = "INSERT OR IGNORE INTO list_keys VALUES(?, ?, ?)"
+        let tenRows: StaticString = """
+            INSERT OR IGNORE INTO list_keys VALUES
+            (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?), (?, ?, ?)
+            """
+        let columns = 3
+        var rest = values[...]
+        while !rest.isEmpty {
+            let (text, count) = rest.count >= 10 * columns ? (tenRows, 10 * columns) : (oneRow, columns)
+            try sql.run(text, integers: rest.prefix(count))
+            rest = rest.dropFirst(count)
+        }
+    }
 
     private static func indexKey(_ key: NameKey, _ segment: Int) -> Int64 {
         Int64(segment) << 32 | key >> 32 & 0xFFFF_FFFF
@@ -161,7 +212,8 @@ final class RelationsTable {
 
     /// The owner's newest chunks that may have the key.
     func chunkNumbers(with key: NameKey, of owner: OwnerID, in segment: Int) throws -> [Int] {
-        try sql.all(
+        if newKeys.excludes(Self.indexKey(key, segment), of: owner) { return [] }
+        return try sql.all(
             "SELECT chunk FROM list_keys WHERE key = ? AND owner = ? ORDER BY chunk DESC LIMIT ?",
             Self.indexKey(key, segment), owner, Limits.chunksPerKey
         ) { try $0.count(0) }

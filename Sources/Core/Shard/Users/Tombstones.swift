@@ -24,9 +24,9 @@ final class Tombstones {
     var isEmpty: Bool { !any }
 
     /// The first 64 bits of the keyed hash.
-    func shortHash(_ bytes: [UInt8]) -> Int64 { Self.shortened(key.code(for: bytes)) }
+    func shortHash(_ bytes: [UInt8]) -> Int64 { bytes.withUnsafeBytes { key.shortCode(for: $0) } }
 
-    func key(_ name: ScreenName) -> NameKey { shortHash(name.ascii.withBytes { Array($0) }) }
+    func key(_ name: ScreenName) -> NameKey { name.ascii.withBytes { key.shortCode(for: $0) } }
 
     /// The short hashes of deleted names, in unsigned order.
     func shortHashes(after last: Int64, limit: Int) throws -> [Int64] {

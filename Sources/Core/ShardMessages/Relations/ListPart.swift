@@ -24,7 +24,9 @@ package struct ListPart: Hashable, Sendable, PackedRecord {
 
     /// FNV-1a, mixed once more so that the sums of similar names differ.
     private static func checksum(_ name: ScreenName) -> UInt64 {
-        let hash = name.folded.utf8.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        let hash = name.ascii.withBytes { bytes in
+            bytes.reduce(UInt64(0xCBF2_9CE4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        }
         let mixed = (hash ^ hash >> 32) &* 0x9E37_79B9_7F4A_7C15
         return mixed ^ mixed >> 29
     }

@@ -11,6 +11,7 @@ package enum BlueskyPlatform: PlatformDefinition {
     private static let longestLabel: Int = 63
     /// Bluesky shows this for every account whose handle is broken, so it identifies nobody.
     package static let brokenHandle: String = "handle.invalid"
+    private static let brokenName: ShortText = ShortText(brokenHandle)
     package static let nameSigns: String = ".-"
     package static let nameFormat: TextFormat = TextFormat(
         meaning: "a Bluesky handle (a domain name of at most \(longestName) characters)",
@@ -23,18 +24,27 @@ package enum BlueskyPlatform: PlatformDefinition {
     /// addresses.
     package static func folded(_ text: ShortText) -> ShortText? {
         guard text.count <= longestName else { return nil }
-        let bytes: [UInt8] = text.withBytes { $0.map { $0.foldedAlphanumeric ?? $0 } }
-        let labels: [ArraySlice<UInt8>] = bytes.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        guard labels.count >= 2, labels.allSatisfy(isLabel), let initial = labels.last?.first,
-            initial >= UInt8(ascii: "a"), !bytes.elementsEqual(brokenHandle.utf8)
-        else { return nil }
-        return bytes.withUnsafeBytes(ShortText.init)
+        var name = text
+        if text.count(from: "A", through: "Z") > 0 {
+            name = text.withBytes { $0.map { $0.foldedAlphanumeric ?? $0 } }.withUnsafeBytes(ShortText.init)
+        }
+        let allowed =
+            name.count(from: "a", through: "z") + name.count(from: "0", through: "9")
+            + name.count(from: "-", through: ".")
+        return allowed == name.count && name.withBytes(hasValidLabels) && name != brokenName ? name : nil
     }
 
-    private static func isLabel(_ label: ArraySlice<UInt8>) -> Bool {
-        let hyphen: UInt8 = UInt8(ascii: "-")
-        return (1...longestLabel).contains(label.count) && label.first != hyphen && label.last != hyphen
-            && label.allSatisfy { $0 == hyphen || $0.foldedAlphanumeric != nil }
+    private static func hasValidLabels(_ name: UnsafeRawBufferPointer) -> Bool {
+        func isLabel(from start: Int, to end: Int) -> Bool {
+            (1...longestLabel).contains(end - start) && name[start] != UInt8(ascii: "-")
+                && name[end - 1] != UInt8(ascii: "-")
+        }
+        var start = 0
+        for place in 0..<name.count where name[place] == UInt8(ascii: ".") {
+            guard isLabel(from: start, to: place) else { return false }
+            start = place + 1
+        }
+        return start > 0 && isLabel(from: start, to: name.count) && name[start] >= UInt8(ascii: "a")
     }
 
     // MARK: Account ids
@@ -51,13 +61,14 @@ package enum BlueskyPlatform: PlatformDefinition {
     private static func isDID(_ text: UnsafeRawBufferPointer) -> Bool {
         guard text.count <= longestID, text.starts(with: "did:".utf8) else { return false }
         let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
-        let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
         let method = text.dropFirst(4).prefix { letters.contains($0) }
         let rest = text[method.endIndex...]
         guard !method.isEmpty, rest.first == UInt8(ascii: ":"), rest.last != UInt8(ascii: ":"),
             rest.last != UInt8(ascii: "%")
         else { return false }
-        return rest.allSatisfy { letters.contains($0 | 0x20) || digits.contains($0) || "._:%-".utf8.contains($0) }
+        // The colon follows the digits.
+        let unusual = text.count - text.count(from: "a", through: "z") - text.count(from: "0", through: ":")
+        return unusual == 0 || unusual == text.count(from: "A", through: "Z") + text.count { "._%-".utf8.contains($0) }
     }
 
     // MARK: In people's files
