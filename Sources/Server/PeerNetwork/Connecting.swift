@@ -33,6 +33,12 @@ package enum DialFailure: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// A node that starts does not listen at first, and then turns away the members of which it has not heard yet.
+    var isUsualAtStart: Bool {
+        if case .rejected = self { return true }
+        return self == .closedHandshake
+    }
+
     package var description: String {
         switch self {
         case .unknownName: "there is no host of that name"

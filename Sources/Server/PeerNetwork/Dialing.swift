@@ -29,6 +29,8 @@ struct Peer {
     var remote: SocketAddress?
     /// The failures that were logged since the link was last up.
     var logged: Set<DialFailure> = []
+    /// When an attempt first failed since the link was last up.
+    var failingSince: NIODeadline?
 }
 
 typealias FrameQueue = BoundedQueue<[UInt8]>
@@ -107,7 +109,7 @@ extension PeerConnections {
         let (dial, address) = (dials, before.address)
         peers[node] = Peer(
             address: address, queue: before.queue, phase: .lookingUp(dial), backOff: before.backOff,
-            logged: before.logged)
+            logged: before.logged, failingSince: before.failingSince)
         addressBook.addresses(of: address, on: loop, patience: limits.lookUp).whenComplete { result in
             self.assumeIsolated { peerConnections in
                 switch result {
@@ -167,7 +169,10 @@ extension PeerConnections {
         case .lookingUp, .dialing, .up, .waiting: return
         }
         metrics.dialsFailed.increment()
-        if !peer.logged.contains(failure) {
+        let since = peer.failingSince ?? loop.now
+        peers[node]?.failingSince = since
+        let mayBeStarting = failure.isUsualAtStart && loop.now - since < limits.starting
+        if !mayBeStarting, !peer.logged.contains(failure) {
             peers[node]?.logged.insert(failure)
             logger.notice(
                 "cannot reach a peer",
@@ -200,6 +205,7 @@ extension PeerConnections {
         peer.phase = .up(dial, channel)
         peer.backOff.reset()
         peer.logged = []
+        peer.failingSince = nil
         peers[node] = peer
         memberSources[node] = channel.source
         peer.queue.open()

@@ -74,6 +74,8 @@ package struct PeerLimits: Sendable {
     package var lookUp: TimeAmount = .seconds(30)
     /// Timeout from the end of the look-up to the peer's welcome frame.
     package var dialing = TimeAmount.seconds(3)
+    /// How long a peer may turn connections away before that is logged. A node that joins needs about a second.
+    package var starting: TimeAmount = .seconds(5)
     /// Timeout for an incoming connection to authenticate, or to send its join request.
     package var introduction = TimeAmount.seconds(10)
     /// Timeout for the answer to a join request; long enough for several elections.

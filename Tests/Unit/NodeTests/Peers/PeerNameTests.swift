@@ -96,7 +96,10 @@ struct PeerNameTests {
         defer { names.release() }
         let log = ReasonLog()
         let logger = Logger(label: "test") { _ in log }
-        try await TestPeer.run(1, in: try PeerCluster(), addressBook: names.book(), logger: logger) { one in
+        var limits = PeerLimits()
+        limits.starting = .milliseconds(100)
+        let cluster = try PeerCluster()
+        try await TestPeer.run(1, in: cluster, limits: limits, addressBook: names.book(), logger: logger) { one in
             try await TestPeer.run(2, in: try PeerCluster("c2")) { two in
                 one.network.setPeers([two.node: name])
                 await one.wait(forCount: "dials_failed_total", 2)
@@ -114,6 +117,19 @@ struct PeerNameTests {
                 ]
                 #expect(log.reasons.value == expected)
             }
+        }
+    }
+
+    @Test("a peer that may still be starting is not logged as unreachable")
+    func starting() async throws {
+        let log = ReasonLog()
+        let logger = Logger(label: "test") { _ in log }
+        var limits = PeerLimits()
+        limits.starting = .hours(1)
+        try await TestPeer.run(1, in: try PeerCluster(), limits: limits, logger: logger) { one in
+            one.network.setPeers([PeerCluster.node(2): HostPort(host: "127.0.0.1", port: 1)])
+            await one.wait(forCount: "dials_failed_total", 3)
+            #expect(log.reasons.value.isEmpty)
         }
     }
 
