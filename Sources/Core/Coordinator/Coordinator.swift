@@ -113,7 +113,7 @@ package struct Coordinator: Sendable {
         context.leasing.node.peers.sendPosted(in: &context.leasing.node.agenda)
         let effects = context.node.agenda.takeEffects()
         nextDeadline = context.node.agenda.nextDeadline
-        correctedTime = context.node.agenda.clocks.isSkewed ? context.node.agenda.now : nil
+        correctedTime = context.node.agenda.isClockSkewed ? context.node.agenda.now : nil
         return leaders.update(from: context.node) ? [.leadersChanged(leaders)] + effects : effects
     }
 }
@@ -217,8 +217,8 @@ struct NodeContext: Sendable {
         }
     }
 
-    /// Proposes the first command of a request, unless the shard is overloaded or would refuse it. In both cases
-    /// nothing is logged and the operation receives the refusal or loss.
+    /// Proposes the first command of a request, unless the shard would refuse it. Then nothing is logged, and the
+    /// operation receives the refusal.
     ///
     /// A report that needs a preview is not proposed. The operation receives the ``ReportPreview`` and proposes the
     /// rows that must be written.
@@ -352,6 +352,17 @@ struct LeasingContext: Sendable {
         -> [ShardID]
     {
         node.agenda.entropy.permutation(of: shardsWithWork(for: service, lane: lane, without: exhausted))
+    }
+
+    // Overload: see `ClientLoad`. `takeTurn` returns whether the operation may go on at once, and otherwise replies.
+    mutating func takeTurn(toLease count: Int, _ next: Continuation) -> Bool {
+        node.requests.load.leases.enter(node.agenda.ticket(next), leases: count, in: &node.agenda)
+    }
+    mutating func endTurn(unusedLeases: Int) { node.requests.load.leases.makeRoom(for: unusedLeases, in: &node.agenda) }
+    mutating func takeTurn(toReportTo shard: ShardID, cost: Int, _ next: Continuation) -> Bool {
+        // A report that waits for another node must not take the room of those that this one can apply.
+        guard node.leads(shard) else { return true }
+        return node.requests.load.enter(node.agenda.ticket(next), reportingTo: shard, cost: cost, in: &node.agenda)
     }
 
     // Long polls: see `Readiness`.

@@ -223,11 +223,11 @@ package struct CommittedEntry: Sendable {
 package enum Alarm: Hashable, Sendable {
     /// A task has waited longer than its service's `maxWaitSeconds`.
     case waitExceeded(ServiceName, oldest: Timestamp)
-    /// A shard refuses proposals because too many are under way.
-    case overloaded(ShardID)
+    /// The node has begun to hold new leases back.
+    case atCapacity
     /// A query or an apply failed for a reason of the store.
     case storeFault(ShardID)
-    /// This node's clock skew is too large. It gives up leadership until the clock is corrected.
+    /// This node's clock skew is too large. Until the clock is corrected, it leads only if no other can.
     case clockSkewed(milliseconds: Int)
     /// The clocks are behind the latest entry. Unless a new era handles that, nothing is granted until they reach it.
     case clockSetBack(from: Timestamp, to: Timestamp, isHandled: Bool)

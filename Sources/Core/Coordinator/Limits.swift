@@ -8,9 +8,26 @@ package enum Limits {
     static let commandsPerShard = 2
     /// Pending requests on this node. Each has a few hundred bytes of state.
     static let requestsUnderWay = 8192
-    /// Proposals in flight per group at which new requests are refused. Raft's own limit is 16,384, so running
-    /// operations have room to finish.
-    static let proposalsPerGroup = 4096
+
+    /// What applying a report costs, in units of one verdict: the report itself, and each account in a list.
+    static let reportCost: (base: Int, listedUser: Int) = (20, 5)
+    /// The cost of the reports that a thread may have under way. At first, that is ten buckets or four pages of follows.
+    static let reportWindow: (least: Int, first: Int, most: Int) = (500, 2000, 200_000)
+    /// That window grows while a committed entry waits less than `short` for the applier, and shrinks beyond `long`. A
+    /// read waits as long, and an operator's command makes several in turn.
+    static let applyDelay: (short: Duration, long: Duration) = (.milliseconds(50), .milliseconds(150))
+    /// If reports wait less than `short`, more leases may be under way, and beyond `long` fewer. A report is refused
+    /// after `most`, which leaves the others time to finish within `requestTimeout`.
+    static let reportWait: (short: Duration, long: Duration, most: Duration) = (
+        .milliseconds(500), .milliseconds(1500), .seconds(6)
+    )
+    /// How long a lease request waits for its turn, and the retry delay if it gets none.
+    static let leaseTurn: (wait: Duration, retrySeconds: Int) = (.seconds(2), 5)
+    /// The most leases that one request counts as: a client's default cap.
+    static let leasesPerTurn: Int = 10
+    /// After this many announcement intervals in which no lease request has waited, leases are no longer paced. That is
+    /// longer than the retry delay.
+    static let calmChecks: Int = 10
 
     /// Clients, and lease holders, in a shard leader's credential cache: about 1 MB for each kind. A miss costs one
     /// query.
@@ -230,8 +247,9 @@ package enum Limits {
     static let clockSetBackSeconds: Int = 15
     /// While no new era begins, the alarm is repeated about once a minute.
     static let checksPerClockAlarm: Int = 60
-    /// How often a follower with a skewed clock checks whether it may campaign again.
-    static let clockRetry = Duration.milliseconds(250)
+    /// How much later a replica with a skewed clock or a stalled disk campaigns. By then, the election timeout of every
+    /// other voter has passed.
+    static let lateCampaign: Duration = .seconds(2)
 
     /// The delay from a broken link to the leader until the first follower campaigns. The others have noticed by then.
     static let successionDelay = Duration.milliseconds(20)
@@ -270,10 +288,7 @@ package enum Limits {
     static let successorLag: Duration = .seconds(1)
     /// The pause before the reports are collected again, if they show a leadership on its way between two nodes.
     static let surveyRetry: Duration = .milliseconds(100)
-    /// The most log that a leader holds for a replica that gets a snapshot. The log is in memory. A shard that writes
-    /// 1 MB a second has 18 minutes for its copy.
-    static let bytesHeldForCopy: Int = 1 << 30
-    /// For how many announcement intervals the leader keeps that log while the replica acknowledges none of it: two
+    /// For how many announcement intervals a leader holds the log after a snapshot while none of it is acknowledged: two
     /// minutes, enough for a restart.
     static let heldChecks: Int = 133
     /// A replica has stalled if it makes no replication progress for this many intervals: about 30 seconds.

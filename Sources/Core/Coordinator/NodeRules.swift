@@ -10,7 +10,7 @@ package protocol NodeRules: RaftRules {
     func isOnRing(_ member: Registry.Member, health: ClusterView.Health) -> Bool
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
     var entriesKeptForFollowers: UInt64 { get }
-    var bytesHeldForCopy: Int { get }
+    var holdsLogForCopy: Bool { get }
 }
 
 /// The correct rules, with none replaced.
@@ -37,5 +37,5 @@ extension NodeRules {
     package var entriesKeptForFollowers: UInt64 { Limits.entriesKeptForFollowers }
 
     /// The entries after a snapshot stay in the log until its receiver has them.
-    package var bytesHeldForCopy: Int { Limits.bytesHeldForCopy }
+    package var holdsLogForCopy: Bool { true }
 }

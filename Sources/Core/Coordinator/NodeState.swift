@@ -37,6 +37,8 @@ struct NodeState: ClusterFacts, Sendable {
     var sources: SourceCounts
     /// How many checks in a row have found entries from the future.
     var checksWithClockSetBack: Int = 0
+    /// By applier thread: whether it has finished a job since the disks were last checked.
+    var haveAppliersAdvanced: [Bool]
     /// 0 until it is measured.
     var bytesOnDisk: Int = 0
     var databaseLoad: DatabaseLoad?
@@ -49,10 +51,11 @@ struct NodeState: ClusterFacts, Sendable {
         agenda = Agenda(Clocks(now))
         groups = ([.registry] + shards.map { .shard($0) }).map { HostedGroup($0) }
         commits = groups.map { _ in CommitHistory() }
-        requests = Requests(groups: groups.count)
+        requests = Requests(groups: groups.count, applierThreads: identity.applierThreads)
         readiness = Readiness(shards: shards.count)
         peers = Peers(identity, seed: gossipSeed, now: now.monotonic)
         router = Router(groups: groups.count)
+        haveAppliersAdvanced = Array(repeating: false, count: identity.applierThreads)
         duties = shards.map(ShardDuties.init)
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count, placement: identity.placement)
@@ -95,11 +98,14 @@ struct NodeState: ClusterFacts, Sendable {
         return groups[position].leaderState.leadership != nil
     }
 
-    func staleness(of position: Int) -> Duration? { groups[position].staleness(at: now, registryTime: registry.time) }
+    func staleness(of position: Int) -> Duration? {
+        groups[position].staleness(at: agenda.clocks.latest, registryTime: registry.time)
+    }
 
     // MARK: Inputs and timers
 
     mutating func start() {
+        noteLatestEntry()
         if registry.version > 0 {
             agenda.emit(.settingsChanged(registry.settings))
             followRegistry(since: Registry())
@@ -154,6 +160,7 @@ struct NodeState: ClusterFacts, Sendable {
 
     private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
         guard let asked = agenda.takeQuery(id) else { return }
+        noteProgress(ofApplierOf: asked.shard)
         if result == nil, groups[asked.shard.index + 1].raft == nil {
             // The replica has stopped, so another one answers.
             let body: HostedGroup.PendingQuery.Body = asked.admitting.map { .admission(of: $0) } ?? .shard(asked.query)

@@ -90,6 +90,10 @@ package struct NodeIdentity: Sendable {
     package var starts: UInt64 = 0
     /// The most bytes that all its logs together keep for absent replicas. The logs are in memory.
     package var keptLogBytes: Int = 16 << 20
+    /// The same for all replicas, also those that are slow or get a snapshot.
+    package var mostLogBytes: Int = 256 << 20
+    /// Two shards share a thread if their numbers are equal modulo this.
+    package var applierThreads: Int = 1
 
     package init(
         node: NodeID, cluster: String, name: String, http: String, peer: String, zone: String, weight: Int,

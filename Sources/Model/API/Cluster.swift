@@ -114,6 +114,8 @@ public struct Cluster: Model {
         public var version: String?
         /// `true` if its disk does not answer. Its health is `suspect` then.
         public var diskStalled: Bool?
+        /// `true` while it holds new leases back, because its clients report more than it can store.
+        public var atCapacity: Bool?
         /// The members that it reaches by TCP, but gets no UDP from; `nil` if there are none.
         public var noUDPFrom: [String]?
         /// Where the answering node reaches it, if it does not answer at `peer`.

@@ -127,8 +127,10 @@ final class Auditor {
     var grants: Int { leases.grants }
 
     /// Checks I10 on a healthy cluster, including shards that write no entries.
-    func auditExpiry(at time: Duration) {
-        for lease in leases.overdue(at: WallClock().reading(after: time)) {
+    func auditExpiry(at time: Duration, servingSince recovery: Duration) {
+        for lease in leases.overdue(
+            at: WallClock().reading(after: time), servingSince: WallClock().reading(after: recovery))
+        {
             findings.report("I10: \(lease) is live long after its grace period, on a healthy cluster")
         }
     }

@@ -17,6 +17,8 @@ package struct ClusterDesign: Sendable {
     package var hasSecret = false
     /// What a node's logs keep for absent replicas.
     package var keptLogBytes: Int = 1 << 20
+    /// The same for all replicas.
+    package var mostLogBytes: Int = 16 << 20
     /// The rules of every node, unless a fault is planted.
     package var rules: any NodeRules = StandardNodeRules()
 
@@ -51,6 +53,7 @@ package struct ClusterDesign: Sendable {
         identity.secrets.gossip = [ClusterSecrets.GossipKey(number: 1, bytes: [UInt8](repeating: 1, count: 32))]
         identity.stateVersion = stateVersion
         identity.keptLogBytes = keptLogBytes
+        identity.mostLogBytes = mostLogBytes
         identity.secretDigest = hasSecret ? digest([7]) : []
         return identity
     }

@@ -137,12 +137,12 @@ struct LeaseChecker {
         }
     }
 
-    /// The live leases that are overdue by the true time. Only meaningful on a healthy cluster.
-    func overdue(at trueTime: Timestamp) -> [LeaseID] {
+    /// The live leases that are overdue by the true time. No lease can be ended before the cluster serves again.
+    func overdue(at trueTime: Timestamp, servingSince recovery: Timestamp) -> [LeaseID] {
         live.filter { id in
             guard let lease = leases[id] else { return false }
             guard lease.isTimed else { return false }
-            let late = trueTime.milliseconds - graceEnd(of: lease, at: id.shard).onCalendar.milliseconds
+            let late = trueTime.milliseconds - max(recovery, graceEnd(of: lease, at: id.shard).onCalendar).milliseconds
             return late > Self.expiryTolerance + Self.clockTolerance
         }.sorted()
     }

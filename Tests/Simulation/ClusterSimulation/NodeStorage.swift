@@ -148,6 +148,15 @@ extension SimulatedNode {
     // MARK: Applying entries
 
     func enqueue(_ job: Applier.Job, to shard: ShardID) {
+        guard let perByte = applyingByte, let process else { return makeReady(job, for: shard) }
+        process.busyUntil = max(process.busyUntil, cluster.time)
+        if case .apply(let entries) = job {
+            process.busyUntil += perByte * entries.reduce(0) { $0 + ($1.command?.count ?? 0) }
+        }
+        schedule(after: process.busyUntil - cluster.time) { $0.makeReady(job, for: shard) }
+    }
+
+    private func makeReady(_ job: Applier.Job, for shard: ShardID) {
         process?.appliers[shard, default: Applier()].jobs.append(job)
         scheduleTurn(of: shard)
     }

@@ -170,6 +170,7 @@ final class ScenarioRun {
         reader.isStopped = true
         for volunteer in volunteers { volunteer.isSteady = true }
         try awaitReadiness()
+        let recovery = cluster.time
         try awaitBalance()
         try crawl?.finish(in: cluster, within: scenario.settling)
         try datasets?.finish(within: scenario.settling)
@@ -178,7 +179,7 @@ final class ScenarioRun {
         try outreach?.finish(within: scenario.settling)
         let isOver = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
-            auditor.auditExpiry(at: cluster.time)
+            auditor.auditExpiry(at: cluster.time, servingSince: recovery)
             return try !findings.isEmpty || cluster.unfinished(.dmcheck) == 0
         }
         guard findings.isEmpty else { return }
@@ -271,12 +272,21 @@ final class ScenarioRun {
             for result in volunteer.acknowledged where !everDeleted.contains(result.name) {
                 let verdicts = try cluster.user(result.name)?.verdicts ?? []
                 if !verdicts.contains(where: { $0.leases.contains(result.lease) && $0.verdict == result.verdict }) {
+                    if try isReplacedByOwnVote(result.lease, on: result.name) { continue }
                     // If the user has other verdicts, a recheck has overwritten this one.
                     let invariant = verdicts.isEmpty ? "I2" : "I7"
                     report("\(invariant): \(result.name) under \(result.lease) was acknowledged and is not there")
                 }
             }
         }
+    }
+
+    /// A task that becomes urgent while it waits for a second client can go to the first one again. Both results are
+    /// kept, but only the later one is that client's vote.
+    private func isReplacedByOwnVote(_ lease: LeaseID, on name: ScreenName) throws -> Bool {
+        guard scenario.redundancy > 1 else { return false }
+        let reports = try cluster.events(of: name).filter { $0.kind == "reported" }
+        return zip(reports, reports.dropFirst()).contains { $0.lease == lease && $1.client == $0.client }
     }
 
     /// No lie ever became a verdict, every user has a verdict, and only the liar is quarantined.
@@ -358,6 +368,13 @@ extension SimulatedCluster {
             case .user(let record)? = try machine(shard)?.query(.user(name, asOf: nil))
         else { return nil }
         return record
+    }
+
+    fileprivate func events(of name: ScreenName) throws -> [EventRecord] {
+        guard let shard = shard(.user(name)),
+            case .events(let events)? = try machine(shard)?.query(.events(name, Page(limit: 1000)))
+        else { return [] }
+        return events.items
     }
 
     /// The number of the service's tasks that are neither done nor failed.

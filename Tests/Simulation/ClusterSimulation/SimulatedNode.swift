@@ -22,6 +22,8 @@ package final class SimulatedNode {
     var diskFailure: DiskFailure?
     /// Whether its disk has room for one more shard file, which it needs to take or receive a snapshot.
     package var hasRoomForSnapshot = true
+    /// If set, all its appliers share one processor, which needs this long for each byte of a command.
+    package var applyingByte: Duration?
     /// The files whose reads and writes do not return until this is cleared.
     package var hanging: Files? { didSet { startWaitingJobs() } }
     /// Whether its files were damaged and the cluster has not been fully replicated since.
@@ -281,6 +283,8 @@ final class NodeProcess {
     /// The number of jobs at the front of `writes` that form the current transaction.
     var writesInProgress = 0
     var appliers: [ShardID: Applier] = [:]
+    /// When the appliers' shared processor has done all their jobs.
+    var busyUntil: Duration = .zero
     /// The peers that it dials and accepts.
     var peers: [NodeID: KnownPeer] = [:]
     /// The registry from the latest `registryChanged` effect.

@@ -9,7 +9,7 @@ import Values
 
 /// The standard rules at a smaller scale: few entries are written during a copy, and fewer are kept for a follower.
 private struct SmallLog: NodeRules {
-    var bytesHeldForCopy = StandardNodeRules().bytesHeldForCopy
+    var holdsLogForCopy = true
     /// A fault: a snapshot is discarded if an entry was applied during the copy.
     var needsIdleShard = false
 
@@ -121,7 +121,7 @@ struct BusyCopyTests {
 
     @Test("the run finds a leader that compacts its log while the snapshot travels")
     func findsCompactedLog() throws {
-        let busy = try BusyCluster(seed: 1, rules: SmallLog(bytesHeldForCopy: 0))
+        let busy = try BusyCluster(seed: 1, rules: SmallLog(holdsLogForCopy: false))
         #expect(try !busy.addNode(within: .seconds(25)))
         #expect(busy.transfers >= 3)
     }

@@ -59,7 +59,7 @@ struct ScenarioTests {
 
     @Test("one node: a disk that is often slow")
     func slowDisk() throws {
-        try Seeds.each(2, from: 2001) { seed in
+        try Seeds.each(2, from: 2001, failedOnce: [5_000_600]) { seed in
             var scenario = Scenario.oneNode
             scenario.latencies.slowWriteOneIn = 8
             _ = try run(scenario, seed: seed, atLeast: Floor(grants: 40, reports: 150))
@@ -68,7 +68,7 @@ struct ScenarioTests {
 
     @Test("one node: two agreeing observations for a verdict")
     func redundancy() throws {
-        try Seeds.each(2, from: 3001) { seed in
+        try Seeds.each(2, from: 3001, failedOnce: [5_001_500]) { seed in
             var scenario = Scenario.oneNode
             scenario.redundancy = 2
             _ = try run(scenario, seed: seed, atLeast: Floor(grants: 80, reports: 250))
@@ -284,7 +284,7 @@ struct ScenarioTests {
 
     @Test("every export of a dataset has each row once, in order")
     func datasets() throws {
-        try Seeds.each(1, from: 12_001) { seed in
+        try Seeds.each(1, from: 12_001, failedOnce: [5_000_900]) { seed in
             let counters = try run(.datasets, seed: seed, atLeast: Floor(grants: 10, reports: 30)).counters
             try Seeds.requireActivity(counters.exports >= 5, "\(counters.exports) exports")
             let removed = counters.droppedDatasets + counters.abandonedUploads
@@ -306,7 +306,9 @@ struct ScenarioTests {
     func privateDeadlines() throws {
         try Seeds.each(1, from: 14_501) { seed in
             let result = try run(.calmOutreach, seed: seed, atLeast: Floor(grants: 20, reports: 0))
-            #expect(result.counters.outreach.lateReports == 2, "seed \(seed)")
+            let lateReports = result.counters.outreach.lateReports
+            #expect(lateReports <= 2, "seed \(seed)")
+            try Seeds.requireActivity(lateReports == 2, "\(lateReports) late reports")
         }
     }
 

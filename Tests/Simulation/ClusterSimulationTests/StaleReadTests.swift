@@ -45,10 +45,27 @@ struct StaleReadTests {
         #expect(small > .zero && small <= .seconds(3), "seed \(seed): \(small) when all is well again")
     }
 
-    @Test(
-        "includes all writes acknowledged before its bound, under any failure of nodes and links",
-        arguments: (Seeds.isLongRun ? [71, 72] : [71]) as [UInt64])
-    func bounds(seed: UInt64) throws {
+    @Test("includes all writes acknowledged before its bound, under any failure of nodes and links")
+    func bounds() throws { try Seeds.each(1, from: 71, run: checkBounds) }
+
+    @Test("keeps its bound while only two nodes with different clocks run", arguments: [Int64(-60_000), 60_000])
+    func twoClocks(error: Int64) throws {
+        let three = try ThreeNodes(seed: 73)
+        let two = three.cluster.nodes.prefix(2)
+        for node in three.cluster.nodes { node.crash() }
+        two[0].setWallClock(ahead: error)
+        for node in two { try node.boot() }
+        let reader = StaleReader(seed: 73)
+        reader.writers = two.map { Writer(entry: $0, pause: .milliseconds(100)) }
+        for writer in reader.writers { three.cluster.add(writer) }
+        three.cluster.add(reader)
+        try three.cluster.run(for: .seconds(20))
+        #expect(reader.wrong == [])
+        #expect(reader.answered > 20)
+        #expect(reader.writers.allSatisfy { $0.acknowledged.count > 20 })
+    }
+
+    private func checkBounds(seed: UInt64) throws {
         let three = try ThreeNodes(seed: seed)
         let reader = StaleReader(seed: seed)
         for node in three.cluster.endpoints {
@@ -81,8 +98,8 @@ struct StaleReadTests {
             try three.cluster.run(for: .seconds(5))
         }
         #expect(reader.wrong.isEmpty, "seed \(seed): \(reader.wrong.first ?? "")")
-        #expect(reader.answered > 1000 && reader.worst > .seconds(5))
         #expect(three.cluster.findings.isEmpty)
+        try Seeds.requireActivity(reader.answered > 1000 && reader.worst > .seconds(5), "\(reader.answered) reads")
     }
 
     private static let counts = CountsCall(service: .dmcheck).by(ThreeNodes.caller)

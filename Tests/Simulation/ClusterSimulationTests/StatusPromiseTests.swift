@@ -8,6 +8,7 @@ import Testing
 /// Faults that last, and under which the cluster serves with less to spare than it seems.
 enum LastingFault: CaseIterable {
     case none, slowCopies, closedPort, largePackets, twoApart, hangingLog, secondRollback, threeRollbacks
+    case oneWrongClock, threeClocksApart
 }
 
 /// A log so short that a node that was away for some seconds needs snapshots.
@@ -51,6 +52,10 @@ struct FaultyCluster {
             cluster.dropLargePackets(to: faulty)
             try restart(after: .seconds(12))
         case .twoApart: cluster.cut(faulty, others[0])
+        case .oneWrongClock: faulty.setWallClock(ahead: seed.isMultiple(of: 2) ? 2_000 : -3_600_000)
+        case .threeClocksApart:
+            faulty.setWallClock(ahead: 1_000)
+            others[0].setWallClock(ahead: -1_000)
         case .hangingLog: faulty.hanging = .log
         case .secondRollback:
             let snapshot = faulty.machineSnapshot
@@ -92,10 +97,13 @@ struct StatusPromiseTests {
     func I17_killsAsPromised(fault: LastingFault) throws {
         try Seeds.each(3, from: 1) { seed in
             let faulty = try FaultyCluster(fault, seed: seed)
-            let spared = fault == .twoApart ? [faulty.faulty, faulty.others[0]] : [faulty.faulty]
+            let concernsTwo = fault == .twoApart || fault == .threeClocksApart
+            let spared = concernsTwo ? [faulty.faulty, faulty.others[0]] : [faulty.faulty]
             let killed = try faulty.cluster.auditStatus(at: faulty.others[1], by: ThreeNodes.caller, sparing: spared)
             #expect(faulty.cluster.findings.list == [], "seed \(seed)")
-            if fault == .none { #expect(killed.count == 1, "seed \(seed)") }
+            if [.none, .oneWrongClock, .threeClocksApart].contains(fault) {
+                #expect(killed.count == 1, "seed \(seed)")
+            }
         }
     }
 

@@ -88,7 +88,7 @@ struct WrongClockTests {
         #expect(wrong.registry?.clocks.currentEra == 0)
     }
 
-    /// The remaining nodes know that their clocks are wrong, so none would start an election.
+    /// The remaining nodes know that their clocks are wrong, so they would campaign late.
     @Test(
         "takes over the leaderships when the last node with a correct clock stops",
         arguments: 71...74 as ClosedRange<UInt64>)

@@ -225,7 +225,7 @@ struct RecordedFramesTests {
             .raft([.init(group: .registry, message: heartbeat), .init(group: .shard(shard), message: heartbeat)]),
             .registrySnapshot(heartbeat, image: [1, 2]), .leading(Announcement(wall: now, leads: leads)),
             .pushPull(try PushPull(sender: sender, registryVersion: 4, content: .agreement)),
-            .contacts(registry.contacts),
+            .contacts(registry.contacts), .strain(.congested),
         ]
     }
 }

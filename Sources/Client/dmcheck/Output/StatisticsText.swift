@@ -14,7 +14,8 @@ package struct StatisticsText {
 
     package var text: String {
         let reasons = (stats.waitingFor ?? []).map { $0.shown() }.joined(separator: "\n")
-        return [totals, recentLoad, averages, reasons].filter { !$0.isEmpty }.joined(separator: "\n\n")
+        let capacity = Wording.capacity(of: members)?.shown() ?? ""
+        return [totals, recentLoad, averages, capacity, reasons].filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
     private var totals: String {
@@ -22,7 +23,7 @@ package struct StatisticsText {
             (name: "users", value: "\(stats.users)"), (name: "tasks", value: Wording.tally(stats.tasksByState)),
             (name: "clients", value: Wording.tally(stats.clientsByState)),
             (name: "leases", value: "\(stats.leasesLive)"),
-            (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second, at present"),
+            (name: "grants", value: Wording.number(stats.grantsPerSecond) + " a second, in the last minute"),
             (name: "results", value: Wording.number(stats.resultsPerSecond) + " a second, in the last minute"),
         ]
         if let oldest = stats.oldestWaitingSeconds { facts.append(("longest wait", Wording.duration(seconds: oldest))) }

@@ -78,6 +78,8 @@ package struct ClusterView: Hashable, Sendable {
         package var programVersion: String
         /// Whether its disk does not answer. It is `suspect` then, although it answers gossip.
         package var isDiskStalled: Bool = false
+        /// Whether it holds new leases back.
+        package var isAtCapacity: Bool = false
         /// The members to which it has a TCP link, but from which it receives no UDP datagrams.
         package var unheard: [NodeID] = []
         package var findings: [NodeReport.Finding] = []

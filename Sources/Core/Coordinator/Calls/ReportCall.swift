@@ -18,11 +18,18 @@ package struct ReportCall: CoordinatorCall {
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<ReportReceipt> {
         var plan: Plan<ReportReceipt> = .holder(of: lease, caller, in: cluster) {
             Reporting(
-                client: $0, secret: $1, lease: lease, source: source, batches: ReportBatches(rows, release: release))
+                client: $0, secret: $1, lease: lease, source: source, cost: cost,
+                batches: ReportBatches(rows, release: release))
         }
         // This reads every row, and matters only during an upgrade.
         if cluster.registry.stateVersion < StateVersion.newest { plan.needs = rows.needs }
         return plan
+    }
+
+    private var cost: Int {
+        var cost = Limits.reportCost.base + rows.count
+        for index in rows.indices { cost += Limits.reportCost.listedUser * (rows[index].list?.related.count ?? 0) }
+        return cost
     }
 }
 
@@ -32,7 +39,7 @@ private struct Reporting: LeaseOperation {
     typealias Answer = ReportReceipt
 
     enum Step {
-        case called
+        case turn, called
         /// The report was previewed, and the rows that change something were written.
         case written(ReportPreview)
         case checked(HolderCheck<ReportReceipt>)
@@ -42,6 +49,7 @@ private struct Reporting: LeaseOperation {
     let secret: SecretHash
     let lease: LeaseID
     let source: Source
+    let cost: Int
     var batches: ReportBatches
     /// Rows outside the bucket that a preview kept from the lease's shard.
     var unassignedRows: Int = 0
@@ -51,6 +59,10 @@ private struct Reporting: LeaseOperation {
     func then(check: HolderCheck<ReportReceipt>) -> Continuation { then(.checked(check)) }
 
     func begin(in node: inout NodeContext) {
+        if node.leasing.takeTurn(toReportTo: lease.shard, cost: cost, then(.turn)) { sendBatch(in: &node) }
+    }
+
+    private func sendBatch(in node: inout NodeContext) {
         let report: Command = .report(lease, client, secret, rows: batches.rows, release: batches.release)
         node.admit(report, to: lease.shard, then(.called))
     }
@@ -58,6 +70,9 @@ private struct Reporting: LeaseOperation {
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         let reply: Reply = batches.hasBegun ? reply.ifLost(.unknown) : reply
         switch step {
+        case .turn:
+            if let loss = reply.loss { throw loss.refusal }
+            sendBatch(in: &node)
         case .called:
             if let refusal = reply.refusal { return try refused(refusal, in: &node) }
             if case .answer(.mayReport(let preview)) = reply { return judged(preview, in: &node) }
@@ -97,7 +112,7 @@ private struct Reporting: LeaseOperation {
     /// Sends the next batch. After the last, it counts the faults that the lease's shard did not see, and replies.
     private mutating func finishBatch(with part: ReportReceipt, isOver: Bool = false, in node: inout NodeContext) {
         batches.finishBatch(with: part)
-        guard batches.isFinished else { return begin(in: &node) }
+        guard batches.isFinished else { return sendBatch(in: &node) }
         let receipt = batches.receipt
         if isOver { return authenticate(.success(receipt), in: &node) }
         if unassignedRows > 0 {

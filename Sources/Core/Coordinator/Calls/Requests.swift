@@ -7,13 +7,17 @@ struct Requests: Sendable {
     var ending = Ending.none
     var reservations = PendingReservations()
     var operatorUses = OperatorUses()
+    var load: ClientLoad
     private var running: [RequestID: OperationID] = [:]
     /// Each operation's request. If it allows stale reads, `age` is the staleness bound of its reads so far.
     private var served: [OperationID: (request: RequestID, age: Duration?)] = [:]
     /// The ``LeaderWait`` operations, by group.
     var awaitingLeader: [Set<OperationID>]
 
-    init(groups: Int) { awaitingLeader = Array(repeating: [], count: groups) }
+    init(groups: Int, applierThreads: Int) {
+        awaitingLeader = Array(repeating: [], count: groups)
+        load = ClientLoad(threads: applierThreads)
+    }
 
     var hasRoom: Bool { ending != .draining && running.count < Limits.requestsUnderWay }
 
@@ -30,6 +34,7 @@ struct Requests: Sendable {
     mutating func reply(_ answer: Result<any Sendable, Refusal>, from operation: OperationID, in agenda: inout Agenda) {
         guard let (id, age) = served.removeValue(forKey: operation) else { return }
         running[id] = nil
+        load.noteAnswer(of: operation, in: &agenda)
         agenda.emit(.reply(id, answer.map { AnyServed($0, age: age) }))
         if ending == .draining, running.isEmpty { agenda.emit(.drained) }
     }

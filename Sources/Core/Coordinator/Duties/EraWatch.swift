@@ -45,6 +45,11 @@ extension NodeState {
         for shard in shards { readiness.forget(shard) }
     }
 
+    mutating func noteLatestEntry() {
+        guard let latest = groups.map(time(of:)).max(), latest.era == registry.clocks.currentEra else { return }
+        agenda.clocks.noteEntry(of: latest.onCalendar)
+    }
+
     private func time(of group: HostedGroup) -> Timestamp {
         group.key == .registry ? registry.time : group.summary?.time ?? .never
     }

@@ -34,11 +34,13 @@ struct CatchUps: Sendable {
         /// Whether a copy was begun again since the last check.
         var isRepeated: Bool = false
         var isStalled: Bool = false
+        var isReachable: Bool = true
 
         mutating func check(match: LogIndex, commit: LogIndex, copy: Copy, isReachable: Bool) {
             let hasAdvanced = match > self.match
             let lag = commit.rawValue - min(match, commit).rawValue
             self.match = match
+            self.isReachable = isReachable
             silentChecks = hasAdvanced || copy != .none ? 0 : silentChecks + 1
             restChecks = max(0, restChecks - 1)
             if silentChecks >= Limits.heldChecks { held = nil }
@@ -88,17 +90,25 @@ struct CatchUps: Sendable {
         records[replica] = record
     }
 
-    /// The index after which the log must be kept, if any. A replica that needs more than `limit` bytes of it, or
-    /// entries that are gone, loses its claim and gets another snapshot.
-    mutating func held(in log: ReplicatedLog, for followers: [FollowerStatus], limit: Int) -> LogIndex? {
+    /// The index after which the log must be kept, if any. A replica that needs entries that are gone loses its claim,
+    /// and gets another snapshot.
+    mutating func held(in log: ReplicatedLog, for followers: [FollowerStatus]) -> LogIndex? {
         followers.compactMap { follower -> LogIndex? in
             guard let held = records[follower.id]?.held else { return nil }
             let index = max(held, follower.match)
-            if let bytes = log.cost(after: index), bytes <= limit { return index }
+            if log.cost(after: index) != nil { return index }
             records[follower.id]?.held = nil
             return nil
         }.min()
     }
+
+    /// Stops holding the log, which has become too large.
+    mutating func releaseLog() {
+        for replica in records.keys { records[replica]?.held = nil }
+    }
+
+    /// Whether the log is held for a replica that can be expected to take it.
+    var hasPromisingCopy: Bool { records.values.contains { $0.held != nil && $0.isReachable && !$0.isStalled } }
 
     // MARK: Progress
 

@@ -29,6 +29,12 @@ struct DiskWatch: Sendable {
     /// Whether the replica declines leadership. This begins before a stall, because nodes check at different moments.
     var isBusy: Bool { max(write.checks, entry.checks, query.checks) >= Limits.busyChecks }
 
+    /// The shard's thread has finished a job, perhaps of another shard. So its own jobs only wait for their turn.
+    mutating func noteProgressOfThread() {
+        entry.note(oldest: nil)
+        query.note(oldest: nil)
+    }
+
     /// Takes the oldest unfinished job of each kind. Returns whether a stall begins.
     fileprivate mutating func check(write: PersistTicket?, entry: LogIndex?, query: QueryID?, isTakingSnapshot: Bool)
         -> Bool

@@ -106,6 +106,7 @@ struct HostedGroup: Sendable {
         var index: LogIndex
         var term: Term
         var ticket: Ticket?
+        var committedAt: Duration?
     }
 
     struct PendingQuery: Sendable {
@@ -152,6 +153,8 @@ struct HostedGroup: Sendable {
 
     /// Proposals whose outcome is not known yet.
     var inFlight: Int { unproposed.count + proposed.count + applying.count }
+    /// When the oldest proposal that waits for the applier was committed.
+    var oldestCommit: Duration? { applying.first?.committedAt }
     /// Whether a command waits for the disk or the applier.
     var isWriting: Bool { !proposed.isEmpty || !applying.isEmpty }
     var leads: Bool { raft?.isLeader ?? false }
@@ -221,9 +224,10 @@ struct HostedGroup: Sendable {
     /// failed.
     mutating func settleProposals(with committed: [Entry], in agenda: inout Agenda) {
         for entry in committed {
-            while let first = proposed.first, first.index <= entry.index {
+            while var first = proposed.first, first.index <= entry.index {
                 proposed.removeFirst()
                 if first.index == entry.index, first.term == entry.term {
+                    first.committedAt = agenda.now.monotonic
                     applying.append(first)
                 } else {
                     agenda.fail(first.ticket, Loss(reason: .noLeader, outcome: .notApplied))
@@ -352,9 +356,9 @@ struct HostedGroup: Sendable {
 
     /// Handles a leader's confirmation. `told` is the leader's wall time in the announcement.
     mutating func learn(_ confirmed: Announcement.Confirmation, told: Timestamp, in agenda: inout Agenda) {
-        guard raft != nil else { return }
-        // This node's clock may be slow, so use the latest of the leader's, the local and the corrected time.
-        let present = max(told, agenda.clocks.wall, agenda.now.wall.onCalendar)
+        guard raft != nil, confirmed.isDated else { return }
+        // This node's clock may be slow.
+        let present = max(told, agenda.clocks.latest.wall.onCalendar)
         let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
         safeTime.learn(
             SafeTime.Confirmation(
@@ -385,7 +389,7 @@ struct HostedGroup: Sendable {
     /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
     /// cheaper to let the timer fire early and set it again.
     mutating func setTimer(in agenda: inout Agenda) {
-        guard var due = raft?.nextDeadline else { return }
+        guard var due = nextTick(in: agenda) else { return }
         // Align the timers of all leaders on this node, so that their heartbeats share a message.
         if leads { due = due.rounded(upTo: Limits.heartbeatGrid) }
         timer.set(.group(key), at: due, in: &agenda)
@@ -399,17 +403,20 @@ struct HostedGroup: Sendable {
         touch(in: &agenda)
     }
 
-    /// Ticks a Raft group. A node with a skewed clock or a stalled disk does not campaign.
+    /// A replica with a skewed clock or a stalled disk lets the others campaign first. It must campaign in the end, because
+    /// they may all be like it, or lack entries that it has (I18). It is `mutating` only so that the group is not copied.
+    private mutating func nextTick(in agenda: borrowing Agenda) -> Duration? {
+        guard let deadline = raft?.nextDeadline else { return nil }
+        let isPoorLeader = agenda.isClockSkewed || disk.isStalled
+        return isPoorLeader && !leads && !isOnlyVoter ? deadline + Limits.lateCampaign : deadline
+    }
+
     mutating func tick(in agenda: inout Agenda) {
-        guard timer.fire(at: agenda.now.monotonic), let raft else { return }
-        if agenda.clocks.isSkewed || disk.isStalled, !raft.isLeader, !isOnlyVoter {
-            if raft.nextDeadline.map({ $0 <= agenda.now.monotonic }) ?? false {
-                timer.set(.group(key), at: agenda.now.monotonic + Limits.clockRetry, in: &agenda)
-            }
-            return
+        guard timer.fire(at: agenda.now.monotonic), raft != nil else { return }
+        if let due = nextTick(in: agenda), due <= agenda.now.monotonic {
+            confirmLeadership(in: &agenda)
+            raft?.tick(now: agenda.now.monotonic)
         }
-        confirmLeadership(in: &agenda)
-        self.raft?.tick(now: agenda.now.monotonic)
         noteSilence(in: &agenda)
         touch(in: &agenda)
     }

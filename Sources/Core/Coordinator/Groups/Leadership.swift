@@ -108,10 +108,16 @@ extension NodeState {
         let (write, queries, isTaking) = (agenda.oldestWrite, agenda.oldestQueries, snapshots.isTaking)
         for position in groups.indices {
             let query = queries[groups[position].key]
+            if haveAppliersAdvanced[position % identity.applierThreads] { groups[position].disk.noteProgressOfThread() }
             if groups[position].checkDisk(write: write, query: query, isTakingSnapshot: isTaking, in: &agenda) {
                 groups[position].offerLeadership(to: possibleSuccessors(at: position), in: &agenda)
             }
         }
+        haveAppliersAdvanced = haveAppliersAdvanced.map { _ in false }
+    }
+
+    mutating func noteProgress(ofApplierOf shard: ShardID) {
+        haveAppliersAdvanced[GroupKey.shard(shard).position % identity.applierThreads] = true
     }
 
     /// The most up-to-date possible successor, if possible one with a correct clock.
@@ -120,14 +126,18 @@ extension NodeState {
         return possibleSuccessors(at: position).max { (rank($0), $0.match, $1.id) < (rank($1), $1.match, $0.id) }?.id
     }
 
-    /// The reachable voters with a correct clock; none unless this node leads. At shutdown a voter with a skewed clock
-    /// counts too, because it would not campaign by itself.
+    /// The reachable voters with a working disk and a correct clock; none unless this node leads. A leader that stops or
+    /// is stalled also takes a voter with a skewed clock, since that is better than no leader.
     private func possibleSuccessors(at position: Int) -> [FollowerStatus] {
         guard let status = groups[position].raft?.status else { return [] }
-        return status.followers
-            .filter { $0.isActive && status.configuration.voters.contains($0.id) }
-            .filter { registry.node(of: $0.id, in: groups[position].key).map(peers.isConnected) ?? false }
-            .filter { requests.ending != .none || !hasSkewedClock($0, at: position) }
+        let mustGo = requests.ending != .none || groups[position].disk.isStalled
+        return status.followers.filter { follower in
+            guard follower.isActive, status.configuration.voters.contains(follower.id),
+                let node = registry.node(of: follower.id, in: groups[position].key)
+            else { return false }
+            return peers.isConnected(node) && !requests.load.isStalled(node)
+                && (mustGo || !agenda.clocks.isSkewed(node))
+        }
     }
 
     private func hasSkewedClock(_ follower: FollowerStatus, at position: Int) -> Bool {

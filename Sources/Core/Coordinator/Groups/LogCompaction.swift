@@ -50,6 +50,7 @@ extension NodeState {
     mutating func watchLogs() -> Bool {
         let keeping = groups.indices.filter { groups[$0].keepsCheckpointedEntries }
         limitKeptBytes(of: keeping)
+        limitAllBytes(of: keeping)
         var needsReports = false
         for position in keeping {
             compactLog(at: position)
@@ -144,6 +145,26 @@ extension NodeState {
             groups[position].retention.claims[replica]?.isOverBudget = true
         }
     }
+
+    /// Whether the clients must wait, because the log that is held for copies would soon exceed its bound. Those copies
+    /// would have to begin again, and might never end (I13).
+    var needsQuietForCopies: Bool {
+        let copied = groups.indices.filter {
+            groups[$0].catchUps.hasPromisingCopy && groups[$0].keepsCheckpointedEntries
+        }
+        return copied.reduce(0) { $0 + groups[$1].checkpointedBytes } > identity.mostLogBytes / 2
+    }
+
+    /// Bounds the memory that slow replicas and copies can take. The largest logs drop all that their files hold.
+    private mutating func limitAllBytes(of keeping: [Int]) {
+        var logs = keeping.map { (bytes: groups[$0].checkpointedBytes, position: $0) }.sorted { $0 < $1 }
+        var total = logs.reduce(0) { $0 + $1.bytes }
+        while total > identity.mostLogBytes, let largest = logs.popLast() {
+            total -= largest.bytes
+            groups[largest.position].catchUps.releaseLog()
+            groups[largest.position].compactShardLog(keepingAfter: nil, rules: rules, in: &agenda)
+        }
+    }
 }
 
 extension HostedGroup {
@@ -152,11 +173,17 @@ extension HostedGroup {
         return base < retention.checkpoint && opening == 0
     }
 
+    /// The size of the entries that the log keeps only for other replicas.
+    fileprivate var checkpointedBytes: Int {
+        guard let log = raft?.log else { return 0 }
+        return (log.cost(after: log.base.index) ?? 0) - (log.cost(after: retention.checkpoint) ?? 0)
+    }
+
     fileprivate mutating func compactShardLog(
         keepingAfter needed: LogIndex?, rules: any NodeRules, in agenda: inout Agenda
     ) {
         guard let status = raft?.status else { return }
-        let held = (raft?.log).flatMap { catchUps.held(in: $0, for: status.followers, limit: rules.bytesHeldForCopy) }
+        let held = (raft?.log).flatMap { rules.holdsLogForCopy ? catchUps.held(in: $0, for: status.followers) : nil }
         let durable = min(retention.checkpoint, status.applied)
         compact(through: min(durable, needed ?? durable, held ?? durable), retention.configuration, in: &agenda)
     }

@@ -79,10 +79,7 @@ extension NodeState {
         guard let position = position(of: shard), groups[position].isEstablishedLeader else {
             return propose(command, to: shard, ticket: ticket, admits: true)
         }
-        if groups[position].inFlight >= Limits.proposalsPerGroup {
-            agenda.raise(.overloaded(shard))
-            agenda.fail(ticket, .overloaded)
-        } else if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
+        if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
             groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
         } else {
             duties[shard.index].callers.noteWritten(command)

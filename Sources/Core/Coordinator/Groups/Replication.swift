@@ -77,6 +77,10 @@ extension NodeState {
         guard let position = position(of: shard), groups[position].raft != nil, groups[position].opening == 0 else {
             return
         }
+        noteProgress(ofApplierOf: shard)
+        if let committed = groups[position].oldestCommit {
+            requests.load.noteApplied(in: shard, after: agenda.now.monotonic - committed)
+        }
         let before = groups[position].summary
         groups[position].handleApplied(batch, in: &agenda)
         if groups[position].isEstablishedLeader {
@@ -84,6 +88,7 @@ extension NodeState {
         }
         guard groups[position].leads else { return }
         for change in batch.credentials { duties[shard.index].callers.apply(change) }
+        for case .leaseEnded in batch.credentials { requests.load.leases.makeRoom(for: 1, in: &agenda) }
         if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }
         readiness.note(batch.summary.ready, of: shard, in: &agenda)
         if needsAnnouncement(batch.summary, after: before) { announce(position) }

@@ -8,7 +8,7 @@ import Consensus
 //
 // A deposed leader gets no quorum, and each confirmation carries its own time. So old leaders, delayed messages and
 // paused processes cannot make a replica look fresher than it is. The bound relies on clocks: a leader whose skew
-// exceeds `clockSkew` announces no confirmation, and two accepted clocks differ by at most twice that.
+// exceeds `clockSkew` announces no time, and two accepted clocks differ by at most twice that.
 
 /// The time up to which a replica is known to be complete: every write acknowledged earlier has been passed to its
 /// applier. This is Spanner's *safe time* (Corbett et al., OSDI 2012, section 4.1.3).

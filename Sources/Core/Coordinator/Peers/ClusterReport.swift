@@ -23,6 +23,7 @@ extension ClusterView {
                 clockOffsetMilliseconds: survey.reports[member.node]?.clockOffsetMilliseconds ?? 0,
                 programVersion: survey.reports[member.node]?.programVersion ?? "")
             shown.isDiskStalled = isStalled
+            shown.isAtCapacity = survey.reports[member.node]?.condition.isAtCapacity == true
             shown.unheard = survey.reports[member.node]?.condition.unheard ?? []
             shown.findings = survey.reports[member.node]?.condition.findings ?? []
             shown.bytesOnDisk = survey.reports[member.node]?.condition.bytesOnDisk ?? 0

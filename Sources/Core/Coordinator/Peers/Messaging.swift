@@ -18,6 +18,7 @@ extension NodeState {
         case .contacts(let contacts):
             peers.learn(contacts, from: node, registry: registry, in: &agenda)
             checkFolder(against: contacts)
+        case .strain(let strain): requests.load.note(strain, of: node, at: agenda.now.monotonic)
         }
     }
 
@@ -28,7 +29,7 @@ extension NodeState {
         case .raft(let messages):
             for message in messages where message.group == .registry { receive(message, from: node) }
         case .registrySnapshot(let message, let image): receiveRegistry(message, image: image, from: node)
-        case .call, .answer, .leading, .pushPull, .contacts: break
+        case .call, .answer, .leading, .pushPull, .contacts, .strain: break
         }
     }
 
@@ -85,10 +86,19 @@ extension NodeState {
         catchUpWithClock()
         watchDisk()
         watchCatchUps()
+        watchLoad()
         watchCommits()
         let needsReports = [watchIntegrity(), watchLogs()]
         if needsReports.contains(true) { agenda.start(UpkeepSurvey()) }
         announce(groups.indices.compactMap(lead), to: peers.nodes)
+    }
+
+    private mutating func watchLoad() {
+        let strain: Strain =
+            isDiskStalled ? .stalled : needsQuietForCopies ? .congested : requests.load.strain(at: now.monotonic)
+        requests.load.check(own: strain, in: &agenda)
+        guard strain != .light, registry.stateVersion >= StateVersion.ownCheckers else { return }
+        for node in peers.nodes { peers.post(.strain(strain), to: node) }
     }
 
     /// Announces one group to all peers immediately.
@@ -105,7 +115,7 @@ extension NodeState {
         let summary = groups[position].summary
         return Announcement.LedGroup(
             group: groups[position].key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
-            jobs: summary?.jobs ?? false, confirmed: isClockSkewed ? nil : groups[position].confirmed)
+            jobs: summary?.jobs ?? false, confirmed: groups[position].confirmed.map { isClockSkewed ? $0.undated : $0 })
     }
 
     private mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
@@ -131,6 +141,7 @@ extension NodeState {
             replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset),
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
         report.condition.isDiskStalled = isDiskStalled
+        report.condition.isAtCapacity = requests.load.leases.isPacing
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
         report.condition.findings = findings
         report.condition.bytesOnDisk = bytesOnDisk
@@ -160,18 +171,19 @@ extension NodeState {
 
     // MARK: The clock
 
-    /// Whether this node's clock skew is too large for it to lead.
-    var isClockSkewed: Bool { agenda.clocks.isSkewed }
+    /// Whether this node's clock skew is so large that another node should lead.
+    var isClockSkewed: Bool { agenda.isClockSkewed }
 
-    /// Whether clock skew prevents a node, this one or a peer, from leading.
+    /// The same for any node.
     func isClockSkewed(at node: NodeID) -> Bool {
         node == identity.node ? agenda.clocks.isSkewed : agenda.clocks.isSkewed(node)
     }
 
-    /// Raises an alarm and gives up leadership if the local clock is skewed.
+    /// Raises an alarm if the local clock is skewed, and gives up leadership if there is a better clock.
     private mutating func watchClock() {
+        noteLatestEntry()
         guard isClockSkewed, !agenda.clocks.mayBeDelay else { return }
         agenda.raise(.clockSkewed(milliseconds: Int(agenda.clocks.ownOffset)))
-        _ = handLeadershipOver()
+        if agenda.clocks.followsPeers { _ = handLeadershipOver() }
     }
 }

@@ -21,10 +21,14 @@ package indirect enum PeerMessage: Sendable {
     case pushPull(PushPull)
     /// The addresses of the members that the sender knows. The first message on every link.
     case contacts(Contacts)
+    /// Sent with the periodic announcement. Programs before ``StateVersion/ownCheckers`` cannot read it.
+    case strain(Strain)
 }
 
 extension PeerMessage: FixedLayout {
-    private enum Tag: UInt8, CaseTag { case raft = 1, registrySnapshot, call, answer, leading, pushPull, contacts }
+    private enum Tag: UInt8, CaseTag {
+        case raft = 1, registrySnapshot, call, answer, leading, pushPull, contacts, strain
+    }
 
     package func write(to writer: inout ByteWriter) {
         switch self {
@@ -39,6 +43,7 @@ extension PeerMessage: FixedLayout {
         case .leading(let announcement): writer.put(Tag.leading, announcement)
         case .pushPull(let part): writer.put(Tag.pushPull, part)
         case .contacts(let contacts): writer.put(Tag.contacts, contacts)
+        case .strain(let strain): writer.put(Tag.strain, strain)
         }
     }
 
@@ -51,6 +56,7 @@ extension PeerMessage: FixedLayout {
         case .leading: self = try .leading(reader.take())
         case .pushPull: self = try .pushPull(reader.take())
         case .contacts: self = try .contacts(reader.take())
+        case .strain: self = try .strain(reader.take())
         }
     }
 }

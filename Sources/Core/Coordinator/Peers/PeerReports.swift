@@ -48,6 +48,10 @@ package struct Announcement: Sendable, PackedRecord {
             self.index = index
             self.at = at
         }
+
+        /// What a leader with a skewed clock announces. Followers learn how far to catch up, but no bound for stale reads.
+        var undated: Confirmation { Confirmation(index: index, at: Timestamp(milliseconds: 0)) }
+        var isDated: Bool { self != undated }
     }
 
     /// The sender's wall clock.
@@ -212,6 +216,8 @@ package struct NodeReport: Sendable, PackedRecord {
         /// The members to which it has no link.
         package var unlinked: [NodeID] = []
         package var load: DatabaseLoad?
+        /// Whether it holds new leases back.
+        package var isAtCapacity: Bool = false
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             // Field 5 holds only 32 bits, so a larger size follows in a field of its own.
@@ -222,7 +228,8 @@ package struct NodeReport: Sendable, PackedRecord {
                 unheard: coder.repeated(3, \.unheard), findings: coder.rows(4, \.findings),
                 bytesOnDisk: max(small, Int(clamping: large)), followers: coder.rows(6, \.followers),
                 unlinked: coder.repeated(7, \.unlinked),
-                load: coder.repeated(9) { $0.load.map { [$0] } ?? [] }.first)
+                load: coder.repeated(9) { $0.load.map { [$0] } ?? [] }.first,
+                isAtCapacity: coder.field(10, \.isAtCapacity))
         }
     }
 

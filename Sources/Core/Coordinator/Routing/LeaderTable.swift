@@ -31,6 +31,9 @@ package struct LeaderTable: Sendable {
     fileprivate var leaders: [Leader]
     /// Whether the node takes new requests.
     fileprivate var hasRoom = true
+    /// Whether the node holds new leases back.
+    package fileprivate(set) var isAtCapacity: Bool = false
+    fileprivate var fullShards: [ShardID] = []
     private let placement: @Sendable (PlacementKey) -> ShardID
 
     /// The empty table serves every call on this node.
@@ -43,6 +46,12 @@ package struct LeaderTable: Sendable {
 
     /// The shard that stores the user with this key.
     package func shard(of user: ScreenName) -> ShardID { placement(.user(user)) }
+
+    /// The refusal that a report would get. Decoding it first would take a good part of the time that its shard lacks.
+    package func refusalOfReport(to owner: Owner?) -> Refusal? {
+        guard let shard = owner?.shard(by: placement), fullShards.contains(shard) else { return nil }
+        return Loss.overloaded.refusal
+    }
 
     /// - Parameters:
     ///   - owner: `nil` if any node can serve the call.
@@ -68,10 +77,16 @@ extension LeaderTable {
         if case .remote = leaders[shard.index] { true } else { false }
     }
 
-    /// Returns whether the table changed. O(shards), without an allocation unless it did.
+    /// Returns whether the table changed. O(shards), and below the capacity without an allocation unless it did.
     mutating func update(from node: NodeState) -> Bool {
-        var hasChanged = hasRoom != node.requests.hasRoom
+        let before = (hasRoom, isAtCapacity, fullShards)
         hasRoom = node.requests.hasRoom
+        isAtCapacity = node.requests.load.leases.isPacing
+        fullShards =
+            isAtCapacity
+            ? ShardID.all(count: node.groups.count - 1).filter { node.requests.load.isFull($0, at: node.now.monotonic) }
+            : []
+        var hasChanged = before != (hasRoom, isAtCapacity, fullShards)
         for index in leaders.indices {
             // After a flush the leader states are current. Asking Raft would copy each group.
             let leader: Leader =

@@ -29,8 +29,15 @@ struct Agenda: Sendable {
         let admitting: Command?
     }
 
-    var clocks: Clocks { didSet { now = clocks.corrected } }
+    var clocks: Clocks {
+        didSet {
+            isClockSkewed = clocks.isSkewed
+            now = isClockSkewed ? clocks.corrected : clocks.uncorrected
+        }
+    }
     private(set) var now: Moment
+    /// Stored, because each flush of a group asks.
+    private(set) var isClockSkewed: Bool = false
     /// Refilled before each event.
     var entropy = Entropy()
     /// The operation that is running.
@@ -47,7 +54,7 @@ struct Agenda: Sendable {
 
     init(_ clocks: Clocks) {
         self.clocks = clocks
-        now = clocks.corrected
+        now = clocks.uncorrected
     }
 
     /// Whether an operation or a group can go on without new input.

@@ -18,6 +18,12 @@ struct Clocks: Sendable {
     private var skewed: Set<NodeID> = []
     /// Whether the local clock agreed with the peers at the last announcement and has not jumped since.
     private var isConfirmed = false
+    /// The origin of the time that this node last used beside a peer, or of a later entry. It decides between two clocks.
+    private var knownOrigin: Int64?
+    /// The origin of a clock that would have shown the time of the latest entry when that was last looked at.
+    private var earliestOrigin: Int64 = .min
+    /// Set while the only clock in `peers` is that of a disconnected node, which has shown this node's skew.
+    private var lastPeerEndsAt: Duration?
 
     init(_ reading: Moment) { self.reading = reading }
 
@@ -26,7 +32,7 @@ struct Clocks: Sendable {
 
     /// The local clock's offset from the median of all known clocks, in milliseconds; positive if it is ahead.
     ///
-    /// Two clocks have no majority. Then a clock is corrected by the other if it has just started, has jumped, or was
+    /// Two clocks have no majority. Then a clock counts as skewed if it has just started, has jumped, or was
     /// already skewed. Two clocks that slowly drift apart are both accepted.
     var ownOffset: Int64 {
         if peers.isEmpty || peers.count == 1 && isConfirmed { return 0 }
@@ -36,7 +42,7 @@ struct Clocks: Sendable {
         return own - all[(all.count - 1) / 2]
     }
 
-    /// Whether this node's clock skew is too large for it to lead.
+    /// Whether this node's clock skew is so large that another node should lead.
     var isSkewed: Bool { abs(ownOffset) > Limits.clockSkew }
 
     /// Whether the skew may be no more than the delay of the first messages from a peer.
@@ -44,22 +50,56 @@ struct Clocks: Sendable {
         (0...Limits.firstMessageDelay).contains(ownOffset) && !peers.values.allSatisfy(\.wasSteady)
     }
 
-    /// Whether a peer's clock skew, as seen from here, is too large for it to lead.
+    /// Whether a peer's clock skew, as seen from here, is so large that another node should lead.
     func isSkewed(_ node: NodeID) -> Bool { skewed.contains(node) }
 
+    /// Whether this node uses its peers' time instead of its own.
+    ///
+    /// Two nodes can both count as skewed. If each took the other's time, the one with the right clock would stamp the
+    /// wrong date. So both reject a clock that is earlier than their data. Otherwise they take the one that is nearer to
+    /// the last known time, and in doubt the slower one.
+    var followsPeers: Bool {
+        guard isSkewed else { return false }
+        guard peers.count == 1, let peer = peers.values.first, let knownOrigin else { return true }
+        func isBeforeData(_ origin: Int64) -> Bool { origin + 2 * Limits.clockSkew < earliestOrigin }
+        if isBeforeData(reading.origin) != isBeforeData(peer.origin) { return isBeforeData(reading.origin) }
+
+        let expected = knownOrigin - Limits.steadyDelay
+        return abs(peer.origin - expected) < abs(reading.origin - expected)
+    }
+
+    var uncorrected: Moment { time(setBackBy: 0) }
     /// The time that the coordinator uses.
-    var corrected: Moment {
-        let wall = isSkewed ? Timestamp(milliseconds: reading.wall.milliseconds - ownOffset) : reading.wall
+    var corrected: Moment { time(setBackBy: followsPeers ? ownOffset : 0) }
+    /// The later of this node's time and its peers', for an age that must not be too low.
+    var latest: Moment { time(setBackBy: isSkewed ? min(0, ownOffset) : 0) }
+
+    private func time(setBackBy milliseconds: Int64) -> Moment {
+        let wall = Timestamp(milliseconds: reading.wall.milliseconds - milliseconds)
         return Moment(monotonic: reading.monotonic, wall: wall.inEra(era))
+    }
+
+    /// Takes the time of an applied entry. The right time is not earlier.
+    mutating func noteEntry(of time: Timestamp) {
+        guard time.milliseconds > 0 else { return }
+        earliestOrigin = Moment(monotonic: reading.monotonic, wall: time).origin
+        knownOrigin = max(knownOrigin ?? .min, earliestOrigin)
     }
 
     mutating func read(_ new: Moment) {
         if abs(new.origin - reading.origin) > Limits.clockSkew { isConfirmed = false }
         reading = Moment(monotonic: max(new.monotonic, reading.monotonic), wall: new.wall)
+        if let end = lastPeerEndsAt, reading.monotonic >= end { dropLastPeer() }
+    }
+
+    private mutating func dropLastPeer() {
+        peers = [:]
+        lastPeerEndsAt = nil
     }
 
     /// Records a peer's wall time.
     mutating func note(_ node: NodeID, wall: Timestamp) {
+        if lastPeerEndsAt != nil { dropLastPeer() }
         let announced = Moment(monotonic: reading.monotonic, wall: wall.clamped)
         let hasJumped: Bool = peers[node].map { abs(announced.origin - $0.last.origin) > Limits.clockSkew } ?? true
         if let known = disconnected.removeValue(forKey: node),
@@ -70,6 +110,7 @@ struct Clocks: Sendable {
         peers[node, default: PeerClock(announced)].note(announced)
         // A clock rejected by several peers stays rejected after most of those peers leave.
         isConfirmed = !isSkewed
+        knownOrigin = reading.origin - (followsPeers ? ownOffset : 0)
         if abs(announced.origin - reading.origin + ownOffset) <= Limits.clockSkew {
             skewed.remove(node)
         } else if peers.count > 1 || hasJumped {
@@ -79,6 +120,11 @@ struct Clocks: Sendable {
 
     mutating func forget(_ node: NodeID) {
         skewed.remove(node)
+        // If only the link to that node broke, it can vote for this one again before its next announcement.
+        if isSkewed, peers.count == 1, peers[node] != nil {
+            lastPeerEndsAt = reading.monotonic + Limits.announcementInterval * 2
+            return
+        }
         guard let clock = peers.removeValue(forKey: node) else { return }
         // A clock that differs from this one may be corrected while its node is away.
         if abs(clock.origin - reading.origin) <= Limits.clockSkew { disconnected[node] = clock }

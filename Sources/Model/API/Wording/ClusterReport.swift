@@ -60,6 +60,7 @@ package struct ClusterReport: Sendable {
         }
         lines += addressNotes + voterNotes + cluster.shards.flatMap(stalls)
         lines += damage(includingReplaced: true)
+        if let note = Wording.capacity(of: cluster.members) { lines.append(note) }
         if let end = cluster.formerAuthorityEndsAt { lines.append(Wording.formerAuthority(endsAt: end)) }
         if cluster.underReplicated > 0 {
             lines.append("under-replicated: \(cluster.underReplicated) of \(cluster.shards.count) shards")
@@ -298,4 +299,13 @@ package struct ClusterReport: Sendable {
 
 extension Cluster.Damage {
     fileprivate var isInChecksums: Bool { detail.contains("-sums: ") }
+}
+
+extension Wording {
+    /// Says that the cluster is at its capacity, if it is.
+    package static func capacity(of members: [Cluster.Member]) -> String? {
+        guard members.contains(where: { $0.atCapacity == true }) else { return nil }
+        return
+            "the cluster is at its capacity, so volunteers wait for new leases; more of them would not speed the work up"
+    }
 }

@@ -252,6 +252,8 @@ enum Restoring {
         identity.secrets = secrets
         identity.starts = found.identity.starts ?? 0
         identity.keptLogBytes = configuration.keptLogBytes
+        identity.mostLogBytes = configuration.memory << 20
+        identity.applierThreads = NodeThreads.applierCount
         return RestoredNode(
             identity: identity, groups: groups,
             registry: found.registry.map { RegistryImage(applied: LogIndex($0.applied), bytes: $0.bytes) },

@@ -8,19 +8,20 @@ struct NodeThreads: Sendable {
     /// The event loop that the coordinator shares with the links to other nodes. With few cores it serves HTTP too.
     static let coordinator = (System.coreCount < 4 ? network : MultiThreadedEventLoopGroup(numberOfThreads: 1)).next()
 
+    /// Appliers get half of the cores, but at least two threads, so that one can work while the other waits.
+    static let applierCount: Int = min(4, max(2, System.coreCount / 2))
+
     /// Writes `node.db`.
     let log: any EventLoop
     private let appliers: [any EventLoop]
     private let disks: MultiThreadedEventLoopGroup
 
-    /// Starts the threads that may wait for a disk. Appliers get half of the cores, but at least two threads, so that
-    /// one can work while the other waits.
+    /// Starts the threads that may wait for a disk.
     init() {
-        let count = min(4, max(2, System.coreCount / 2))
-        let disks = MultiThreadedEventLoopGroup(numberOfThreads: 1 + count)
+        let disks = MultiThreadedEventLoopGroup(numberOfThreads: 1 + Self.applierCount)
         self.disks = disks
         log = disks.next()
-        appliers = (0..<count).map { _ in disks.next() }
+        appliers = (0..<Self.applierCount).map { _ in disks.next() }
     }
 
     func applier(ofShard number: Int) -> any EventLoop { appliers[number % appliers.count] }

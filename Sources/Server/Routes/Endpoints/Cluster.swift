@@ -118,6 +118,7 @@ extension Cluster.Member {
         leaders = member.leaders
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
         version = member.programVersion.isEmpty ? nil : member.programVersion
+        atCapacity = member.isAtCapacity ? true : nil
         diskStalled = member.isDiskStalled ? true : nil
         bytesOnDisk = member.bytesOnDisk == 0 ? nil : member.bytesOnDisk
         load = member.load.map(Cluster.Load.init)

@@ -12,7 +12,6 @@ import Values
 /// validated operation, runs calls of the coordinator and fills the answer. The coordinator makes all decisions.
 package struct Endpoints: Sendable {
     package let environment: HTTPEnvironment
-    let grantMeter: GrantMeter = GrantMeter()
     let gauges: StateGauges
     let clusterGauges: ClusterGauges
     let publicFigures: PublicFiguresCache

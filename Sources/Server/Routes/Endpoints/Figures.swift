@@ -59,7 +59,7 @@ extension Endpoints {
         let totals = statistics.totals
         let now = environment.now()
         let results = totals.history.resultsPerSecond(window: Self.resultRateSeconds, now: now)
-        let grants = grantMeter.rate(total: totals.leasesGranted, at: environment.monotonicMilliseconds())
+        let grants = environment.grantMeter.rate(total: totals.leasesGranted, at: environment.monotonicMilliseconds())
         // A recent grant would have left a live lease or a result.
         let isIdle = totals.leasesLive == 0 && results == 0
         return StatisticsReport(
@@ -153,7 +153,10 @@ extension Endpoints {
                 "requests need only 4 levels; the limit protects the parser's stack"
             ),
             ("head", HTTPLimits.headBytes, "bytes", "the request line and all headers together"),
-            ("connections", HTTPLimits().connections, "connections", "each takes 16 KiB of memory, so all take 64 MiB"),
+            (
+                "connections", HTTPLimits().connections, "connections",
+                "an idle one takes 42 KiB of memory with TLS, so all take 168 MiB"
+            ),
             (
                 "connectionsPerSource", HTTPLimits().connectionsPerSource, "connections",
                 "one network gets a quarter of all connections; then its longest idle one is closed"

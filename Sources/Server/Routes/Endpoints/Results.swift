@@ -10,7 +10,9 @@ import Values
 /// Reporting results.
 extension Endpoints {
     package var results: [Route] {
-        [Route(ReportResults.self, at: .lease, faultIfMalformed: .malformed, handler: report)]
+        var route = Route(ReportResults.self, at: .lease, faultIfMalformed: .malformed, handler: report)
+        route.isReport = true
+        return [route]
     }
 
     private func report(_ operation: ReportResults, _ call: Call) async throws -> Receipt {
@@ -281,6 +283,7 @@ private struct ListFields {
 
     /// Returns the path of the first malformed entry.
     private mutating func readUsers(_ entries: ParsedJSON) -> String? {
+        related.reserveCapacity(entries.count)
         for (index, entry) in entries.elements.enumerated() {
             let text: ShortText? = entry["screenName"]?.shortText
             let hasOnlyName: Bool = text != nil && entry.count == 1

@@ -119,6 +119,7 @@ struct ClusterGauges: Sendable {
         for (gauge, health) in members { gauge.record(cluster.members.count { $0.health == health }) }
         guard let own = cluster.members.first(where: { "\($0.id)" == node }) else { return }
         led.record(own.leaders)
+        registry.gauge("dmcheck_at_capacity").record(own.isAtCapacity ? 1 : 0)
         clockOffset.record(Double(own.clockOffsetMilliseconds) / 1000)
     }
 

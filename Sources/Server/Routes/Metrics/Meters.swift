@@ -1,4 +1,6 @@
 import Coordinator
+import Datasets
+import ShardMessages
 import Synchronization
 
 /// Finds the recent load on a node's database from its counters, which are sampled regularly.
@@ -26,34 +28,42 @@ package struct LoadMeter: Sendable {
     }
 }
 
-/// Finds the rate of grants from their total, which is sampled whenever somebody asks for the statistics.
+/// Finds the cluster's rate of grants in about the last minute. The shards store only their totals.
 package final class GrantMeter: Sendable {
-    /// Earlier calls get the previous rate, so that several dashboards do not shorten each other's interval.
+    private static let periodMilliseconds: Int64 = 60_000
+    /// The least time between two samples that are kept.
     private static let shortestMilliseconds: Int64 = 1000
     /// An average over a longer time is not the recent rate.
     private static let longestMilliseconds: Int64 = 300_000
+    /// As often as Prometheus usually reads the same totals.
+    private static let interval: Duration = .seconds(15)
 
-    private struct Sample {
-        var total: UInt64
-        var at: Int64
-        var rate: Double?
-    }
-
-    private let last: Mutex<Sample?> = Mutex(nil)
+    /// Oldest first.
+    private let samples: Mutex<[(total: UInt64, at: Int64)]> = Mutex([])
 
     package init() {}
 
-    /// Takes a sample, and returns the grants a second since the previous one; `nil` if there is no recent one.
-    package func rate(total: UInt64, at milliseconds: Int64) -> Double? {
-        last.withLock { last in
-            var sample = Sample(total: total, at: milliseconds)
-            if let last, milliseconds - last.at <= Self.longestMilliseconds {
-                let elapsed = milliseconds - last.at
-                guard elapsed >= Self.shortestMilliseconds else { return last.rate }
-                sample.rate = Double(total - min(total, last.total)) * 1000 / Double(elapsed)
+    /// Takes a sample, and returns the grants a second before it; `nil` if there is no recent one to compare with.
+    package func rate(total: UInt64, at now: Int64) -> Double? {
+        samples.withLock { samples in
+            samples.removeAll { now - $0.at > Self.longestMilliseconds }
+            while samples.count > 1, now - samples[1].at >= Self.periodMilliseconds { samples.removeFirst() }
+            if samples.last.map({ now - $0.at >= Self.shortestMilliseconds }) ?? true { samples.append((total, now)) }
+            let first = samples[0]
+            guard now - first.at >= Self.shortestMilliseconds else { return nil }
+            return Double(total - min(total, first.total)) * 1000 / Double(now - first.at)
+        }
+    }
+
+    /// Takes samples until the task is cancelled, so that the first caller gets a rate too.
+    package func run(in environment: HTTPEnvironment) async {
+        var pause = Duration.milliseconds(Self.shortestMilliseconds)
+        while (try? await Task.sleep(for: pause)) != nil {
+            pause = min(pause * 2, Self.interval)
+            guard let statistics = try? await environment.performer.run(QueryCall.statistics(), for: .node) else {
+                continue
             }
-            last = sample
-            return sample.rate
+            _ = rate(total: statistics.totals.leasesGranted, at: environment.monotonicMilliseconds())
         }
     }
 }

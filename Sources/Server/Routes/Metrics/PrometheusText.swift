@@ -104,6 +104,7 @@ private enum MetricHelp {
         "dmcheck_replicas_stalled": "Replicas on reachable nodes that make no replication progress.",
         "dmcheck_results_agreed": "Compared results that agreed.",
         "dmcheck_results_compared": "Results that were compared with other clients or known answers.",
+        "dmcheck_at_capacity": "1 while this node holds new leases back, because it cannot store reports faster.",
         "dmcheck_shards_led": "Shards that this node leads.",
         "dmcheck_shards_moving": "Shards that are being moved, by stage.",
         "dmcheck_shards_without_leader": "Shards without a leader, as this node sees it.",

@@ -132,11 +132,10 @@ package final class RuntimeObserver: Sendable {
                 "a task waits longer than its service allows",
                 metadata: ["service": "\(service)", "oldest": "\(oldest.onCalendar.milliseconds)"]
             )
-        case .overloaded(let shard):
-            logger.warning("a shard is overloaded and rejects requests", metadata: ["shard": "\(shard)"])
+        case .atCapacity: logger.warning("the cluster is at its capacity, so volunteers wait for new leases")
         case .clockSkewed(let milliseconds):
             logger.error(
-                "clock skew too large: this node gives up leadership until its clock is corrected",
+                "clock skew too large: until its clock is corrected, this node leads only if no other can",
                 metadata: ["aheadMilliseconds": "\(milliseconds)"])
         case .clockSetBack(let latest, let now, let isHandled):
             let outcome: String =

@@ -56,6 +56,7 @@ package struct HTTPEnvironment: Sendable {
     package var pauseDetector = PauseDetector()
     /// The long polls on this node, including forwarded ones.
     let longPolls = LongPolls()
+    package let grantMeter: GrantMeter = GrantMeter()
     package let address: PublicAddress = PublicAddress()
     /// Where snapshots for backups are taken; `nil` where nothing is stored.
     package var backups: (any BackupSource)?

@@ -163,6 +163,12 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
     /// Decodes the body and runs the route's handler.
     private func serve(_ admitted: Call, _ body: ReadBody, of route: Route, _ exchange: Exchange) async throws -> Answer
     {
+        if route.isReport, case let leaders = environment.leaders(), leaders.isAtCapacity,
+            let refusal = leaders.refusalOfReport(to: route.owner.resolve(admitted))
+        {
+            throw refusal
+        }
+
         var call = admitted
         do {
             switch body {
@@ -221,8 +227,10 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
 
     private func note(_ answer: Answer, _ exchange: Exchange, after time: Duration) {
         metrics.answered(position: exchange.position, status: answer.status, after: time)
+        // A node at its capacity has said so once, and may refuse hundreds of calls a second.
+        let isExpected = answer.status == 503 && environment.leaders().isAtCapacity
         environment.logger.log(
-            level: answer.status >= 500 ? .warning : .debug, "answered \(answer.status)",
+            level: answer.status >= 500 && !isExpected ? .warning : .debug, "answered \(answer.status)",
             metadata: [
                 "method": "\(exchange.request.method)", "path": "\(exchange.request.path)",
                 "peer": "\(exchange.peer.address)", "trace": "\(exchange.trace.traceID)",

@@ -49,7 +49,7 @@ extension HTTPProblem {
                     retryAfterSeconds: seconds)
             case .unavailable(let outcome, let seconds):
                 .unavailable(
-                    "The shard has no leader at the moment, or its leader is overloaded. If that lasts, an operator "
+                    "The shard has no leader at the moment, or the cluster is at its capacity. If that lasts, an operator "
                         + "can find the cause with dmcheck node list.", retryAfterSeconds: seconds,
                     outcome: outcome)
             case .timeout(let outcome):

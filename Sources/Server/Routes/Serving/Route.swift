@@ -36,6 +36,8 @@ package struct Route: Sendable {
     package var problems: [ProblemKind] = []
     /// What is counted against a client whose call is malformed.
     var faultIfMalformed: ClientFault?
+    /// Whether a shard with too much work refuses the call.
+    var isReport: Bool = false
     package var owner = RouteOwner.anyNode
     package var timeout = RouteTimeout.usual
     package var perform: @Sendable (Call) async throws -> Answer

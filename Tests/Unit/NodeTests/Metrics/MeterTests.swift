@@ -23,7 +23,14 @@ struct MeterTests {
         let meter = GrantMeter()
         #expect(meter.rate(total: 100, at: 0) == nil)
         #expect(meter.rate(total: 110, at: 2000) == 5)
-        #expect(meter.rate(total: 500, at: 2100) == 5)
         #expect(meter.rate(total: 900, at: 3_600_000) == nil)
+    }
+
+    @Test("grants count for a minute, however often somebody asks")
+    func grantsOfLastMinute() {
+        let meter = GrantMeter()
+        _ = meter.rate(total: 0, at: 0)
+        let rates = stride(from: Int64(10_000), through: 70_000, by: 10_000).map { meter.rate(total: 600, at: $0) }
+        #expect(rates == [60, 30, 20, 15, 12, 10, 0])
     }
 }

@@ -16,6 +16,8 @@ struct LeaseExchange: Operation {
     enum Phase: Sendable {
         /// The end of another request with the same key.
         case queued
+        /// Its turn on a node that is at its capacity.
+        case paced
         /// The home shard's check, which commits nothing. With `thenReserves`, the attempt goes on if the check passes.
         case checking(thenReserves: Bool)
         /// Room for so many users in the network's budget.
@@ -31,12 +33,15 @@ struct LeaseExchange: Operation {
     }
 
     enum Step {
-        case checked, counted, reserved, drained, due
+        case turn, checked, counted, reserved, drained, due
         /// A command for the slot at this position has an outcome.
         case slot(Int)
         /// The shard has said whether it granted the slot's lease to an earlier request.
         case recalled(Int)
     }
+
+    /// Whether ``LeasePacing`` lets the request take leases.
+    private enum Turn { case notAsked, notNeeded, given, refused }
 
     let client: ClientID
     let home: ShardID
@@ -45,6 +50,8 @@ struct LeaseExchange: Operation {
 
     /// No reply is awaited except those that the phase names, and the timer of the long poll.
     private var phase: Phase = .queued
+    /// Asked for when there first is work, and again after each wait.
+    private var turn: Turn = .notAsked
     /// Its deadline is set when the request begins.
     private var poll: LongPoll = LongPoll(until: .zero)
     /// Holds nothing while the request is queued or waits.
@@ -78,7 +85,7 @@ struct LeaseExchange: Operation {
 
     var delivery: DeliveryOutcome {
         switch phase {
-        case .queued, .checking, .counting, .draining, .waiting: .notApplied
+        case .queued, .paced, .checking, .counting, .draining, .waiting: .notApplied
         case .reserving, .filling: .unknown
         }
     }
@@ -86,6 +93,7 @@ struct LeaseExchange: Operation {
 
     mutating func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
         switch step {
+        case .turn: handleTurn(reply, in: &node)
         case .checked: handleCheck(reply, in: &node)
         case .counted: handleRoom(reply, in: &node)
         case .reserved: handleReserve(reply, in: &node)
@@ -113,7 +121,7 @@ struct LeaseExchange: Operation {
     private var isIdle: Bool {
         switch phase {
         case .queued, .waiting: true
-        case .checking, .counting, .reserving, .draining, .filling: false
+        case .paced, .checking, .counting, .reserving, .draining, .filling: false
         }
     }
 
@@ -132,7 +140,7 @@ struct LeaseExchange: Operation {
             filledAttempts = 0
             hasAwaitedEvents = false
             attempt(in: &node)
-        case .checking, .counting, .reserving, .draining, .filling: break
+        case .paced, .checking, .counting, .reserving, .draining, .filling: break
         }
     }
 
@@ -141,9 +149,15 @@ struct LeaseExchange: Operation {
         search.beginAttempt(in: &node.leasing)
         poll.beginAttempt(inRound: node.leasing.workRound(of: order.service))
         budget.beginAttempt()
+        if !search.isEmpty, turn == .notAsked {
+            phase = .paced
+            guard node.leasing.takeTurn(toLease: leasesOfTurn, then(.turn)) else { return }
+            turn = .notNeeded
+        }
+
         // No check is needed if the home shard has just opened slots for this client, or its credentials are cached.
         let isKnown = homeAnswer?.slots.isEmpty == false || node.leasing.isAdmitted(reservation, at: home)
-        if search.isEmpty {
+        if search.isEmpty || turn == .refused {
             check(thenReserves: false, in: &node)
         } else if isKnown, budget.room > 0 {
             reserve(in: &node)
@@ -154,6 +168,20 @@ struct LeaseExchange: Operation {
             // the home shard for its maximum size, so that it reserves no more of the budget than needed.
             check(thenReserves: true, in: &node)
         }
+    }
+
+    /// Without a turn the home shard is still asked, because the request may repeat one that was granted.
+    private mutating func handleTurn(_ reply: Reply, in node: inout NodeContext) {
+        turn = reply.loss == nil ? .given : .refused
+        if isEnding || isAbandoned { concludeEmpty(in: &node) } else { attempt(in: &node) }
+    }
+
+    private var leasesOfTurn: Int { min(order.count, Limits.leasesPerTurn) }
+
+    /// Otherwise a client that asks in vain would keep the others waiting.
+    private mutating func endTurn(in node: inout NodeContext) {
+        if turn == .given { node.leasing.endTurn(unusedLeases: max(0, leasesOfTurn - taken.count)) }
+        turn = .notAsked
     }
 
     // MARK: Count
@@ -348,10 +376,15 @@ struct LeaseExchange: Operation {
         if isEnding { return leave(with: .failure(.unauthenticated), in: &node) }
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
+        if turn == .refused, reachedLimit == nil {
+            let busy = Refusal.unavailable(.notApplied, retryAfterSeconds: Limits.leaseTurn.retrySeconds)
+            return leave(with: .failure(busy), in: &node)
+        }
         guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
             node.leasing.wait(for: order.service, triedIn: poll.triedRound)
         else { return leave(with: .success(emptyAnswer(in: node)), in: &node) }
         releaseRoom(in: &node)
+        endTurn(in: &node)
         phase = .waiting
         let wait = poll.beginWait(at: node.now.monotonic, inRound: node.leasing.workRound(of: order.service))
         if let delay = wait.timer { node.wake(after: delay, then(.due)) }
@@ -390,6 +423,7 @@ struct LeaseExchange: Operation {
             node.leasing.wakeNextWaiter(order.service)
         }
         releaseRoom(in: &node)
+        endTurn(in: &node)
         finish(with: answer, in: &node)
         node.leasing.leaveQueue(of: client, key: order.key?.key)
     }

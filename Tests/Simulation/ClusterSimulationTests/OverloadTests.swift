@@ -1,0 +1,103 @@
+import ClusterSimulation
+import Coordinator
+import HashRing
+import ShardMessages
+import TestConditions
+import Testing
+import Values
+
+@Suite("More clients than the nodes can serve", .longComputation)
+struct OverloadTests {
+    /// A report has about 10,000 bytes, so a node applies about 15 in a second.
+    private static let applyingByte = Duration.microseconds(6)
+
+    @Test("ten times the capacity slows the clients, and nothing else")
+    func I20_overload() throws {
+        try Seeds.each(1, from: 1) { seed in
+            let three = try ThreeNodes(seed: seed)
+            let (cluster, node) = (three.cluster, three.cluster.nodes[0])
+            cluster.latencies.checkpoint = 60_000...60_000
+            let crowd = try Crowd(in: three, users: 150_000)
+            let terms = try three.view(at: node).shards.map(\.term)
+            for slow in cluster.nodes { slow.applyingByte = Self.applyingByte }
+
+            crowd.grow(to: 10)
+            try cluster.run(for: .seconds(8))
+            #expect(crowd.refusals == [], "below the capacity")
+            #expect(!node.alarms.contains(.atCapacity))
+
+            var busy = Duration.zero
+            cluster.onApply = { _, applier, entry, _ in
+                if applier === node { busy += Self.applyingByte * (entry.command?.count ?? 0) }
+            }
+            crowd.grow(to: 200)
+            let began = cluster.time
+            var waits: [Duration] = []
+            while cluster.time - began < .seconds(60) {
+                try cluster.run(for: .seconds(2))
+                let asked = cluster.time
+                _ = try three.answer(to: CountsCall(service: .dmcheck).by(ThreeNodes.caller), at: node).get()
+                waits.append(cluster.time - asked)
+            }
+
+            let view = try three.view(at: node)
+            let usedShare = busy / (cluster.time - began)
+            #expect(usedShare > 0.9)
+            #expect(try #require(waits.max()) < .seconds(5))
+            #expect(view.shards.map(\.term) == terms)
+            #expect(view.members.allSatisfy { $0.isAtCapacity })
+            #expect(cluster.nodes.flatMap(\.alarms).allSatisfy { $0 == .atCapacity })
+            let others = crowd.refusals.filter { if case .unavailable(.notApplied, _) = $0 { false } else { true } }
+            #expect(others.count == 0, "\(Set(others))")
+
+            crowd.isHoarding = true
+            try cluster.run(for: .seconds(40))
+            let stillAtCapacity = try three.view(at: node).members.count { $0.isAtCapacity }
+            #expect(stillAtCapacity == 0, "clients that ask in vain are no load")
+            #expect(cluster.findings.list == [])
+        }
+    }
+
+    @Test("a shard that waits behind the work of another has no stalled disk")
+    func I20_busyThread() throws {
+        let three = try ThreeNodes(seed: 2)
+        let node = three.cluster.nodes[0]
+        for slow in three.cluster.nodes { slow.applyingByte = .milliseconds(30) }
+        for shard in Array(repeating: ShardID(index: 0), count: 30) + [ShardID(index: 1)] {
+            let call = AddUsersCall([try three.user(in: shard, at: node)], mark: nil)
+            _ = three.cluster.submit(call.by(ThreeNodes.caller), at: node)
+            try three.cluster.run(for: .milliseconds(50))
+        }
+        try three.cluster.run(for: .seconds(25))
+        #expect(three.cluster.nodes.flatMap(\.alarms) == [])
+    }
+
+    @Test("the clients wait if the log would outgrow its bound during a copy")
+    func I13_boundedLog() throws {
+        var design = ClusterDesign()
+        design.keptLogBytes = 0
+        design.mostLogBytes = 600_000
+        let three = try ThreeNodes(seed: 3, shards: 1, design: design)
+        let (cluster, leader) = (three.cluster, try three.leader(of: ShardID(index: 0)))
+        let crowd = try Crowd(in: three, users: 20_000)
+        cluster.latencies.checkpoint = 2_000...2_000
+        cluster.latencies.transfer = 25_000...25_000
+        cluster.latencies.snapshotsFailByChance = false
+        let absent = try #require(cluster.nodes.first { $0 !== leader })
+        absent.crash()
+        crowd.grow(to: 3)
+        try cluster.run(for: .seconds(12))
+
+        let transfers = cluster.counters.transfers
+        try absent.boot()
+        try cluster.run(for: .seconds(35))
+        let accepted = crowd.accepted
+        try cluster.run(for: .seconds(15))
+        let view = try three.view(at: leader)
+        #expect(cluster.counters.transfers == transfers + 1)
+        #expect(cluster.nodes.allSatisfy { $0.alarms.contains(.atCapacity) }, "the leader tells the others")
+        #expect(view.survivesFailures == 1)
+        #expect(crowd.accepted > accepted)
+        #expect(!view.members.contains { $0.isAtCapacity })
+    }
+}
