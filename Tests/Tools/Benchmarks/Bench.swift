@@ -51,6 +51,15 @@ struct Bench: AsyncParsableCommand {
     @Option(help: "With --cluster: the data of each rebooted node; \(Limits.rebootMegabytes) by default.")
     var rebootMegabytes: Int?
 
+    @Flag(help: "With --cluster: measure only ten times the clients that it can serve.")
+    var overload: Bool = false
+
+    @Flag(help: "With --relations: measure only the cost of follows that arrive page by page.")
+    var follows: Bool = false
+
+    @Flag(help: "With --relations: count the instructions for each follow, with callgrind.")
+    var valgrind: Bool = false
+
     @Flag(help: "Compare export and recheck after 2 checks and after 200.")
     var history = false
 
@@ -90,6 +99,10 @@ struct Bench: AsyncParsableCommand {
             throw ValidationError(
                 "--reboots and --reboot-megabytes go with --cluster, but not with --quick or --shard-megabytes")
         }
+        if overload, !cluster || reboots || shardMegabytes != nil {
+            throw ValidationError("--overload goes with --cluster, but not with --reboots or --shard-megabytes")
+        }
+        if follows, !relations { throw ValidationError("--follows goes with --relations") }
         if let rebootMegabytes, rebootMegabytes < 1 { throw ValidationError("--reboot-megabytes must be at least 1") }
         if quick && (trust || instructions || history || graph || protocols || shardMegabytes != nil) {
             throw ValidationError(
@@ -127,15 +140,21 @@ struct Bench: AsyncParsableCommand {
         } else if cluster {
             var measured = ClusterRun(run: run)
             var rebooted = RebootRun(run: run, megabytes: rebootMegabytes ?? Limits.rebootMegabytes)
+            var overloaded = OverloadRun(run: run, seconds: quick ? 60 : 300)
             let outcome = await outcome {
-                if !reboots { try await measured.measure(postgres: postgres, quick: quick) }
-                if !quick { measured.figures += try await rebooted.measure() }
+                if !reboots, !overload { try await measured.measure(postgres: postgres, quick: quick) }
+                if overload || !(quick || reboots) { measured.figures += try await overloaded.measure() }
+                if !quick, !overload { measured.figures += try await rebooted.measure() }
             }
             try show(measured.figures, outcome)
         } else if relations {
             var measured = RelationsRun(run: run)
-            let outcome = await outcome { try await measured.measure(quick: quick) }
-            try show(measured.figures, outcome)
+            var costs = FollowsRun(run: run)
+            let outcome = await outcome {
+                try await costs.measure(quick: quick, counts: valgrind)
+                if !follows { try await measured.measure(quick: quick) }
+            }
+            try show(costs.figures + measured.figures, outcome)
         } else if instructions {
             try show(await InstructionsRun(run: run).measure(), .success(()))
         } else if check {

@@ -47,7 +47,7 @@ struct ClusterRun {
         try await run.start(node(name), options)
     }
 
-    private mutating func found() async throws {
+    mutating func found() async throws {
         run.note("founding a cluster of \(Limits.nodes) nodes")
         nodes["n1"] = node("n1")
         try await run.start(node("n1"))

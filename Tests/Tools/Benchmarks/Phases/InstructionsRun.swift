@@ -15,8 +15,25 @@ struct InstructionsRun {
     let run: Run
 
     private var pipes: String { "--vgdb-prefix=\(run.folder)/vgdb" }
+    private var profile: String { "\(run.folder)/callgrind.out" }
 
     func measure() async throws -> [Figure] {
+        try await withNode(service: "dmcheck", settings: "{}") { node in
+            try await node.add(Names(count: run.users).all(), markedFor: "dmcheck")
+            _ = try await check(buckets: Limits.warmingBuckets, at: node)
+            let instructions = try await count(in: node) { try await check(buckets: Limits.countedBuckets, at: node) }
+            return [
+                Figure(
+                    "instructionsPerUser", instructions, "", goal: .atMost(Limits.instructionsPerUser),
+                    "instructions of the node for each checked user")
+            ]
+        }
+    }
+
+    /// Starts a node under callgrind.
+    func withNode(
+        _ options: [String] = [], service: String, settings: String, _ body: (NodeUnderLoad) async throws -> [Figure]
+    ) async throws -> [Figure] {
         // Valgrind 3.19 cannot read the program's debug information.
         let program = "\(run.folder)/dmcheck"
         try await ChildProcess.run(["objcopy", "--strip-debug", run.program, program])
@@ -24,32 +41,32 @@ struct InstructionsRun {
         try await ChildProcess.run([
             "clang", "-shared", "-fPIC", "-O1", "-DSLOWNESS=\(Limits.clockSlowness)", "-o", clock, Self.slowClock,
         ])
-        let profile = "\(run.folder)/callgrind.out"
         let callgrind = [
             "env", "LD_PRELOAD=\(clock)", "SWIFT_DETERMINISTIC_HASHING=1", "valgrind", "--tool=callgrind",
             "--instr-atstart=no", "--fair-sched=yes", "--callgrind-out-file=\(profile)", pipes, program,
         ]
         run.note("starting a node under callgrind")
-        return try await NodeUnderLoad.with(run, command: callgrind, service: "dmcheck", settings: "{}") { node in
-            try await node.add(Names(count: run.users).all(), markedFor: "dmcheck")
-            _ = try await check(buckets: Limits.warmingBuckets, at: node)
-            run.note("counting")
-            let users = try await node.operating { connection in
-                try await tellCallgrind(["instrumentation", "on"], in: node, wakingWith: connection)
-                let users = try await check(buckets: Limits.countedBuckets, at: node)
-                try await tellCallgrind(["dump"], in: node, wakingWith: connection)
-                return users
-            }
-            let totals = Files.lines("\(profile).1").last { $0.hasPrefix("totals:") }?.split(separator: " ").last
-            guard let instructions = totals.flatMap({ Double($0) }), instructions > 0 else {
-                throw LocalFailure("callgrind counted nothing: \(node.process.logTail)")
-            }
-            return [
-                Figure(
-                    "instructionsPerUser", instructions / Double(users), "", goal: .atMost(Limits.instructionsPerUser),
-                    "instructions of the node for each of \(users) checked users")
-            ]
+        return try await NodeUnderLoad.with(
+            run, command: callgrind, options: options, service: service, settings: settings, body)
+    }
+
+    /// The node's instructions for each of the items that `work` says it has done.
+    ///
+    /// - Parameter number: 1 for the first count on this node, and so on.
+    func count(in node: NodeUnderLoad, number: Int = 1, _ work: () async throws -> Int) async throws -> Double {
+        run.note("counting")
+        let items = try await node.operating { connection in
+            try await tellCallgrind(
+                number == 1 ? ["instrumentation", "on"] : ["zero"], in: node, wakingWith: connection)
+            let items = try await work()
+            try await tellCallgrind(["dump"], in: node, wakingWith: connection)
+            return items
         }
+        let totals = Files.lines("\(profile).\(number)").last { $0.hasPrefix("totals:") }?.split(separator: " ").last
+        guard let instructions = totals.flatMap({ Double($0) }), instructions > 0 else {
+            throw LocalFailure("callgrind counted nothing: \(node.process.logTail)")
+        }
+        return instructions / Double(items)
     }
 
     /// Returns the number of checked users.

@@ -8,7 +8,7 @@ import SeededRandom
 struct LargeShardRun {
     private static let service = "followings-bluesky"
     /// The default of `--memory`.
-    private static let budgetMiB = 256.0
+    static let budgetMiB = 256.0
 
     let run: Run
 
@@ -88,7 +88,7 @@ struct LargeShardRun {
     }
 
     /// The first label has 9 to 14 letters. One handle in eight has a domain of its own.
-    private static func account(_ number: Int) -> (handle: String, did: String) {
+    static func account(_ number: Int) -> (handle: String, did: String) {
         var random = SplitMix64(seed: ~UInt64(number))
         func text(_ count: Int, of signs: StaticString) -> String {
             String(unsafeUninitializedCapacity: count) { bytes in
