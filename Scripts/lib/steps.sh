@@ -50,7 +50,7 @@ advise() { "${@:2}" || note_findings "$1"; }
 # Prints a step's output without the files that were compiled and the tests that passed. After a crash or a time-out, it adds
 # what was running.
 without_successes() {
-    grep -avE '^\[[0-9/]+\] |^seed (begins|ends): | (Test|Suite) .*( started\.$| passed after | skipped)' "$1" || true
+    grep -avE '^\[[0-9/]+\] |^seed (begins|ends): |\.\.\. ok$| (Test|Suite) .*( started\.$| passed after | skipped)' "$1" || true
     ! grep -q 'Test run with' "$1" || return 0
     grep -aE ' Test .* started\.$' "$1" | tail -n 1 || true
     unfinished_seeds "$1"
@@ -86,15 +86,16 @@ stop_lanes() {
 # until_silent SECONDS FILE COMMAND ...: runs a command, and ends it when it has written nothing to the file for so long. Unlike
 # a limit on the whole time, this holds for any number of tests and seeds.
 until_silent() (
-    limit=$1 file=$2 heard=$SECONDS size=0
+    limit=$1 file=$2 looks=0 size=0
     start_lane "${@:3}"
     trap 'kill -- "-$lane" 2>/dev/null || true' EXIT
     trap 'exit 130' HUP INT PIPE TERM
     while kill -0 "$lane" 2>/dev/null; do
+        # Looks are counted instead of seconds, so that a computer's sleep is no silence.
         sleep 0.2
         previous=$size size=$(wc -c <"$file")
-        ((size == previous)) || heard=$SECONDS
-        ((SECONDS - heard <= limit)) || { echo "stopped after $limit s without any output"; exit 1; }
+        looks=$((size == previous ? looks + 1 : 0))
+        ((looks <= 5 * limit)) || { echo "stopped after $limit s without any output"; exit 1; }
     done
     wait "$lane"
 )
@@ -104,6 +105,8 @@ progress_of() {
     local output=$log/$1.output count
     if count=$(grep -acE "$passed_pattern" "$output"); then
         echo "$1 ($count passed)"
+    elif count=$(grep -ac '^seed ends: ' "$output"); then
+        echo "$1 ($count seeds)"
     elif count=$(grep -acE '^\[[0-9/]+\] Compiling \w+ \S+\.swift' "$output"); then
         echo "$1 ($count modules)"
     else
