@@ -64,8 +64,11 @@ class Manifest(unittest.TestCase):
 
     def test_the_architecture_page_lists_the_modules_from_the_top_down(self):
         section = (ROOT / "Sources/Manual/Architecture.md").read_text().partition("\n## Modules\n")[2].partition("\n## ")[0]
-        listed = [name for cell in re.findall(r"^\| (`.*?) \|", section, re.M) for name in re.findall(r"`(\w+)`", cell)]
-        modules = [target["name"] for target in self.targets if target["path"].startswith("Sources/") and target["type"] != "system"]
+        listed, layer = [], None
+        for heading, cell in re.findall(r"^\|([\w ]+)\| (`.*?) \|", section, re.M):
+            layer = heading.strip() or layer
+            listed += [f"Sources/{layer}/{name}" for name in re.findall(r"`(\w+)`", cell)]
+        modules = [target["path"] for target in self.targets if target["path"].startswith("Sources/") and target["type"] != "system"]
         self.assertEqual(listed, modules[::-1])
 
     def test_each_system_library_is_named_if_it_is_missing(self):
