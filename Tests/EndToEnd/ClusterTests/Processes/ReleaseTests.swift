@@ -246,7 +246,8 @@ extension RealNodes {
         @Test("its recovered folder serves, and gives a note no revision that may have been lost", arguments: withEras)
         func recovered(release: String) async throws {
             try await unpack("recovered.tar.gz", of: release)
-            try await serve { api in
+            // The lost node is still a member, so the state version stays that of the recording.
+            try await serve(atLeast: StateVersion.eras) { api in
                 let rows = try await Self.cells(["verdict", "note"], of: "datasets/saved/rows", at: api)
                 #expect(rows == [["dm", "before"], ["dm", ""], ["dm", ""]])
                 let note = try await api.operate(.PUT, "/v1/datasets/saved/notes/\(id("u"))", ["note": "after"])
@@ -453,15 +454,17 @@ extension RealNodes {
         }
 
         /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
-        private func serve(_ body: (API) async throws -> Void) async throws {
+        private func serve(atLeast version: UInt32 = StateVersion.newest, _ body: (API) async throws -> Void)
+            async throws
+        {
             try node.launch(["--insecure-http"], command: program)
             try await node.waitUntilFounded(within: .seconds(30))
             let api = API(http: .shared, base: "http://127.0.0.1:\(node.port)", operatorToken: try node.token())
             try await node.wait(until: "upgraded", within: .seconds(30)) {
                 (try? await api.operate(.GET, "/v1/jobs/1"))?.status == 404
             }
-            try await node.wait(until: "of the newest state version", within: .seconds(30)) {
-                try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int == Int(StateVersion.newest)
+            try await node.wait(until: "of state version \(version)", within: .seconds(30)) {
+                try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int ?? 0 >= Int(version)
             }
             try await body(api)
         }
