@@ -11,7 +11,9 @@ import Testing
 struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
-        try await Seeds.each(Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1) { try await year(seed: $0) }
+        try await Seeds.each(Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [3_957_098_016]) {
+            try await year(seed: $0)
+        }
     }
 
     private func year(seed: UInt64) async throws {
@@ -185,8 +187,9 @@ private struct Year {
             #expect(previous.contains { found == [person.id, verdict, $0] }, "\(place): \(line)")
             for question in dataset.questions.dropFirst() {
                 let list = checks(of: number).last?.isAbsent == true ? nil : checks(of: number, question).last?.list
-                // A blocked account may still be counted.
-                let counts = [list?.count, list?.count { !sky.people[$0].isBlocked }]
+                // Each blocked account is still counted if the list was read before it was blocked.
+                let blocked = list?.count { sky.people[$0].isBlocked } ?? 0
+                let counts: [Int?] = (0...blocked).map { hidden in list.map { $0.count - hidden } }
                 #expect(counts.contains(line[question].int), "\(place): \(line)")
             }
             guard dataset.isRefreshed else { continue }
