@@ -53,7 +53,7 @@ struct OverloadTests {
             crowd.isHoarding = true
             try cluster.run(for: .seconds(40))
             let stillAtCapacity = try three.view(at: node).members.count { $0.isAtCapacity }
-            #expect(stillAtCapacity == 0, "clients that ask in vain are no load")
+            #expect(stillAtCapacity == 0, "requests that get no lease are no load")
             #expect(cluster.findings.list == [])
         }
     }

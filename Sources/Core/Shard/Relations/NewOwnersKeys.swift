@@ -7,7 +7,7 @@ import ShardMessages
 struct NewOwnersKeys {
     /// 64 KiB.
     private static let words: Int = 1 << 13
-    /// Beyond this, more than one look-up in eight would be made in vain, so a new owner gets an empty filter.
+    /// Beyond this, more than one look-up in eight would find nothing, so a new owner gets an empty filter.
     private static let mostKeys: Int = 8 * words
     /// The owner of a list that was abandoned stays until the filter is emptied.
     private static let mostOwners: Int = 1024

@@ -62,7 +62,7 @@ struct HeldLease: Sendable {
     private var rows: [Row] = []
     /// Results in the report that is being sent.
     private var reporting: [Row] = []
-    /// Users on whom the checker gave no result.
+    /// Users for which the checker gave no result.
     private(set) var unanswered = 0
     /// Those of them that it would give none on again.
     private(set) var unanswerable: [String] = []

@@ -178,7 +178,7 @@ struct LeaseExchange: Operation {
 
     private var leasesOfTurn: Int { min(order.count, Limits.leasesPerTurn) }
 
-    /// Otherwise a client that asks in vain would keep the others waiting.
+    /// Otherwise a request that gets no lease would keep the others waiting.
     private mutating func endTurn(in node: inout NodeContext) {
         if turn == .given { node.leasing.endTurn(unusedLeases: max(0, leasesOfTurn - taken.count)) }
         turn = .notAsked
