@@ -80,6 +80,15 @@ struct Sky {
         return all.filter { people[$0].state != .deactivated }
     }
 
+    /// For the message of a failure: all checks of those who have had one of these labels.
+    func histories(of labels: [JSON]) -> String {
+        people.indices.filter { !people[$0].labels.isDisjoint(with: labels.compactMap(\.string)) }.flatMap { person in
+            (checks[person] ?? []).map {
+                "person \(person), month \($0.month), look-up \($0.number): \($0.question) \($0.verdict) \($0.list?.sorted() ?? [])"
+            }
+        }.joined(separator: "\n")
+    }
+
     mutating func passMonth(using random: inout SplitMix64) {
         month += 1
         func some() -> Int { Int.random(in: people.indices, using: &random) }

@@ -11,7 +11,9 @@ import Testing
 struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
-        try await Seeds.each(Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [3_957_098_016]) {
+        try await Seeds.each(
+            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [3_957_098_016, 4_083_659_987]
+        ) {
             try await year(seed: $0)
         }
     }
@@ -266,14 +268,19 @@ private struct Year {
                     let (before, after) = (old.list ?? [], new.list ?? [])
                     for other in before.symmetricDifference(after) where !sky.people[other].isBlocked {
                         let isFollow = after.contains(other)
-                        let isBack = (checks(of: person) + checks(of: other)).contains {
-                            isFollow && $0.isAbsent && (old.month..<new.month).contains($0.month)
+                        func isBack(_ somebody: Int) -> Bool {
+                            isFollow
+                                && checks(of: somebody).contains {
+                                    $0.isAbsent && (old.month..<new.month).contains($0.month)
+                                }
                         }
                         let isAway = wasAway(other, in: isFollow ? old.month : new.month)
-                        if isBack { seen.insert("return") }
-                        guard !isBack, isAway != true else { continue }
+                        if isBack(person) || isBack(other) { seen.insert("return") }
+                        guard !isBack(other), isAway != true else { continue }
                         let pair = question == "followings" ? [person, other] : [other, person]
-                        follows.append((isFollow ? "follow" : "unfollow", pair, isAway == false))
+                        // The list's owner was there for both readings, so the follow is true even if it was away between
+                        // them. The changes leave it out only if they reach back to that absence.
+                        follows.append((isFollow ? "follow" : "unfollow", pair, isAway == false && !isBack(person)))
                     }
                 }
             }
@@ -286,7 +293,9 @@ private struct Year {
                     && isName(row["to"].string, of: pair[1], in: dataset)
             }.map { "\($0.kind) \($0.pair)" }
         }
-        for (row, found) in zip(rows, matches) { #expect(!found.isEmpty, "\(place): invented \(row)") }
+        for (row, found) in zip(rows, matches) {
+            #expect(!found.isEmpty, "\(place): invented \(row)\n\(sky.histories(of: [row["from"], row["to"]]))")
+        }
         let missing = Set(follows.filter(\.isCertain).map { "\($0.kind) \($0.pair)" }).subtracting(matches.joined())
         #expect(missing == [], "\(place): \(rows)")
         for pair in Dictionary(grouping: rows, by: { [$0["from"].string, $0["to"].string] }).values {

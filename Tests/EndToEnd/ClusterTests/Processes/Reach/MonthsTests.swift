@@ -68,6 +68,8 @@ extension RealNodes {
             let members: Set<JSON>
             /// The members that the pages give and that may be shown, in the groups' order.
             let listed: [JSON]
+            /// The members that the pages of the first group give.
+            let listedInFirst: Set<JSON>
             /// The title of each group, with its members that may be shown, whether the pages give them or not.
             private let parts: [(title: String, members: [JSON])]
 
@@ -81,15 +83,22 @@ extension RealNodes {
                 members = Set(all.joined())
                 parts = zip(group.parts, all).map { ($0.title, $1.filter { truth[$0]?["isShown"] == true }) }
                 all[0] = Array(all[0].prefix(length))
+                listedInFirst = Set(all[0])
                 var seen: Set<JSON> = []
                 listed = all.joined().filter { truth[$0]?["isShown"] == true && seen.insert($0).inserted }
             }
 
             /// The rows whose column `groups` is wrong. The first group is the sender's, so ties show all its members.
-            func wrongGroups(in rows: [JSON], after before: [JSON]) -> [String] {
+            ///
+            /// - Parameter remembered: those who keep the first group's title if it is cut short; `nil` for all who had it.
+            func wrongGroups(in rows: [JSON], after before: [JSON], remembering remembered: Set<JSON>? = nil)
+                -> [String]
+            {
                 rows.enumerated().compactMap { place, row in
                     let earlier = before.dropFirst(place).first?["groups"].string ?? ""
-                    let isKept = ending == .cutShort && earlier.hasPrefix(parts[0].title)
+                    let isKept =
+                        ending == .cutShort && earlier.hasPrefix(parts[0].title)
+                        && remembered?.contains(row["accountID"]) != false
                     let right = parts.enumerated().filter { $1.members.contains(row["accountID"]) || $0 == 0 && isKept }
                         .map(\.element.title).joined(separator: "; ")
                     return row["groups"].string == right ? nil : "\(row) should have the groups '\(right)'"
@@ -116,7 +125,8 @@ extension RealNodes {
 
         @Test(arguments: Group.allCases)
         func months(group: Group) async throws {
-            try await Seeds.each(Int(Seeds.number("DMCHECK_WORLDS") ?? 1), from: 1) {
+            let failedOnce: [UInt64] = group == .several ? [4_083_659_985] : []
+            try await Seeds.each(Int(Seeds.number("DMCHECK_WORLDS") ?? 1), from: 1, failedOnce: failedOnce) {
                 try await months(group: group, seed: Int($0))
             }
         }
@@ -138,6 +148,7 @@ extension RealNodes {
                 var table = world.rows(of: "people.ndjson")
                 var dataset = table
                 var differing: Set<JSON> = []
+                var listedBefore: Set<JSON> = []
                 var flagsSeen: Set<String> = []
                 var generator = SplitMix64(seed: UInt64(seed))
                 // A table must decide about its typed rows at once, and a dataset waits for a whole reading to do so.
@@ -178,7 +189,11 @@ extension RealNodes {
                     #expect(wrongInDataset == [], place)
                     if group == .several {
                         #expect(month.wrongGroups(in: table, after: before.table) == [], place)
-                        #expect(month.wrongGroups(in: dataset, after: before.dataset) == [], place)
+                        // A dataset knows which titles came from ties alone, and those end with the ties.
+                        #expect(
+                            month.wrongGroups(in: dataset, after: before.dataset, remembering: listedBefore) == [],
+                            place)
+                        listedBefore = month.listedInFirst
                     }
                     #expect(try await world.wrongRows(table, from: group.senders) == [], place)
 
