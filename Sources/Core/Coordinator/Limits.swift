@@ -117,6 +117,8 @@ package enum Limits {
     static let raisingTime: Duration = .seconds(600)
     /// Queries for one page of a listing before a partial page is returned.
     static let queriesPerPage = 256
+    /// The most shards that such a page asks at once. It may have to drop all but one of their answers.
+    static let shardsListedAtOnce: Int = 16
     /// The relations that the record of a user shows, as the interface promises.
     static let relationsInUser = 100
     /// The time limit of the search for them. After that, the record shows the newest that were found.

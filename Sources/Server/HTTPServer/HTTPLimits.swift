@@ -40,6 +40,8 @@ package struct HTTPLimits: Sendable {
     static let unreadBody = 64 * 1024
     /// Connections that wait in the kernel to be accepted.
     static let backlog: Int32 = 256
+    /// The most bytes of one read from a socket. A connection keeps several buffers of this size for as long as it is open.
+    static let readBytes: Int = 8 * 1024
     /// The budget charged for a row stream of any length: one batch being read and one being stored.
     package static let streamMemory = 2 * 1024 * 1024
 

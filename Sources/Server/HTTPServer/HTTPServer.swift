@@ -129,6 +129,7 @@ package struct HTTPServer: ServiceLifecycle.Service {
     }
 
     private func listen(_ accept: @escaping @Sendable (any Channel) throws -> Void) async throws -> any Channel {
+        let buffers = AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2048, maximum: HTTPLimits.readBytes)
         let bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: HTTPLimits.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -140,6 +141,7 @@ package struct HTTPServer: ServiceLifecycle.Service {
                 }
             }
             .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.recvAllocator, value: buffers)
             .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try accept(channel) } }
         guard let socket = configuration.socket else {
             return try await bootstrap.bind(host: configuration.host, port: configuration.port).get()

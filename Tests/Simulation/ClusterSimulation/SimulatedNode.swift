@@ -54,6 +54,8 @@ package final class SimulatedNode {
     package var isDrained: Bool { process?.isDrained ?? false }
     /// The registry as it has applied it.
     package var registry: Registry? { process?.coordinator.registry }
+    /// What its HTTP layer would know.
+    package var leaderTable: LeaderTable? { process?.leaders }
 
     /// Whether it leads the shard and serves requests, as far as it knows.
     package func serves(_ shard: ShardID) -> Bool { process?.coordinator.serves(shard) ?? false }

@@ -58,6 +58,36 @@ struct OverloadTests {
         }
     }
 
+    @Test("a shard with a full queue refuses a report before it is decoded")
+    func I20_earlyRefusal() throws {
+        let three = try ThreeNodes(seed: 1, shards: 1)
+        let (cluster, leader) = (three.cluster, try three.leader(of: ShardID(index: 0)))
+        let crowd = try Crowd(in: three, users: 40_000)
+        func refuses() -> Bool { leader.leaderTable?.refusalOfReport(to: .shard(ShardID(index: 0))) != nil }
+        #expect(!refuses())
+
+        for slow in cluster.nodes { slow.applyingByte = Self.applyingByte }
+        crowd.grow(to: 200)
+        for _ in 0..<100 where !refuses() { try cluster.run(for: .milliseconds(200)) }
+        #expect(refuses())
+
+        crowd.isHoarding = true
+        try cluster.run(for: .seconds(10))
+        #expect(!refuses())
+    }
+
+    @Test("a short listing does not wait for each of 16 busy shards in turn")
+    func I20_listing() throws {
+        let three = try ThreeNodes(seed: 1, shards: 16)
+        let cluster = three.cluster
+        cluster.latencies.turn = 500...500
+
+        let asked = cluster.time
+        let call = ListingCall(.clients, PageRequest()).by(ThreeNodes.caller)
+        #expect(try three.answer(to: call, at: cluster.nodes[0]).get().next == nil)
+        #expect(cluster.time - asked < .seconds(2))
+    }
+
     @Test("a shard that waits behind the work of another has no stalled disk")
     func I20_busyThread() throws {
         let three = try ThreeNodes(seed: 2)

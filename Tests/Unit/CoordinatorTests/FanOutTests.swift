@@ -94,6 +94,30 @@ struct FanOutTests {
         #expect(names == test.shards.flatMap { shard in (0..<5).map { "s\(shard)_\($0)" } })
     }
 
+    @Test("pages are full and in order, however unequal the shards are", arguments: [1, 7, 20, 100, 1000])
+    func unequalShards(limit: Int) throws {
+        let sizes = [0, 1, 40, 2, 0, 0, 9, 1, 1, 120, 0, 3, 3, 3, 0, 17]
+        let test = try TestNode(shards: sizes.count)
+        let all = test.shards.map { shard in (0..<sizes[shard.index]).compactMap { ScreenName("s\(shard)_\($0)") } }
+        test.script.onQuery = { query, shard in
+            guard case .users(_, let page) = query else { return nil }
+            let rest = all[shard.index].dropFirst(Int(page.after?.first ?? 0))
+            let part = rest.prefix(page.limit)
+            let items = part.map {
+                UserListItem(user: UserReference(screenName: $0), state: .pending, lane: .normal, attempt: 0)
+            }
+            return .users(Listing(items: items, next: part.count < rest.count ? [UInt8(part.endIndex)] : nil))
+        }
+
+        var pages: [Listing<UserListItem>] = []
+        repeat {
+            let page = PageRequest(cursor: pages.last?.next, limit: limit)
+            pages.append(try test.answer(to: ListingCall(allUsers, page).by(test.operatorCaller)).get())
+        } while pages.last?.next != nil && pages.count < 300
+        #expect(pages.flatMap(\.items).map(\.user.screenName) == Array(all.joined()))
+        #expect(pages.dropLast().allSatisfy { $0.items.count == limit })
+    }
+
     @Test(
         "a cursor that does not belong to this listing is refused",
         arguments: [[1], [1, 1, 0, 1, 0], [9, 2, 0, 1, 0], [1, 2, 0, 200, 0]] as [[UInt8]])

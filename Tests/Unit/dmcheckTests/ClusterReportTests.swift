@@ -180,7 +180,16 @@ struct ClusterReportTests {
     @Test("clock skew is reported")
     func clock() throws {
         let cluster = try cluster([member("n1"), member("n2", clock: -0.8)], [])
-        #expect(ClusterReport(cluster).summary.first == "n2's clock is -0.8 s off: it cannot lead")
+        #expect(ClusterReport(cluster).summary.first == "n2's clock is -0.8 s off: it leads only if no other can")
+    }
+
+    @Test("the status and the statistics say if any node is at its capacity", arguments: [true, false])
+    func capacity(isReached: Bool) throws {
+        var cluster = try cluster([member("n1"), member("n2")], [])
+        cluster.members[1].atCapacity = isReached ? true : nil
+        for text in [ClusterReport(cluster).notes.joined(), StatisticsText(Stats(), members: cluster.members).text] {
+            #expect(text.contains("the cluster is at its capacity") == isReached)
+        }
     }
 
     @Test("a node without shards or leaderships has no holdings to report")

@@ -115,7 +115,7 @@ struct DatasetCommand: AsyncParsableCommand {
             let answer: Verbatim<Dataset> = try await cluster.answer(to: .dataset(name))
             guard !cluster.json else { return Terminal.output(try answer.json.line) }
             Terminal.output(answer.value.text)
-            if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).notice() {
+            if let notice = await MadeUpRows(cluster: cluster, dataset: answer.value).noticeUnlessAtCapacity() {
                 Terminal.output(notice)
             }
         }

@@ -18,6 +18,14 @@ struct MadeUpRows {
         return await notice(counting: .madeUpRows(dataset.name), isExport: false)
     }
 
+    /// The same for a command that must answer quickly. A cluster at its capacity would take long to read every row.
+    func noticeUnlessAtCapacity() async -> String? {
+        guard let members = try? await cluster.answer(to: .cluster()).value.members,
+            let capacity = Wording.capacity(of: members)
+        else { return await notice() }
+        return "\(capacity)\nMeanwhile, only an export counts made-up rows (flag demo)."
+    }
+
     /// The notice about the rows of an export.
     ///
     /// - Parameter search: has read the export; `nil` if its format cannot be searched.

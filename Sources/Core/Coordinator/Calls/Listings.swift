@@ -17,9 +17,15 @@ package struct PageRequest: Hashable, Sendable {
 }
 
 /// One page of a listing: over all shards in their order, or of one shard.
+///
+/// On a busy node every read waits, so a page must not ask many shards in turn. If the shards have few items, it asks
+/// several at once, each for an equal share of the page.
 package struct ListingCall<Item: Hashable & Sendable>: OperatorCall {
     package typealias Answer = Listing<Item>
-    enum Step { case drained, foundClient, listed }
+    enum Step {
+        case drained, foundClient
+        case listed(ShardID)
+    }
 
     package let listing: PagedQuery<Item>
     package let page: PageRequest
@@ -28,6 +34,11 @@ package struct ListingCall<Item: Hashable & Sendable>: OperatorCall {
     var after: [UInt8]?
     var items: [Item] = []
     var queries: Int = 0
+    /// The first of `shards`, which were asked together, and their replies so far.
+    var asked: ArraySlice<ShardID> = []
+    var replies: [ShardID: Reply] = [:]
+    /// Probably more items than the next shard has; `nil` unless the last one has given all of its own in one answer.
+    var roomPerShard: Int?
 
     package init(_ listing: PagedQuery<Item>, _ page: PageRequest) { (self.listing, self.page) = (listing, page) }
 
@@ -62,22 +73,38 @@ package struct ListingCall<Item: Hashable & Sendable>: OperatorCall {
         switch step {
         case .drained: break
         case .foundClient: guard case .answer(.client) = reply else { throw reply.failure }
-        case .listed:
-            guard let part = listing.part(try reply.answer()) else { throw .unexpectedReply }
-            queries += 1
-            items += part.items
-            after = part.next
-            if after == nil { shards.removeFirst() }
+        case .listed(let shard):
+            replies[shard] = reply
+            guard replies.count == asked.count else { return }
+            try takeReplies()
         }
         askNext(in: &node)
     }
 
-    private func askNext(in node: inout NodeContext) {
-        guard let shard = shards.first, items.count < page.limit, queries < Limits.queriesPerPage else {
+    /// The replies behind a shard that has more items are dropped, because those items come first.
+    private mutating func takeReplies() throws(Refusal) {
+        for reply in asked.compactMap({ replies[$0] }) {
+            guard let part = listing.part(try reply.answer()) else { throw .unexpectedReply }
+            queries += 1
+            items += part.items
+            roomPerShard = after == nil && part.next == nil ? 2 * part.items.count + 4 : nil
+            after = part.next
+            guard after == nil else { break }
+            shards.removeFirst()
+        }
+        replies = [:]
+    }
+
+    private mutating func askNext(in node: inout NodeContext) {
+        guard !shards.isEmpty, items.count < page.limit, queries < Limits.queriesPerPage else {
             let next = shards.first.map { ListingCursor(kind: listing.kind, shard: $0, after: after).encoded() }
             return finish(Listing(items: items, next: next), in: &node)
         }
-        node.ask(listing.query(Page(after: after, limit: page.limit - items.count)), of: shard, then(.listed))
+
+        let room = page.limit - items.count
+        asked = shards.prefix(max(1, min(room / (roomPerShard ?? room), Limits.shardsListedAtOnce)))
+        let query = listing.query(Page(after: after, limit: room / asked.count))
+        for shard in asked { node.ask(query, of: shard, then(.listed(shard))) }
     }
 }
 

@@ -55,7 +55,7 @@ package struct ClusterReport: Sendable {
                         + "\(member.peer) and the other peer ports")
             }
             if let offset = member.clockOffsetSeconds, abs(offset) > Self.safeClockOffsetSeconds {
-                lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it cannot lead")
+                lines.append("\(member.name)'s clock is \(Wording.number(offset)) s off: it leads only if no other can")
             }
         }
         lines += addressNotes + voterNotes + cluster.shards.flatMap(stalls)

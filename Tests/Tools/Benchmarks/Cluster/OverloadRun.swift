@@ -15,6 +15,7 @@ struct OverloadRun {
 
     private var cluster: ClusterRun
     private let seconds: Int
+    private var registered: Int = 0
     private var run: Run { cluster.run }
 
     init(run: Run, seconds: Int) {
@@ -28,35 +29,47 @@ struct OverloadRun {
         defer { for node in cluster.nodes.values { node.kill() } }
         try await cluster.found()
         try await addDataset("people", of: 0..<Self.firstLists)
-        run.note("the best rate")
-        let best = try await load(clients: 0..<Self.eagerClients, leases: 1, pause: .zero, for: Self.bestRateSeconds)
-            .rate
+        // Empty shards are much faster, so the first rate does not count.
+        try await bestRate()
+        let before = try await bestRate()
 
-        let needed = Int(2 * best) * (seconds + Self.bestRateSeconds) / (4 * FollowLists.usersPerPage)
+        let needed = Int(2 * before) * (seconds + 3 * Self.bestRateSeconds) / (4 * FollowLists.usersPerPage)
         if needed > Self.firstLists { try await addDataset("more", of: Self.firstLists..<needed) }
-        let count = Int((10 * best / Self.volunteer.followsPerSecond).rounded(.up))
+        let count = Int((10 * before / Self.volunteer.followsPerSecond).rounded(.up))
         run.note("\(count) volunteers for \(seconds) s")
         let termsBefore = try await terms()
         let crowded = try await load(
-            clients: Self.eagerClients..<Self.eagerClients + count, leases: Self.volunteer.leases,
-            pause: Self.volunteer.pause, for: seconds)
+            clients: count, leases: Self.volunteer.leases, pause: Self.volunteer.pause, for: seconds)
+
+        // The shards have grown meanwhile. The nodes must first notice that the crowd is gone.
+        while try await cluster.metric("dmcheck_at_capacity", of: "n1") > 0 { try await Task.sleep(for: .seconds(1)) }
+        let best = try await (before + bestRate()) / 2
 
         let active = try await cluster.metric(#"dmcheck_clients{state="active"}"#, of: "n1")
         let peak = cluster.nodes.values.map { $0.figures().peakResidentBytes }.max() ?? 0
         return [
-            Figure("overloadBestRate", best, "follows/s", "the best rate of \(Limits.nodes) nodes"),
+            Figure(
+                "overloadBestRate", best, "follows/s",
+                "the best rate of \(Limits.nodes) nodes, the mean of before and after"),
             Figure(
                 "overloadShare", 100 * crowded.rate / best, "%", goal: .atLeast(90),
                 "of that with \(count) volunteers, ten times the capacity"),
             Figure("overloadElections", try await terms() - termsBefore, "", goal: .atMost(0), "elections meanwhile"),
             Figure(
-                "overloadPunished", Double(Self.eagerClients + count) - active, "", goal: .atMost(0),
+                "overloadPunished", Double(registered) - active, "", goal: .atMost(0),
                 "throttled or quarantined clients"),
             Figure("overloadShowWorst", crowded.slowestShow, "s", goal: .atMost(5), "dataset show meanwhile, worst"),
             Figure(
                 "overloadMemory", Double(peak) / 1_048_576, "MiB", goal: .atMost(Self.budgetMiB),
                 "peak memory of a node"),
         ]
+    }
+
+    @discardableResult
+    private mutating func bestRate() async throws -> Double {
+        let rate = try await load(clients: Self.eagerClients, leases: 1, pause: .zero, for: Self.bestRateSeconds).rate
+        run.note("\(Self.eagerClients) clients without a pause: \(Int(rate)) follows a second")
+        return rate
     }
 
     private func terms() async throws -> Double {
@@ -91,14 +104,15 @@ struct OverloadRun {
         return FollowsClient(endpoint: endpoint, token: "\(id).\(secret)", lists: lists, pause: pause)
     }
 
-    /// The clients all begin within a few seconds. The operator looks at the dataset meanwhile.
-    private func load(clients numbers: Range<Int>, leases: Int, pause: Duration, for seconds: Int) async throws
+    /// The clients all begin within a few seconds. Beside a crowd, the operator keeps looking at the dataset.
+    private mutating func load(clients count: Int, leases: Int, pause: Duration, for seconds: Int) async throws
         -> (rate: Double, slowestShow: Double)
     {
         let lists = FollowLists()
         var clients: [FollowsClient] = []
-        for number in numbers {
-            clients += repeatElement(try await register(number, lists: lists, pause: pause), count: leases)
+        for _ in 0..<count {
+            clients += repeatElement(try await register(registered, lists: lists, pause: pause), count: leases)
+            registered += 1
         }
 
         let began = ContinuousClock.now
@@ -111,7 +125,7 @@ struct OverloadRun {
                 }
             }
             var slowest = 0.0
-            while .now + .seconds(10) < end {
+            while pause > .zero, .now + .seconds(10) < end {
                 try await Task.sleep(for: .seconds(5))
                 slowest = max(slowest, try await command("dataset", "show", "people").seconds)
             }
