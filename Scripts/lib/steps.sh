@@ -50,7 +50,9 @@ advise() { "${@:2}" || note_findings "$1"; }
 # Prints a step's output without the files that were compiled and the tests that passed. After a crash or a time-out, it adds
 # what was running.
 without_successes() {
-    grep -avE '^\[[0-9/]+\] |^seed (begins|ends): |\.\.\. ok$| (Test|Suite) .*( started\.$| passed after | skipped)' "$1" || true
+    # The argument of a test case can have several lines.
+    awk '/ Test case passing [0-9]+ argument/, / started\.$/ { next } { print }' "$1" \
+        | grep -avE '^\[[0-9/]+\] |^seed (begins|ends): |\.\.\. ok$| (Test|Suite) .*( started\.$| passed after | skipped)' || true
     ! grep -q 'Test run with' "$1" || return 0
     grep -aE ' Test .* started\.$' "$1" | tail -n 1 || true
     unfinished_seeds "$1"
