@@ -12,7 +12,7 @@ struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
         try await Seeds.each(
-            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [3_957_098_016, 4_083_659_987]
+            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [113, 3_957_098_016, 4_083_659_987]
         ) {
             try await year(seed: $0)
         }
@@ -314,8 +314,13 @@ private struct Year {
             let graph = try await office.graph(dataset.name, "?asOf=\(at)")
             let kept = edges.filter { blocked.isDisjoint(with: $0) }
             #expect(graph.edges.symmetricDifference(kept) == [], "\(place), as of \(at)")
+            // A blocked account's lists are erased. They may have been the only ones that showed who had a name.
+            let neighbours = Set(edges.subtracting(kept).joined())
+            let namesInDoubt = sky.people.filter { neighbours.contains($0.id) }.flatMap(\.labels)
             for (name, id) in names where kept.joined().contains(id) {
-                #expect(graph.ids[name] == id, "\(place), as of \(at): \(name)")
+                let labels = sky.people.first { $0.id == id }?.labels ?? []
+                let allowed = labels.isDisjoint(with: namesInDoubt) ? [name] : labels
+                #expect(allowed.contains { graph.ids[$0] == id }, "\(place), as of \(at): \(name)")
             }
             seen.insert("asOf")
         }
