@@ -13,11 +13,14 @@ struct CheckerHealth: Sendable {
     /// Results since its last failure.
     private var results = 0
 
+    /// Whether a program has failed so often that each lease gets one try, and is then given back.
+    var seemsDown: Bool { failures >= Limits.checkerFailuresBeforeRelease }
+
     /// The most users that one run gets. All users of a failed run count toward the platform's limit, so runs stay
     /// small until the checker has answered for a whole window of users.
     var largestRun: Int {
         switch results {
-        case 0: Limits.usersOfFirstRun
+        case 0: seemsDown ? 1 : Limits.usersOfFirstRun
         case ..<CommonLimits.lookupsPerWindow: Limits.usersOfEarlyRun
         default: .max
         }

@@ -130,6 +130,12 @@ struct HeldLease: Sendable {
         unanswered += count - waiting.count
     }
 
+    /// Moves the first waiting user to the end, so many times.
+    mutating func rotate(by count: Int) {
+        let moved = count % max(1, waiting.count)
+        waiting = waiting.dropFirst(moved) + waiting.prefix(moved)
+    }
+
     /// Answers the waiting users whose results are known.
     mutating func fill(now: Double, with result: (UserReference) -> CheckResult?) {
         rows += waiting.compactMap(result).map { Row(result: $0, since: now) }

@@ -106,7 +106,7 @@ extension Volunteer {
         if !isRepeated, runs.isFirstToFail(run) {
             countFailure(failure, isSearchingCause: leases[id]?.isSearchingCause == true)
         }
-        if runs.checker.failures >= Limits.checkerFailuresBeforeRelease { giveUp(id) }
+        if runs.checker.seemsDown { giveUp(id) }
     }
 
     private mutating func blame(_ user: UserReference, in lease: String, for failure: String) {

@@ -139,6 +139,8 @@ extension Volunteer {
             if needsOtherChecker { held.leaveOut { _ in true } }
             spending.reusePaidResults(in: &held, now: agenda.now)
         }
+        // The same bucket may come back, and its first user may be the one that makes the checker fail.
+        if runs.checker.seemsDown { leases.change(lease.id) { $0.rotate(by: runs.checker.failures) } }
         counters.leases += 1
         if lease.maxConnections == nil { listRefusal.noteVerdicts() }
         // A lease for lists may have been on its way.
