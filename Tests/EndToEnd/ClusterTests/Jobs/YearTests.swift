@@ -12,7 +12,7 @@ struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
         try await Seeds.each(
-            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [113, 3_957_098_016, 4_083_659_987]
+            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [113, 125, 3_957_098_016, 4_083_659_987]
         ) {
             try await year(seed: $0)
         }
@@ -191,8 +191,16 @@ private struct Year {
                 let list = checks(of: number).last?.isAbsent == true ? nil : checks(of: number, question).last?.list
                 // Each blocked account is still counted if the list was read before it was blocked.
                 let blocked = list?.count { sky.people[$0].isBlocked } ?? 0
-                let counts: [Int?] = (0...blocked).map { hidden in list.map { $0.count - hidden } }
-                #expect(counts.contains(line[question].int), "\(place): \(line)")
+                var counts: [Int?] = (0...blocked).map { hidden in list.map { $0.count - hidden } }
+                // An absence can answer this question without a look-up. After the return, the row says that it has no list.
+                let wasAway = checks(of: number).reversed().prefix { $0.question != question }.contains(
+                    where: \.isAbsent)
+                if wasAway, !dataset.isRefreshed, line["flags"].string?.contains("notChecked") == true {
+                    counts = [nil]
+                }
+                #expect(
+                    counts.contains(line[question].int),
+                    "\(place): \(line)\n\(sky.histories(of: [line[dataset.header], line["currentName"]]))")
             }
             guard dataset.isRefreshed else { continue }
             #expect(line["checkedAt"].string ?? "" >= monthStart, "\(place): \(line)")
