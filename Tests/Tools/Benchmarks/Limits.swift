@@ -18,8 +18,8 @@ enum Limits {
     /// The most instructions for each checked user: the count of release 0.6.0 on Debian 12, and 3 % more. Two counts of
     /// one program differ by less than 1 %.
     static let instructionsPerUser = 1.03 * 18_100
-    /// The most for each follow, in a first list and in an unchanged one. Both are estimates, not counts.
-    static let instructionsPerFollow: (first: Double, unchanged: Double) = (30_000, 20_000)
+    /// The same for each follow, in a first list and in an unchanged one. Those counts differ by about 1 %.
+    static let instructionsPerFollow: (first: Double, unchanged: Double) = (1.03 * 46_300, 1.03 * 21_700)
     /// Concurrent volunteers: the number for which the goals are given.
     static let volunteers = 16
     /// Users of a bucket: the platform's 180 look-ups in 15 minutes, and the service's default.
