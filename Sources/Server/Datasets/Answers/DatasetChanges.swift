@@ -110,11 +110,13 @@ package struct DatasetChanges: Sendable {
     private func isInPeriod(
         canWriteAt time: Timestamp, of row: AnswerRow, _ history: AccountHistory, within times: Range<Timestamp>
     ) -> Bool {
-        guard row.eventsOfTies.contains(time) else {
+        if !row.eventsOfTies.contains(time) {
             // What a look-up after the dataset's last one has found counts for the next period, as its verdict does.
-            return time < times.upperBound || history.firstCheck(in: time..<time.next) == nil
+            if history.firstCheck(in: time..<time.next) != nil { return time < times.upperBound }
+            // The look-up of an alias reaches the row only later.
+            if row.users.count > 1 { return true }
         }
-        // Ties are read for the dataset's own check, however late, or because the account has returned.
+        // Ties and senders are read for the dataset's own check, however late, or because the account has returned.
         return time >= period.lastStart || history.hasReturned(in: times.clamped(to: .never..<time.next))
     }
 

@@ -6,10 +6,10 @@ import Testing
 
 @Suite("A change of canWrite or of membership is listed for one period only, also if datasets overlap", .needsRealNodes)
 struct CanWriteChangeTests {
-    /// Answers the private leases: the sender exists, and nobody follows it.
+    /// Answers the private leases: nobody follows the sender.
     ///
     /// - Parameter isBlocked: whether the accounts have a block with it.
-    private func readTies(_ office: Office, isBlocked: Bool) async throws {
+    private func readTies(_ office: Office, isBlocked: Bool, isSenderGone: Bool = false) async throws {
         let api = office.node.api
         let token = office.volunteer.token
         while true {
@@ -20,7 +20,9 @@ struct CanWriteChangeTests {
             let ties: [JSON] = lease["accounts"].array.map {
                 ["accountID": $0, "follows": [], "followedBy": [], "blocked": isBlocked ? [0] : []]
             }
-            let sender: JSON = ["state": "active", "accountID": "did:plc:me", "currentName": "me.example"]
+            let sender: JSON =
+                isSenderGone
+                ? ["state": "missing"] : ["state": "active", "accountID": "did:plc:me", "currentName": "me.example"]
             let results: JSON = lease["kind"] == "ties" ? ["ties": .array(ties)] : ["senders": [sender]]
             let answer = try await api.call(
                 .POST, "/v1/private-leases/\(lease.id)/results", token: token, body: results)
@@ -61,6 +63,34 @@ struct CanWriteChangeTests {
             try await recheck("press")
             try await readTies(office, isBlocked: false)
             #expect(try await changes() == ["no"])
+        }
+    }
+
+    @Test("the sender returns after the other dataset has had the account looked up")
+    func returningSender() async throws {
+        try await TestNode.run(shards: 1) { node in
+            var sky = Sky(count: 1)
+            let office = try await Office(node)
+            func month(isSenderGone: Bool = false) async throws -> [JSON] {
+                for name in ["press", "other"] {
+                    office.pass(seconds: 5)
+                    try await office.call(.POST, "datasets/\(name)/rechecks", [:])
+                    try await office.work(in: &sky)
+                }
+                try await readTies(office, isBlocked: false, isSenderGone: isSenderGone)
+                return try await office.lines("datasets/press/changes?format=ndjson")
+                    .filter { $0["change"] == "canWrite" }.map { $0["to"] }
+            }
+            try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
+            try await office.add("press?from=me.example", ["h1.example"])
+            try await office.add("other", ["h1.example"])
+            try await office.work(in: &sky)
+            try await readTies(office, isBlocked: false)
+
+            #expect(try await month(isSenderGone: true) == [])
+            sky.people[0].state = .deactivated
+            #expect(try await month() == ["no"])
+            #expect(try await month() == [])
         }
     }
 
