@@ -1,5 +1,6 @@
 import ClusterSimulation
 import Coding
+import Consensus
 import Coordinator
 import HashRing
 import ShardMessages
@@ -50,6 +51,28 @@ struct TwoClocksTests {
             #expect(furthest < 1000)
             #expect(right.registry?.clocks.currentEra == 0)
         }
+    }
+
+    @Test("a clock that jumps just after the last link has broken stamps no entry in the future")
+    func jumpAfterLastLink() throws {
+        let three = try ThreeNodes(seed: 1)
+        let leader = try three.leader(of: shard)
+        let others = three.cluster.nodes.filter { $0 !== leader }
+        let call = AddUsersCall([try three.user(in: shard, at: leader)], mark: nil).by(ThreeNodes.caller)
+        for node in others { node.crash(losingPower: true) }
+        leader.feed(others.map { .disconnected($0.identity.node) })
+        leader.setWallClock(ahead: Self.year)
+
+        var errors: [Int64] = []
+        three.cluster.onEffect = { effect, node in
+            guard case .persist(_, let write) = effect else { return }
+            for case .command(let bytes) in write.entries.map(\.payload) {
+                guard let stamp = try? CommandEnvelope(encoded: bytes).stamp else { continue }
+                errors.append(stamp.milliseconds - (node.now.wall.milliseconds - Self.year))
+            }
+        }
+        _ = try three.answer(to: call, at: leader)
+        #expect(try #require(errors.max()) < 1000)
     }
 
     @Test("the disk of the node with the middle clock hangs")

@@ -22,7 +22,7 @@ struct Clocks: Sendable {
     private var knownOrigin: Int64?
     /// The origin of a clock that would have shown the time of the latest entry when that was last looked at.
     private var earliestOrigin: Int64 = .min
-    /// Set while the only clock in `peers` is that of a disconnected node, which has shown this node's skew.
+    /// Set while the only clock in `peers` is that of a disconnected node. It can still show this node's skew.
     private var lastPeerEndsAt: Duration?
 
     init(_ reading: Moment) { self.reading = reading }
@@ -93,7 +93,7 @@ struct Clocks: Sendable {
     }
 
     private mutating func dropLastPeer() {
-        peers = [:]
+        if let node = peers.keys.first { drop(node) }
         lastPeerEndsAt = nil
     }
 
@@ -121,10 +121,14 @@ struct Clocks: Sendable {
     mutating func forget(_ node: NodeID) {
         skewed.remove(node)
         // If only the link to that node broke, it can vote for this one again before its next announcement.
-        if isSkewed, peers.count == 1, peers[node] != nil {
+        if peers.count == 1, peers[node] != nil {
             lastPeerEndsAt = reading.monotonic + Limits.announcementInterval * 2
-            return
+        } else {
+            drop(node)
         }
+    }
+
+    private mutating func drop(_ node: NodeID) {
         guard let clock = peers.removeValue(forKey: node) else { return }
         // A clock that differs from this one may be corrected while its node is away.
         if abs(clock.origin - reading.origin) <= Limits.clockSkew { disconnected[node] = clock }
