@@ -13,7 +13,7 @@ struct OverloadTests {
 
     @Test("ten times the capacity slows the clients, and nothing else")
     func I20_overload() throws {
-        try Seeds.each(1, from: 1) { seed in
+        try Seeds.each(1, from: 1, failedOnce: [710_001]) { seed in
             let three = try ThreeNodes(seed: seed)
             let (cluster, node) = (three.cluster, three.cluster.nodes[0])
             cluster.latencies.checkpoint = 60_000...60_000

@@ -18,7 +18,8 @@ struct LeasePacing: Sendable {
     private var waiting: Deque<Waiting> = []
     /// Whether the last check has found too much work. A lease that ends is then not replaced.
     private var isCongested: Bool = false
-    /// The credit that the last check has added.
+    /// The credit that a check has last added. An empty queue does not reset it, because refused clients return together,
+    /// seconds later.
     private var growth: Int = 0
     /// The checks since the last congestion, or since a request last had to wait.
     private var calmChecks: Int = 0
@@ -46,13 +47,14 @@ struct LeasePacing: Sendable {
     mutating func check(isCongested: Bool, hasRoom: Bool, in agenda: inout Agenda) {
         self.isCongested = isCongested
         calmChecks = isCongested || !waiting.isEmpty ? 0 : calmChecks + 1
-        growth = hasRoom && !waiting.isEmpty ? growth + growth / 4 + 1 : 0
+        if !hasRoom { growth = 0 }
         if isCongested {
             if !isPacing { agenda.raise(.atCapacity) }
             credit = 0
         } else if calmChecks >= Limits.calmChecks {
             credit = nil
-        } else {
+        } else if hasRoom, !waiting.isEmpty {
+            growth += growth / 4 + 1
             credit? += growth
         }
 

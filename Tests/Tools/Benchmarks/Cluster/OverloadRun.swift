@@ -29,7 +29,7 @@ struct OverloadRun {
         defer { for node in cluster.nodes.values { node.kill() } }
         try await cluster.found()
         try await addDataset("people", of: 0..<Self.firstLists)
-        // Empty shards are much faster, so the first rate does not count.
+        // The first run only warms the nodes up.
         try await bestRate()
         let before = try await bestRate()
 
