@@ -67,6 +67,16 @@ struct SlotChecker {
         var isCounted = false
         /// The number of unregistrations that the client had begun when the slot was opened.
         let unregistrations: Int
+        /// Whether the home has learned that its lease has ended.
+        var hasEnded: Bool = false
+
+        var isInUse: Bool { !isClosed && !hasEnded }
+    }
+
+    private struct Request {
+        /// The home's time when it opened the first slots.
+        let time: Timestamp
+        var slots: [SlotKey] = []
     }
 
     private struct RequestKey: Hashable {
@@ -74,9 +84,11 @@ struct SlotChecker {
         let key: String
     }
 
+    private static let keyLifetimeSeconds: Int = 24 * 3600
+
     private let findings: Findings
     private var slots: [SlotKey: Slot] = [:]
-    private var slotsByRequest: [RequestKey: [SlotKey]] = [:]
+    private var requests: [RequestKey: Request] = [:]
     /// The number of unregistrations that each client has begun.
     private var unregistrations: [ClientID: Int] = [:]
     /// The slots of leases that were granted.
@@ -87,7 +99,7 @@ struct SlotChecker {
     /// - Parameter wasGranted: Whether a lease was granted before this entry.
     mutating func observe(_ entry: AppliedEntry, wasGranted: (LeaseID) -> Bool) {
         switch (entry.command, entry.outcome) {
-        case (.reserve(let reservation), .reserved(let answer)): open(answer.slots, for: reservation, at: entry.shard)
+        case (.reserve(let reservation), .reserved(let answer)): open(answer.slots, for: reservation, in: entry)
         case (.ask(let slot, let last, _), .asked(let ask)):
             if wasGranted(last) {
                 findings.report("I4: \(last) was granted, but its slot now asks for \(ask.lease)")
@@ -106,20 +118,30 @@ struct SlotChecker {
         }
     }
 
-    /// An idempotency key may open slots again only if its earlier slots got no lease.
-    private mutating func open(_ asks: [SlotAsk], for reservation: Reservation, at home: ShardID) {
+    private mutating func open(_ asks: [SlotAsk], for reservation: Reservation, in entry: AppliedEntry) {
         guard !asks.isEmpty else { return }
-        let places = asks.map { SlotKey(home: home, slot: $0.slot) }
+        let places = asks.map { SlotKey(home: entry.shard, slot: $0.slot) }
         for (place, ask) in zip(places, asks) {
             slots[place] = Slot(lease: ask.lease, unregistrations: unregistrations[reservation.client] ?? 0)
         }
         guard let key = reservation.key?.key else { return }
         let request = RequestKey(client: reservation.client, key: key)
-        let before = slotsByRequest[request] ?? []
-        if !reservation.continues, before.contains(where: { slots[$0].map { $0.isAsking || $0.isCounted } ?? false }) {
-            findings.report("I4: the key \(key) of client \(reservation.client) opened slots a second time")
+        if !reservation.continues, let earlier = requests[request] {
+            if mustBeReplayed(earlier, at: entry.time) {
+                findings.report("I4: the key \(key) of client \(reservation.client) opened slots a second time")
+            }
+            requests[request] = nil
         }
-        slotsByRequest[request] = reservation.continues ? before + places : places
+        requests[request, default: Request(time: entry.time)].slots += places
+    }
+
+    /// An idempotency key may open slots again only if its earlier slots got no lease, or if it has expired. It does not
+    /// expire while one of them is in use.
+    private func mustBeReplayed(_ request: Request, at time: Timestamp) -> Bool {
+        let earlier = request.slots.compactMap { slots[$0] }
+        if earlier.contains(where: \.isInUse) { return true }
+        let isRecent = time < request.time.adding(seconds: Self.keyLifetimeSeconds)
+        return isRecent && earlier.contains(where: \.isCounted)
     }
 
     private mutating func count(_ slot: SlotID, _ lease: LeaseID, at home: ShardID) {
@@ -144,6 +166,7 @@ struct SlotChecker {
             guard slots[place]?.lease == lease else { return }
             slots[place]?.isAsking = false
             slots[place]?.isCounted = true
+            if case .leaseEnded = event { slots[place]?.hasEnded = true }
         case .resultsAccepted, .faults, .revert, .graph, .compared, .trustChanged, .datasetDropped, .datasetChanged,
             .account, .measured,
             .rootChanged, .review, .contactsFiled, .recovery:

@@ -155,7 +155,7 @@ struct ScenarioTests {
 
     @Test("any or all clocks have a wrong date, and are corrected")
     func wrongDates() throws {
-        try Seeds.each(4, from: 7501) { seed in
+        try Seeds.each(4, from: 7501, failedOnce: [88_036]) { seed in
             let scenario = Scenario.wrongDates(nodes: seed.isMultiple(of: 2) ? 3 : 1)
             _ = try run(scenario, seed: seed, atLeast: Floor(grants: 20, reports: 100))
         }
@@ -236,7 +236,7 @@ struct ScenarioTests {
     /// The crawl itself fails if it has tested too little.
     @Test("relations, discovery, deletions and reverts survive failures")
     func crawl() throws {
-        try Seeds.each(2, from: 10_001) { seed in
+        try Seeds.each(2, from: 10_001, failedOnce: [1_959_235_472]) { seed in
             _ = try run(.crawl, seed: seed, atLeast: Floor(grants: 20, reports: 0))
         }
     }

@@ -268,7 +268,7 @@ struct FencingTests {
         #expect(try shards.apply(.grant(order), to: ask.lease.shard) == .nothingToGrant)
     }
 
-    @Test("a key finds its slots again, with another body it is refused, and without a grant it is forgotten")
+    @Test("a key finds its slots again, and with another body it is refused")
     func keyFindsSlots() throws {
         let shards = try twoShards()
         let home = shards.home(of: one.id)
@@ -287,6 +287,33 @@ struct FencingTests {
         var other = shards.reservation(one, key: "k1")
         other.key?.body = [2]
         #expect(try shards.apply(.reserve(other), to: home) == .refused(.idempotencyMismatch))
+    }
+
+    @Test("a key whose slots got no lease opens new ones")
+    func keyWithoutGrant() throws {
+        let shards = try twoShards()
+        try shards.add((0..<20).map { "b\($0)" })
+        let ask = try reserved(shards, one, key: "k1")
+        try shards.apply(.exhausted(slot: ask.slot, lease: ask.lease), to: shards.home(of: one.id))
+        #expect(try shards.lease(one, key: "k1").count == 1)
+    }
+
+    @Test(
+        "a key expires after 24 hours, but not while its lease is held",
+        arguments: [(86_399, false, true), (86_400, false, false), (86_400, true, true)])
+    func keyExpires(seconds: Int, isHeld: Bool, isReplayed: Bool) throws {
+        let shards = try twoShards()
+        try shards.add((0..<20).map { "b\($0)" })
+        let lease = try #require(try shards.lease(one, key: "k1").first)
+        if !isHeld { try shards.report(one, lease) }
+        try shards.deliver()
+        shards.advance(seconds: seconds)
+        let outcome = try shards.apply(.reserve(shards.reservation(one, key: "k1")), to: shards.home(of: one.id))
+        guard case .reserved(let answer) = outcome else {
+            Issue.record("\(outcome)")
+            return
+        }
+        #expect(answer.replay?.map(\.ask.lease) == (isReplayed ? [lease.id] : nil))
     }
 
     @Test("an event about a slot that was never opened changes nothing")
