@@ -173,6 +173,15 @@ package struct AccountHistory: Sendable {
         checks.map(\.check.at).first { times.contains($0) }
     }
 
+    /// The time of the check that decided, at `time`, who could write to the account. That is the last check of `dm`, or
+    /// for an absent account the first that found this kind of absence. Opting out leaves `canWrite` unknown, and being gone
+    /// does not.
+    package func decidingCheck(at time: Timestamp) -> Timestamp? {
+        let known: [PastCheck] = presence.filter { $0.at <= time }
+        guard let last = known.last, last.isAbsent else { return known.last { $0.question == .dm }?.at }
+        return known.reversed().prefix { $0.verdict == last.verdict }.last?.at
+    }
+
     /// Whether a check in this range has found the account again, after it was gone or had opted out.
     package func hasReturned(in times: Range<Timestamp>) -> Bool {
         zip(presence, presence.dropFirst()).contains { $0.isAbsent && !$1.isAbsent && times.contains($1.at) }

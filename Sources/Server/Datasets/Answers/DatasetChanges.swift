@@ -113,8 +113,10 @@ package struct DatasetChanges: Sendable {
         if !row.eventsOfTies.contains(time) {
             // What a look-up after the dataset's last one has found counts for the next period, as its verdict does.
             if history.firstCheck(in: time..<time.next) != nil { return time < times.upperBound }
-            // The look-up of an alias reaches the row only later.
-            if row.users.count > 1 { return true }
+            // The look-up of an alias reaches the row only later, so its own time decides, unless its period is over.
+            if row.users.count > 1, let found = history.decidingCheck(at: time), found >= times.lowerBound {
+                return found < times.upperBound
+            }
         }
         // Ties and senders are read for the dataset's own check, however late, or because the account has returned.
         return time >= period.lastStart || history.hasReturned(in: times.clamped(to: .never..<time.next))

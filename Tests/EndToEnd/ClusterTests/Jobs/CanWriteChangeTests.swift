@@ -6,6 +6,9 @@ import Testing
 
 @Suite("A change of canWrite or of membership is listed for one period only, also if datasets overlap", .needsRealNodes)
 struct CanWriteChangeTests {
+    /// Two datasets that name an account by different handles have a user each, and these are aliases.
+    enum Handles: CaseIterable { case equal, olderInPress, newerInPress }
+
     /// Answers the private leases: nobody follows the sender.
     ///
     /// - Parameter isBlocked: whether the accounts have a block with it.
@@ -30,62 +33,67 @@ struct CanWriteChangeTests {
         }
     }
 
-    @Test("whether the other dataset's look-up comes before the ties, or finds the change itself")
-    func overlapping() async throws {
-        try await TestNode.run(shards: 1) { node in
-            var sky = Sky(count: 1)
-            let office = try await Office(node)
-            func recheck(_ name: String) async throws {
-                office.pass(seconds: 5)
-                try await office.call(.POST, "datasets/\(name)/rechecks", [:])
-                try await office.work(in: &sky)
-            }
-            func changes() async throws -> [JSON] {
-                try await office.lines("datasets/press/changes?format=ndjson")
-                    .filter { $0["change"] == "canWrite" }.map { $0["to"] }
-            }
-            try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
-            try await office.add("press?from=me.example", ["h1.example"])
-            try await office.add("other", ["h1.example"])
+    /// Checks one account for the dataset "press", which has a sender, and for "other".
+    private func addBothDatasets(_ office: Office, handles: Handles) async throws -> Sky {
+        var sky = Sky(count: 1)
+        try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
+        let datasets = ["press?from=me.example", "other"]
+        for (place, dataset) in (handles == .newerInPress ? datasets.reversed() : datasets).enumerated() {
+            let handle = place == 0 || handles == .equal ? "h1.example" : "renamed.example"
+            sky.rename(0, to: handle)
+            try await office.add(dataset, [handle])
             try await office.work(in: &sky)
-            try await readTies(office, isBlocked: false)
+        }
+        try await readTies(office, isBlocked: false)
+        return sky
+    }
 
-            for name in ["press", "other"] { try await recheck(name) }
-            try await readTies(office, isBlocked: true)
-            #expect(try await changes() == ["no"])
-            try await recheck("press")
-            try await readTies(office, isBlocked: false)
-            #expect(try await changes() == ["yes"])
-
-            sky.people[0].isOpen = false
-            try await recheck("other")
-            #expect(try await changes() == ["yes"])
-            try await recheck("press")
-            try await readTies(office, isBlocked: false)
-            #expect(try await changes() == ["no"])
+    private func recheck(_ names: String..., at office: Office, in sky: inout Sky) async throws {
+        for name in names {
+            office.pass(seconds: 5)
+            try await office.call(.POST, "datasets/\(name)/rechecks", [:])
+            try await office.work(in: &sky)
         }
     }
 
-    @Test("the sender returns after the other dataset has had the account looked up")
-    func returningSender() async throws {
-        try await TestNode.run(shards: 1) { node in
-            var sky = Sky(count: 1)
+    /// The new values of `canWrite` that the changes of "press" list.
+    private func changes(at office: Office) async throws -> [JSON] {
+        try await office.lines("datasets/press/changes?format=ndjson")
+            .filter { $0["change"] == "canWrite" }.map { $0["to"] }
+    }
+
+    @Test("the other dataset's look-up comes before the ties, or finds the change itself", arguments: Handles.allCases)
+    func overlapping(handles: Handles) async throws {
+        try await TestNode.run(shards: 4) { node in
             let office = try await Office(node)
-            func month(isSenderGone: Bool = false) async throws -> [JSON] {
-                for name in ["press", "other"] {
-                    office.pass(seconds: 5)
-                    try await office.call(.POST, "datasets/\(name)/rechecks", [:])
-                    try await office.work(in: &sky)
-                }
-                try await readTies(office, isBlocked: false, isSenderGone: isSenderGone)
-                return try await office.lines("datasets/press/changes?format=ndjson")
-                    .filter { $0["change"] == "canWrite" }.map { $0["to"] }
-            }
-            try await office.call(.POST, "clients/\(office.volunteer.id)/vouch")
-            try await office.add("press?from=me.example", ["h1.example"])
-            try await office.add("other", ["h1.example"])
-            try await office.work(in: &sky)
+            var sky = try await addBothDatasets(office, handles: handles)
+
+            try await recheck("press", "other", at: office, in: &sky)
+            try await readTies(office, isBlocked: true)
+            #expect(try await changes(at: office) == ["no"])
+            try await recheck("press", at: office, in: &sky)
             try await readTies(office, isBlocked: false)
+            #expect(try await changes(at: office) == ["yes"])
+
+            sky.people[0].isOpen = false
+            try await recheck("other", at: office, in: &sky)
+            #expect(try await changes(at: office) == ["yes"])
+            try await recheck("press", at: office, in: &sky)
+            try await readTies(office, isBlocked: false)
+            #expect(try await changes(at: office) == ["no"])
+        }
+    }
+
+    @Test("the sender returns after the other dataset has had the account looked up", arguments: Handles.allCases)
+    func returningSender(handles: Handles) async throws {
+        try await TestNode.run(shards: 4) { node in
+            let office = try await Office(node)
+            var sky = try await addBothDatasets(office, handles: handles)
+            func month(isSenderGone: Bool = false) async throws -> [JSON] {
+                try await recheck("press", "other", at: office, in: &sky)
+                try await readTies(office, isBlocked: false, isSenderGone: isSenderGone)
+                return try await changes(at: office)
+            }
 
             #expect(try await month(isSenderGone: true) == [])
             sky.people[0].state = .deactivated
@@ -101,11 +109,7 @@ struct CanWriteChangeTests {
             let office = try await Office(node)
             let members: [JSON] = sky.people.map { ["accountID": .string($0.id)] }
             func month(with listed: ArraySlice<JSON>) async throws -> [JSON] {
-                for name in ["fans", "other"] {
-                    office.pass(seconds: 5)
-                    try await office.call(.POST, "datasets/\(name)/rechecks", [:])
-                    try await office.work(in: &sky)
-                }
+                try await recheck("fans", "other", at: office, in: &sky)
                 office.pass(seconds: 5)
                 let token = office.volunteer.token
                 let lease = try await node.api.call(.POST, "/v1/private-leases", token: token).json["lease"]
