@@ -217,6 +217,7 @@ jobs:
           status=0
           Scripts/bench --strict || status=1
           Scripts/bench --strict --check --users 1000000 || status=1
+          Scripts/bench --strict --relations --follows --quick || status=1
           for option in --instructions --check --dataset --graph --groups --answers; do
             Scripts/bench --strict "$option" || status=1
           done

@@ -66,6 +66,7 @@ struct ListEditor {
     ///
     /// - Returns: the number of the first forms that it has added.
     mutating func addUnchanged(_ forms: [ListEntry.Form]) throws -> Int {
+        precondition(open.isEmpty, "saving an open chunk would undo this")
         guard let segment, !hasNamedChunks else { return 0 }
         var rest = forms[...]
         while let first = rest.first?.account {

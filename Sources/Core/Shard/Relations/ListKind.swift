@@ -148,7 +148,9 @@ final class ListKind: ResultKind {
             if keepsIDsApart { users.append(user) }
         }
 
-        let unchanged = list.id.number > 1 && list.size + forms.count <= limit ? try editor.addUnchanged(forms) : 0
+        let isReadAgain = list.id.number > 1
+        let fitsLimit = list.size + forms.count <= limit
+        let unchanged = isReadAgain && fitsLimit ? try editor.addUnchanged(forms) : 0
         var hasAccounts: Bool = list.hasAccounts
         var isTooLong: Bool = false
         for index in unchanged..<forms.count where !isTooLong {

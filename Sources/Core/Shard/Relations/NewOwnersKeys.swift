@@ -53,7 +53,8 @@ struct NewOwnersKeys {
 
     /// A key is a keyed hash already. The owner moves it, because many lists have the same popular accounts.
     private static func place(of key: Int64, _ owner: OwnerID) -> (word: Int, bit: UInt64) {
-        let number = Int(truncatingIfNeeded: key &+ (owner.rawValue &* 0x1E37_79B9_7F4A_7C15) >> 32)
+        let ownerOffset = (owner.rawValue &* 0x1E37_79B9_7F4A_7C15) >> 32
+        let number = Int(truncatingIfNeeded: key &+ ownerOffset)
         return ((number >> 6) & (words - 1), 1 << (number & 63))
     }
 }

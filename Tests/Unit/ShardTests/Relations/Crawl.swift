@@ -9,6 +9,8 @@ import Values
 final class Crawl {
     let shards: Shards
     let (ann, bob, eve) = (Volunteer(1), Volunteer(2), Volunteer(3))
+    /// The service whose lists ``lease(_:to:)`` asks for.
+    var service = ServiceName.followings
 
     /// Discovery is off unless `change` raises `maxDepth`.
     init(
@@ -39,9 +41,9 @@ final class Crawl {
     func lease(_ user: String, to volunteer: Volunteer? = nil) throws -> LeaseRecord {
         shards.advance(seconds: 1)
         try shards.add([user], mark: nil)
-        try apply(.recheck([name(user)], Marking(service: .followings, lane: .normal)), at: user)
+        try apply(.recheck([name(user)], Marking(service: service, lane: .normal)), at: user)
         try settle()
-        return try #require(try shards.lease(volunteer ?? ann, service: .followings).first)
+        return try #require(try shards.lease(volunteer ?? ann, service: service).first)
     }
 
     @discardableResult

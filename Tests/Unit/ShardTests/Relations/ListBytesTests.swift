@@ -62,6 +62,48 @@ struct ListBytesTests {
         #expect(Array(digest.prefix(8)) == [61, 24, 246, 116, 99, 217, 78, 184])
     }
 
+    /// Most have the usual ending, and an id that is packed as bits.
+    private func blueskyUser(_ number: Int) -> UserReference {
+        var random = SplitMix64(seed: UInt64(number))
+        let base32 = Array("abcdefghijklmnopqrstuvwxyz234567")
+        let digits = String((0..<24).map { _ in base32[Int(random.next() % 32)] })
+        let unusualIDs = ["did:web:host\(number).example", "did:plc:\(digits.dropLast())8", "did:plc:\(digits)a"]
+        let id = number % 13 < unusualIDs.count ? unusualIDs[number % 13] : "did:plc:\(digits)"
+        let handle = number % 5 == 0 ? "Own-\(number).Example" : "user\(number).bsky.social"
+        return UserReference(screenName: name(handle), accountID: AccountID(id))
+    }
+
+    @Test("so do lists on Bluesky, with mixed handles and ids, unfollows and a deletion")
+    func bluesky() throws {
+        let crawl = try Crawl(shards: 1, stateVersion: 11)
+        crawl.service = try #require(ServiceName("followings-bluesky"))
+        var settings = ServiceSettings()
+        (settings.maxDepth, settings.coolDownSeconds) = (0, 0)
+        try crawl.shards.configure(crawl.service) {
+            $0 = Service(name: crawl.service, schema: .users, platform: .bluesky, state: .active, settings: settings)
+        }
+        var random = SplitMix64(seed: 3)
+        let deleted = "user7.bsky.social"
+        try crawl.shards.add([deleted], mark: nil)
+        for round in 0..<40 {
+            if round == 25 { try crawl.apply(.deleteUser(name(deleted)), at: deleted) }
+            let owner = "owner\(random.next() % 8).example"
+            let lease = try crawl.lease(owner)
+            for page in 0..<2 {
+                let users = (100 * page..<100 * page + 100).filter { _ in random.next() % 400 != 0 }.map(blueskyUser)
+                let part = ListPart(related: users, number: page, isLast: page == 1)
+                let row = ReportedResult(screenName: name(owner), verdict: .listed, list: part)
+                #expect(try crawl.report([row], lease)?.accepted == 1)
+            }
+            try crawl.settle()
+            let listed = try crawl.listed(by: owner)
+            #expect(listed.count > 190 && listed.contains(deleted) == (round < 25))
+        }
+
+        let digest = try #require(try crawl.shards.query(.digest).digestBytes)
+        #expect(Array(digest.prefix(8)) == [42, 75, 134, 44, 45, 121, 90, 44])
+    }
+
     @Test("an account that a later part repeats is found, although other lists have filled the filter of keys")
     func repeatedAfterOtherLists() throws {
         let crawl = try Crawl(shards: 1) { $0.maxConnections = 100_000 }
