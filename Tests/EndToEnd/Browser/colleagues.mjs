@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { checkLayout, folder, signIn, step, untilDone } from "./rig.mjs";
-import { sentenceAbout, startWorld, texts } from "./world.mjs";
+import { blockRows, sentenceAbout, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab: ann, steer, call } = await startWorld(3, 50);
 const dataset = "datasets/followers-of-me-example";
@@ -73,7 +73,7 @@ await until("Ben's note appears", async () => (await ann.evaluate(hisNote)) === 
 
 step("two notes at once are both shown, and both kept");
 await ben.send("Network.enable");
-await ben.send("Network.setBlockedURLs", { urls: ["*/view?*"] });
+await blockRows(ben);
 await ann.send("Input.insertText", { text: " March" });
 await until("Ann's note is saved", async () => (await stored(disputed)).note === "Ann: not before March");
 await ben.fill(control("note", disputed), "Ben: call her");

@@ -3,14 +3,13 @@
 import assert from "node:assert/strict";
 import { until } from "./chromium.mjs";
 import { checkLayout, step } from "./rig.mjs";
-import { objects, reachOf, sentenceAbout, startWorld, texts } from "./world.mjs";
+import { objects, reachOf, sentenceAbout, shownIDs, showsFirstPage, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab, steer, call } = await startWorld(3, 90);
 const dataset = "datasets/followers-of-me-example";
 const table = async () => objects(await call("GET", `${dataset}/export?format=ndjson`));
 const ids = rows => rows.map(({ accountID }) => accountID).sort();
 const note = '<img src=x onerror=alert(1)> "asked" for a call';
-const shownIDs = () => tab.evaluate("[...document.querySelectorAll('#rows .account a')].map(link => link.pathname.split('/').pop())");
 
 /** The truth about everybody who has ever been among the followers, in the order in which they came. */
 let members = [];
@@ -31,18 +30,32 @@ await tab.shows("#sentence", sentenceAbout(members));
 await tab.shows("#group", /Each check reads the group again/);
 assert.equal(JSON.parse(await call("GET", dataset)).source, "https://bsky.app/profile/did:plc:me/followers");
 await showsWorklist();
+const offered = toWrite().map(({ accountID }) => accountID);
+await showsFirstPage(tab, offered);
 await tab.shows("#rows .account", /^friend\.example\s*FRIEND\s*(Follows you|Open to anybody)\s+The bio of friend$/);
 const headings = "account|Message|Contacted|Note|Do not contact";
 const further = "Follows you|You follow|Followers|Follows|Posts|Checked (UTC)";
 assert.deepEqual(await texts(tab, "#columns label"), further.split("|"));
 assert.deepEqual(await texts(tab, "#rows th"), headings.split("|"));
 
-step("three people are ticked by keyboard, and one gets a note");
+step("three people are ticked by keyboard, faster than the node saves, and one gets a note");
+await tab.evaluate(`{
+  const [send, held] = [fetch, new Promise(resolve => (window.letSavesPass = resolve))];
+  fetch = (address, options) => (/[/]notes[/]/.test(address) ? held.then(() => send(address, options)) : send(address, options));
+}`);
 await tab.send("Emulation.setFocusEmulationEnabled", { enabled: true });
 await tab.evaluate("document.querySelector('#rows .account a').focus()");
 for (const [place, { accountID }] of toWrite().slice(0, 3).entries()) {
   await tab.press("Tab", 9);
   await tab.press("Tab", 9);
+  if (place === 2) {
+    // The rows above grow by their dates. A box that they push out of the window would ignore the space bar.
+    await tab.evaluate("scrollBy(0, document.activeElement.getBoundingClientRect().top - innerHeight + 3)");
+    const before = await tab.evaluate("letSavesPass(); scrollY");
+    await showsWorklist();
+    assert.ok(await tab.evaluate("document.activeElement.getBoundingClientRect().top < innerHeight"), "the box has left the window");
+    assert.ok((await tab.evaluate("scrollY")) > before, "nothing has pushed the box");
+  }
   await tab.press(" ", 32, " ");
   await tab.press("Tab", 9);
   if (place === 1) await tab.send("Input.insertText", { text: note });
@@ -52,17 +65,23 @@ for (const [place, { accountID }] of toWrite().slice(0, 3).entries()) {
 }
 const [, noted] = contacted;
 await showsWorklist();
-assert.deepEqual((await shownIDs()).slice(0, 3), [...contacted]);
+assert.deepEqual((await shownIDs(tab)).slice(0, 3), [...contacted]);
+
+step("an update does not pull back somebody who has scrolled away from the focus");
+for (let key = 0; key < 2; key++) await tab.press("Tab", 9);
+assert.ok(await tab.evaluate("document.activeElement.matches('td [type=checkbox]:focus-visible')"));
+await tab.evaluate("scrollTo(0, 0); new Promise(resolve => document.addEventListener('refreshed', () => resolve()))");
+assert.ok(await tab.evaluate("document.activeElement.getBoundingClientRect().top > innerHeight"));
 await checkLayout(tab, "worklist");
 
 step("the next page neither repeats nor skips anybody, and the filtered download is the worklist");
 const expected = toWrite().map(({ accountID }) => accountID);
 await tab.click("#later");
 await tab.shows("#found", /These are 23 to/);
-assert.deepEqual(await shownIDs(), expected.slice(22, 47));
+assert.deepEqual(await shownIDs(tab), expected.slice(22, 47));
 await tab.click("#earlier");
 await tab.shows("#found", /These are 1 to 25/);
-assert.deepEqual(await shownIDs(), expected.slice(0, 25));
+assert.deepEqual(await shownIDs(tab), expected.slice(0, 25));
 const download = await tab.evaluate("fetch(document.querySelector('[data-format=csv]').href).then(answer => answer.text())");
 assert.deepEqual(download.match(/(?<=^[^,\n]*,)did:[^,]*/gm), expected);
 
@@ -110,7 +129,7 @@ for (const month of ["second", "third"]) {
   ]) {
     await tab.fill("#flag", flag);
     await tab.shows("#rows .remarks", words);
-    assert.deepEqual((await shownIDs()).sort(), ids(accounts));
+    assert.deepEqual((await shownIDs(tab)).sort(), ids(accounts));
   }
   await tab.click("#clear");
   await tab.fill("#search", "for a call");

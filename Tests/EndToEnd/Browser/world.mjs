@@ -57,3 +57,22 @@ export function sentenceAbout(rows) {
 
 export const texts = (tab, selector) =>
   tab.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map(found => found.textContent)`);
+
+export const shownIDs = tab =>
+  tab.evaluate("[...document.querySelectorAll('#rows .account a')].map(link => link.pathname.split('/').pop())");
+
+/** Waits for the first page of these accounts. When a check ends, the page may show the final counts before the final rows. */
+export const showsFirstPage = (tab, ids) => until("the rows are final", async () => `${await shownIDs(tab)}` === `${ids.slice(0, 25)}`);
+
+/** Keeps the page from reading its rows. It reads them one request at a time, so none is on its way once one has failed. */
+export async function blockRows(tab) {
+  await tab.send("Network.setBlockedURLs", { urls: ["*/view?*"] });
+  await tab.evaluate(`new Promise(resolve => {
+    const send = fetch;
+    fetch = (address, options) => {
+      const answer = send(address, options);
+      if (/view[?]rows=/.test(address)) answer.catch(() => resolve());
+      return answer;
+    };
+  })`);
+}

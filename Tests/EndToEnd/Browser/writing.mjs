@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { checkLayout, folder, step, untilDone } from "./rig.mjs";
-import { objects, sentenceAbout, startWorld, texts } from "./world.mjs";
+import { blockRows, objects, sentenceAbout, showsFirstPage, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab, steer, call } = await startWorld(3, 70);
 const dataset = "datasets/followers-of-me-example";
@@ -42,6 +42,7 @@ await tab.fill("#senders", "me.example");
 await tab.click("#followers");
 await untilDone(tab);
 await tab.shows("#found", new RegExp(`^${people.length} of ${followers.length} rows match`));
+await showsFirstPage(tab, people);
 await checkFirstScreen();
 
 step("the name records nothing, and “Write” records each of twenty");
@@ -90,7 +91,7 @@ assert.ok(await tab.evaluate(`document.querySelector('${noteField}').matches(":d
 step("a colleague was first, and “Undo” removes only one's own contact");
 const [undone, renewed, taken, marked, failed, ticked] = people.slice(18);
 // The page does not hear of the colleague's changes before the clicks.
-await block("*/view?*");
+await blockRows(tab);
 await tab.shows("#found", /cannot be reached/);
 for (const change of [{ contacted: false }, { contacted: true }]) await asBen(renewed, change);
 await asBen(taken, { contacted: true });

@@ -2,7 +2,7 @@
 
 import { ask, attempt, call, find, input, on, part, reveal, tell } from "./api.js";
 import { element, number } from "./common.js";
-import { leaveAfter, refresh } from "./live.js";
+import { guardedControls, isInSight, leaveAfter, refresh } from "./live.js";
 import { counted, isolated } from "./words.js";
 
 /** @type {Record<string, (send: (body?: object) => Promise<any>, subject: string, path: string) => Promise<void>>} */
@@ -83,9 +83,8 @@ export function guardAgainstSpaceBar() {
   document.addEventListener("pointerdown", () => (isTabbing = false));
   document.addEventListener("keydown", ({ key, target }) => {
     isTabbing ||= key === "Tab";
-    if (key !== " " || !(target instanceof HTMLElement) || !target.matches("td :is(button, [type=checkbox]), [data-call]")) return;
-    const { top, bottom } = target.getBoundingClientRect();
-    if (!isTabbing || bottom <= 0 || top >= innerHeight) target.blur();
+    if (key !== " " || !(target instanceof HTMLElement) || !target.matches(guardedControls)) return;
+    if (!isTabbing || !isInSight(target)) target.blur();
   });
 }
 

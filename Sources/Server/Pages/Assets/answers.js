@@ -2,6 +2,7 @@
 
 import { call, find, input, part, queryText } from "./api.js";
 import { element, number } from "./common.js";
+import { keepFocusInSight } from "./live.js";
 import { showMadeUpRows } from "./madeup.js";
 import { follow } from "./progress.js";
 import { flagWords, senders, whyWords } from "./rows.js";
@@ -240,16 +241,18 @@ class AnswerTable {
       if (this.#page > 1 && view.offset >= view.matching) return this.change({});
       this.#showRows(view, askedAt);
     }
-    showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
-    this.#showChoices(view);
-    this.#showGroups(view, by);
-    for (const [name, count] of Object.entries(view.byContact ?? {})) part(`count-${name}`).textContent = number(count);
-    part("clear").hidden = !hasFilters;
-    const hasMore = view.offset + pageRows < view.matching || !this.#rows.numbers.includes(view.rows.at(-1)?.number ?? -1);
-    part("earlier").ariaDisabled = String(view.offset === 0);
-    part("later").ariaDisabled = String(view.offset >= view.matching || !hasMore);
-    this.#showDownloads(view, isFiltered);
-    this.say(this.#summary(view, isFiltered));
+    keepFocusInSight(() => {
+      showMadeUpRows(part("answers"), this.#path, view.flags.demo ?? 0);
+      this.#showChoices(view);
+      this.#showGroups(view, by);
+      for (const [name, count] of Object.entries(view.byContact ?? {})) part(`count-${name}`).textContent = number(count);
+      part("clear").hidden = !hasFilters;
+      const hasMore = view.offset + pageRows < view.matching || !this.#rows.numbers.includes(view.rows.at(-1)?.number ?? -1);
+      part("earlier").ariaDisabled = String(view.offset === 0);
+      part("later").ariaDisabled = String(view.offset >= view.matching || !hasMore);
+      this.#showDownloads(view, isFiltered);
+      this.say(this.#summary(view, isFiltered));
+    });
     const fewest = view.choices.toSorted((one, other) => one.values.length - other.values.length)[0]?.heading;
     const usual = view.added.groups ?? fewest;
     if (by || !usual || !view.added.verdict) return;

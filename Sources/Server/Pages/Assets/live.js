@@ -41,6 +41,23 @@ export function update(shown, fresh) {
   for (const node of rest) node.remove();
 }
 
+/** The buttons and boxes that change a record. They ignore the space bar while they are out of sight. */
+export const guardedControls = "td :is(button, [type=checkbox]), [data-call]";
+
+/** Whether some of the element's height is in the window. @param {Element} control @returns {boolean} */
+export function isInSight(control) {
+  const { top, bottom } = control.getBoundingClientRect();
+  return bottom > 0 && top < innerHeight;
+}
+
+/** Scrolls if `change` pushes a guarded control with the keyboard's focus out of the window. @param {() => void} change @returns {void} */
+export function keepFocusInSight(change) {
+  const focused = document.querySelector(`:is(${guardedControls}):focus-visible`);
+  const wasInSight = focused !== null && isInSight(focused);
+  change();
+  if (wasInSight && !isInSight(focused)) focused.scrollIntoView({ block: "nearest" });
+}
+
 /** Says since when the page is old, and links to the same page on the other nodes. The next update takes that back. @returns {void} */
 function markStale() {
   if (!document.getElementById("stale")?.hidden) return;
@@ -65,7 +82,7 @@ export async function refresh() {
   const fresh = new DOMParser().parseFromString(text, "text/html").querySelector("main");
   if (!shown || !fresh) return markStale();
   readAt = new Date();
-  update(shown, fresh);
+  keepFocusInSight(() => update(shown, fresh));
   document.dispatchEvent(new Event("refreshed"));
 }
 

@@ -4,7 +4,7 @@ import { call } from "./api.js";
 import { ColumnChoice } from "./columns.js";
 import { element } from "./common.js";
 import { Contacts } from "./contacts.js";
-import { update } from "./live.js";
+import { keepFocusInSight, update } from "./live.js";
 import { Notes } from "./notes.js";
 import { furtherColumns, mainColumns, rowsOf } from "./rows.js";
 import { Ticks } from "./ticks.js";
@@ -115,8 +115,13 @@ export class ShownRows {
     return cell;
   }
 
-  /** The ids let a row and a cell keep their elements, and so the focus and what is being typed. @returns {void} */
+  /** @returns {void} */
   #draw() {
+    keepFocusInSight(() => this.#updateElements());
+  }
+
+  /** The ids let a row and a cell keep their elements, and so the focus and what is being typed. @returns {void} */
+  #updateElements() {
     if (!this.#table) return;
     const rows = rowsOf(this.#table);
     const columns = [
@@ -145,6 +150,7 @@ export class ShownRows {
     this.#keepHeadingsInSight();
     if (!focused || focused.isConnected) return;
     const same = [...this.#place.querySelectorAll("[name], a")].find(control => keyOf(control) === keyOf(focused));
+    // The window does not follow a row that has moved among the others.
     (same instanceof HTMLElement ? same : this.#place).focus({ preventScroll: true });
   }
 
