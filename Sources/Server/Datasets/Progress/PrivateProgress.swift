@@ -11,6 +11,10 @@ struct PrivateProgress {
     private static let presenceSeconds: Int = 15
     /// How long after a recheck an active vouched volunteer may take to start reading the group.
     private static let arrivalSeconds: Int = 5
+    /// The same for one that is present. Without a limit, one that keeps failing would hold the dataset up for good.
+    private static let patienceSeconds: Int = 300
+    /// The terms are read before the activity. For so long after a report, they may lack the reading that it has ended.
+    private static let staleTermsSeconds: Int = 2
 
     let terms: DatasetTerms
     let activity: PrivateActivity
@@ -20,15 +24,25 @@ struct PrivateProgress {
 
     private var recheck: Timestamp? { terms.lastRecheck(at: now, by: clocks) }
 
+    private func isWithin(_ seconds: Int, after time: Timestamp?) -> Bool {
+        time.map { now < $0.adding(seconds: seconds) } ?? false
+    }
+
+    /// Whether a vouched volunteer is at work on this dataset, or the node's own one is about to be.
+    private var isAttended: Bool {
+        activity.isReadingGroup || ownVolunteer == .starting || isWithin(Self.presenceSeconds, after: activity.lastAt)
+    }
+
     /// Whether a reading of the group may still change the dataset's rows. The dataset is then not done, whatever its
     /// counts say.
     ///
     /// If no volunteer reads the group, the dataset can finish, and ``waits(_:of:)`` reports that.
     var isUpdatingMembers: Bool {
         guard let group = terms.group else { return false }
-        let isAboutToBegin: Bool =
-            group.needsReading(since: recheck) && recheck.map { now < $0.adding(seconds: Self.arrivalSeconds) } == true
-        return isAboutToBegin || activity.isReadingGroup || activity.appliedTerms < terms.version
+        if activity.isReadingGroup || activity.appliedTerms < terms.version { return true }
+        let isAboutToBegin = isWithin(isAttended ? Self.patienceSeconds : Self.arrivalSeconds, after: recheck)
+        let mayHaveJustEnded = isWithin(Self.staleTermsSeconds, after: activity.lastAt)
+        return group.needsReading(since: recheck) && (isAboutToBegin || mayHaveJustEnded)
     }
 
     func waits(_ progress: DatasetProgress, of name: DatasetName) -> [DatasetWaits.Wait] {
@@ -74,10 +88,13 @@ struct PrivateProgress {
         if let group = terms.group, group.needsReading(since: recheck) {
             work.append(group.areSeveral ? "read the groups again" : "read the group again")
             if group.needsAllGroups { advice = " An earlier release cannot read several groups, or a post's audience." }
+            if isAttended, !isUpdatingMembers {
+                note(
+                    .source,
+                    "The members have yet to be read again. If that lasts, see the vouched volunteer's log.\(advice)")
+            }
         }
-        let isAttended: Bool =
-            activity.isReadingGroup || activity.lastAt.map { now < $0.adding(seconds: Self.presenceSeconds) } == true
-        if !work.isEmpty, !isAttended, ownVolunteer != .starting {
+        if !work.isEmpty, !isAttended {
             let tasks: String = work.joined(separator: " and ")
             let text: String =
                 ownVolunteer == .overdue
