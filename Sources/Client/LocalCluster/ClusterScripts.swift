@@ -122,9 +122,9 @@ package struct ClusterScripts {
         }
         undo = nil
         try discard(node)
-        // Leaders move within seconds. Anything slower waits for another node, so this script does not wait for it.
+        // Leaders move and voters catch up within seconds. Anything slower waits for another node; this does not.
         for _ in 0..<50 {
-            if (try? cluster.view())?.isSettled == true { break }
+            if let view = try? cluster.view(), view.isSettled, view.isComplete { break }
             try sleep(milliseconds: 100)
         }
         try cluster.members.first { try cluster.probe($0, "/healthz").isOK }.map(cluster.copyAuthority)
@@ -236,7 +236,7 @@ package struct ClusterScripts {
         let deadline = ContinuousClock.now + .seconds(settleSeconds)
         defer { progress?("") }
         while .now < deadline {
-            if let view = try? cluster.view(), view.isSettled(with: nodes.map(\.name)) {
+            if let view = try? cluster.view(), view.isSettled(with: nodes.map(\.name)), view.isComplete {
                 return
             }
             if let progress, let list = try? cluster.operate("node list", quietly: true) {

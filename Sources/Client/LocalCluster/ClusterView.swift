@@ -33,6 +33,7 @@ package struct ClusterView: Decodable, Sendable {
     package let survivesFailures: Int?
     private let healthy, balanced: Bool
     private let underReplicated: Int
+    private let registryUnderReplicated: Bool?
 
     /// The members' names, sorted.
     package var names: [String] { members.map(\.name).sorted() }
@@ -43,7 +44,9 @@ package struct ClusterView: Decodable, Sendable {
     /// Whether every shard has a leader and is where it belongs, and no node is joining.
     package var isSettled: Bool { healthy && balanced && !members.contains { $0.state == "joining" } }
     /// Whether all members are alive and no replica is missing.
-    package var isComplete: Bool { underReplicated == 0 && members.allSatisfy { $0.health == "alive" } }
+    package var isComplete: Bool {
+        underReplicated == 0 && registryUnderReplicated != true && members.allSatisfy { $0.health == "alive" }
+    }
     /// Whether a shard cannot move, because it needs a node that is not alive.
     package var hasWaitingMoves: Bool { shards.contains { $0.move?.stage == "waiting" } }
 
