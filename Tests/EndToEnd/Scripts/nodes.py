@@ -1,5 +1,6 @@
-"""A real node on free ports, and a real backup of it that can be held between two copies."""
+"""A real node on free ports, a relay in front of it, and a real backup that can be held between two copies."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -81,17 +82,19 @@ class Node:
         return self.call("GET", path)["items"]
 
 
-def back_up(node, file, shard, meanwhile, into_pipe=False, as_before_0_7=False):
-    """Runs dmcheck backup through a relay, which calls `meanwhile` whenever the copy of that shard is due."""
+@contextlib.contextmanager
+def relayed(node, before, edit):
+    """Yields the options with which a command reaches the node through a relay.
+
+    The relay calls `before(path)` for each request, and answers with `edit(path, content)`.
+    """
 
     class Relay(BaseHTTPRequestHandler):
         def forward(self):
-            if self.path == f"/v1/backup/shards/{shard}":
-                meanwhile()
+            before(self.path)
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             answer, content = node.exchange(self.command, self.path, body, dict(self.headers))
-            if as_before_0_7 and self.path == "/v1/backup":
-                content = json.dumps({key: value for key, value in json.loads(content).items() if key != "datasets"}).encode()
+            content = edit(self.path, content)
             self.send_response_only(answer.status)
             self.send_header("Content-Type", answer.getheader("Content-Type"))
             self.send_header("Content-Length", len(content))
@@ -100,12 +103,27 @@ def back_up(node, file, shard, meanwhile, into_pipe=False, as_before_0_7=False):
 
         do_GET = do_POST = forward
 
-    with ThreadingHTTPServer(("127.0.0.1", 0), Relay) as relay, open(file if into_pipe else os.devnull, "wb") as output:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Relay) as relay:
         threading.Thread(target=relay.serve_forever, args=(0.02,), daemon=True).start()
-        access = ["--url", f"http://127.0.0.1:{relay.server_port}", "--token-file", node.data / "operator.token"]
         try:
-            return subprocess.run(
-                [built_program(), "backup", "--out", "-" if into_pipe else file, *access], env=ENVIRONMENT, stdout=output,
-                stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
+            yield ["--url", f"http://127.0.0.1:{relay.server_port}", "--token-file", node.data / "operator.token"]
         finally:
             relay.shutdown()
+
+
+def back_up(node, file, shard, meanwhile, into_pipe=False, as_before_0_7=False):
+    """Runs dmcheck backup, and calls `meanwhile` whenever the copy of that shard is due."""
+
+    def before(path):
+        if path == f"/v1/backup/shards/{shard}":
+            meanwhile()
+
+    def edit(path, content):
+        if as_before_0_7 and path == "/v1/backup":
+            return json.dumps({key: value for key, value in json.loads(content).items() if key != "datasets"}).encode()
+        return content
+
+    with relayed(node, before, edit) as access, open(file if into_pipe else os.devnull, "wb") as output:
+        return subprocess.run(
+            [built_program(), "backup", "--out", "-" if into_pipe else file, *access], env=ENVIRONMENT, stdout=output,
+            stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)

@@ -4,6 +4,7 @@ import functools
 import os
 import re
 import select
+import shlex
 import shutil
 import signal
 import subprocess
@@ -42,6 +43,16 @@ class ShortRun(ScriptTest):
         self.assertIn("1 is not 2", output)
         self.assertNotIn("good()", output)
         self.assertIn("\ntests: 2 passed, 2 failed\n", output)
+
+    def test_it_hides_an_argument_of_several_lines_and_nothing_after_it(self):
+        lines = [
+            "◇ Test case passing 1 argument text → first line", "second line to good(text:) started.", "↳ 1 is not 2",
+            "◇ Test case passing 1 argument text → only line to good(text:) started.", "↳ 3 is not 4",
+        ]
+        self.add("tests", f"printf '%s\\n' {shlex.join(lines)}; {self.PASSED}; exit 1")
+        output = self.shell("Scripts/test", status=1)
+        self.assertIn("\n↳ 1 is not 2\n↳ 3 is not 4\n", output)
+        self.assertNotRegex(output, "(first|second|only) line")
 
     def test_it_installs_nothing_beyond_the_needs_of_the_program_and_python(self):
         self.add("id", "echo 0")
