@@ -319,7 +319,9 @@ class Trial:
         for victim in victims:
             victim.stop(signal.SIGTERM)
         for victim in victims:
-            os.truncate(next(victim.data.glob(f"shards/{shard:04}-*.db")), PAGE)
+            # The file of a replaced replica can lie beside the current one until the next start.
+            for file in victim.data.glob(f"shards/{shard:04}-*.db"):
+                os.truncate(file, PAGE)
             victim.launch()
         wait_until(lambda: intact.command("node", "list").stdout.count("has a good copy") == 2, "node list names the way back")
         export = intact.command("dataset", "export", "people")

@@ -40,14 +40,18 @@ final class Workload: Sendable {
 
     private var finished: Bool { state.withLock { $0.finished } }
 
-    /// Retries the call until it is answered. Each retry waits for the node's restart, not for a timer.
+    /// Retries the call until it is answered. After a lost connection it waits for the node's restart, not for a timer.
     private func answered(_ call: () async throws -> Answer) async throws -> Answer {
         var failures = 0
         while true {
             let generation = state.withLock { $0.generation }
             do {
                 let answer = try await call()
-                if answer.status < 500 { return answer }
+                guard [503, 504].contains(answer.status), failures < 2000 else { return answer }
+                // A node also refuses writes for a moment after a stall, and then no restart follows.
+                failures += 1
+                try await Task.sleep(for: .milliseconds(50))
+                continue
             } catch {
                 failures += 1
                 try #require(failures < 2000, "no answer: \(error)")
@@ -153,7 +157,7 @@ final class Workload: Sendable {
         ledger.letsGo(last.json["leases"][0].names, of: last.json["leases"][0].id)
         let ended = try await answered { try await volunteer.unregister() }
         #expect([204, 401].contains(ended.status))
-        let held = try await api.operate(.GET, "/v1/clients/\(volunteer.id)").json["statistics"]["bucketsHeld"]
-        #expect(held.int == 0)
+        let record = try await answered { try await api.operate(.GET, "/v1/clients/\(volunteer.id)") }
+        #expect(record.json["statistics"]["bucketsHeld"].int == 0)
     }
 }

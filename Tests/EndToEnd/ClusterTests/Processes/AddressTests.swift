@@ -110,7 +110,9 @@ extension RealNodes {
                 token = try await run("join-token create --data \(member.data)").output
                 return !token.isEmpty
             }
-            try stopped.launch(NodeProcess.joinOptions(peers: [member.peer], token: token, file: "\(folder)/token"))
+            // A node remembers whichever answers first, the advertised address or its --join. So both are the name.
+            let address = "localhost:\(member.port + 1)"
+            try stopped.launch(NodeProcess.joinOptions(peers: [address], token: token, file: "\(folder)/token"))
             try await eventually(within: .seconds(120), "the second node is a member") {
                 let text = try await list(at: member)
                 return text.ranges(of: " active ").count == 2 && text.hasSuffix("healthy, balanced\n")
@@ -130,7 +132,7 @@ extension RealNodes {
             }
             async let both = replies(from: [foreign, member])
             async let foreignOnly = replies(from: [foreign])
-            let asked = "asked localhost:\(member.port + 1)"
+            let asked = "asked \(address)"
             let reply = try await both.joined()
             #expect(reply.hasPrefix("\(asked): it sees a healthy majority for"))
             #expect(try await foreignOnly == ["\(asked): no answer (another node has taken that address)"])

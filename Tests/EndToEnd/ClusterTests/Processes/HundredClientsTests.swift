@@ -26,6 +26,7 @@ extension RealNodes {
                     // A shard may briefly have no work while others do, so continue until all users are done.
                     while try await volunteer.api.operate(.GET, "/v1/counts").json["done"].int != 6000 {
                         try await history.work(as: volunteer, rounds: 100)
+                        try await Task.sleep(for: .milliseconds(200))
                     }
                 }
                 history.check()

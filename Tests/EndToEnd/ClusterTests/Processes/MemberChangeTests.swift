@@ -69,8 +69,8 @@ extension RealNodes {
                 let before = try Data(contentsOf: URL(fileURLWithPath: authority))
                 let name = try #require(try await cluster.add().first)
                 try await cluster.remove(name)
-                try await eventually("n1 has the new authority") {
-                    try Data(contentsOf: URL(fileURLWithPath: authority)) != before
+                try await eventually("every node has the new authority") {
+                    try cluster.processes.allSatisfy { try Data(contentsOf: URL(filePath: $0.authority)) != before }
                 }
                 for trusted in [before, try Data(contentsOf: URL(fileURLWithPath: authority))] {
                     var tls = TLSConfiguration.makeClientConfiguration()

@@ -24,10 +24,10 @@ extension RealNodes {
         func outsiders() async throws {
             try await TestCluster.run(nodes: 3, shards: 1) { cluster in
                 let (api, first, third) = (try cluster.api("n1"), try cluster.process("n1"), try cluster.process("n3"))
+                let manifest = try await api.operate(.GET, "/v1/backup").json["registry"].string ?? ""
                 third.kill()
                 let keys = try #require(try CertificateFolder(path: third.data + "/certs").load())
                 let identity = try #require(PeerIdentity(keys.node.certificate))
-                let manifest = try await api.operate(.GET, "/v1/backup").json["registry"].string ?? ""
                 var registry = try Registry(encoded: try #require(Base64URL.decode(manifest)))
                 let target = try #require(registry.member(named: "n1")).node
                 try await cluster.waitUntilReady("n1")

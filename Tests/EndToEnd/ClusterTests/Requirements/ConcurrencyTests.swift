@@ -86,7 +86,8 @@ struct ConcurrencyTests {
     func T_7_5_4_comeAndGo() async throws {
         try await TestNode.run(shards: 4) { node in
             try await node.set(["bucketSize": 15, "coolDownSeconds": 0])
-            try await node.add(names(300))
+            // Enough for all 23 grants, even if nobody has left yet.
+            try await node.add(names(450))
             let history = History()
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for number in 0..<10 {
@@ -95,11 +96,13 @@ struct ConcurrencyTests {
                         try await history.work(as: volunteer, rounds: number % 4)
                         // Some leave in the middle of a bucket.
                         let lease = try await volunteer.take()
+                        history.granted(lease)
                         if number % 2 == 0, !lease.names.isEmpty {
                             try await history.report(lease, Array(lease.names.prefix(3)), as: volunteer)
                         }
-                        #expect(try await volunteer.unregister().status == 204)
+                        // Its users are free before the answer comes.
                         history.ended(lease)
+                        #expect(try await volunteer.unregister().status == 204)
                     }
                 }
                 try await group.waitForAll()
@@ -107,8 +110,8 @@ struct ConcurrencyTests {
             let last = try await node.registered(99)
             try await history.work(as: last, rounds: 200)
             history.check()
-            #expect(try await node.counts()["done"].int == 300)
-            #expect(history.acceptedRows == 300)
+            #expect(try await node.counts()["done"].int == 450)
+            #expect(history.acceptedRows == 450)
         }
     }
 }

@@ -48,6 +48,7 @@ package final class ClusterLoad: Sendable {
         }
         let refused = (load.callers + [load.writer]).flatMap { $0.refusals.keys }
         #expect(Set(refused).isSubset(of: [503]), "clients see no error but 503: \(Set(refused))")
+        try await cluster.waitUntilSettled()
         try await load.ledger.check(against: try cluster.api(try await cluster.serving()))
     }
 
@@ -66,21 +67,19 @@ package final class ClusterLoad: Sendable {
     }
 
     private func prepare() async throws {
-        let api = nodes[0]
-        _ = try await api.operate(
-            .PATCH, "/v1/settings",
-            [
-                "registrationsPerMinutePerSource": 100_000, "requestsPerSecondPerClient": 10_000,
-                "unreportedUsersPerSource": 1_000_000,
-            ])
-        _ = try await api.operate(
-            .PUT, "/v1/services/dmcheck", ["bucketSize": 10, "coolDownSeconds": 0, "maxOutstanding": 100])
+        let settings: JSON = [
+            "registrationsPerMinutePerSource": 100_000, "requestsPerSecondPerClient": 10_000,
+            "unreportedUsersPerSource": 1_000_000,
+        ]
+        let service: JSON = ["bucketSize": 10, "coolDownSeconds": 0, "maxOutstanding": 100]
+        #expect(try await writer.answered { try await $0.operate(.PATCH, "/v1/settings", settings) }.status == 200)
+        #expect(try await writer.answered { try await $0.operate(.PUT, "/v1/services/dmcheck", service) }.status == 200)
         for number in 0..<volunteers {
             let answer = try await callers[number].answered {
                 try await Volunteer($0, number).register(["usersPerWindow": 1_000_000, "windowSeconds": 900])
             }
             #expect([200, 201].contains(answer.status), "\(answer.text)")
-            ledger.registered(Volunteer(api, number).id)
+            ledger.registered(Volunteer(nodes[0], number).id)
         }
     }
 

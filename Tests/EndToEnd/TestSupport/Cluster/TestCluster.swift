@@ -104,7 +104,7 @@ package final class TestCluster: Sendable {
         let answer = try await api(asked).operate(.DELETE, "/v1/nodes/\(name)")
         #expect(answer.status == 202, "\(answer.text)")
         try await eventually(within: limit, "\(name) has left") {
-            try await answeredView(from: asked)?.member(name) == nil
+            try await answeredView(from: asked)?.names.contains(name) == false
         }
         try process(name).kill()
         nodes.withLock { $0.removeAll { $0.name == name } }
@@ -116,15 +116,17 @@ package final class TestCluster: Sendable {
         try await waitUntilReady(name, within: limit)
     }
 
-    /// A node that serves now.
+    /// Waits for a node that serves. None does at the moment when a shard changes its leader.
     package func serving(except name: String? = nil) async throws -> String {
-        for candidate in names where candidate != name {
-            if try await isReady(candidate) { return candidate }
+        var found: String?
+        try await eventually("a node serves") {
+            for candidate in names where candidate != name && found == nil {
+                if try await isReady(candidate) { found = candidate }
+            }
+            return found != nil
         }
-        throw NoNodeServes()
+        return try #require(found)
     }
-
-    package struct NoNodeServes: Error {}
 
     /// The view of one node, by default of any that serves.
     ///
@@ -165,16 +167,17 @@ package final class TestCluster: Sendable {
     /// Checks that the replicas of every shard are identical (I8).
     package func checkReplicas(sourceLocation: SourceLocation = #_sourceLocation) async throws {
         try await waitUntilSettled()
-        // An entry that is applied during the request makes the indexes differ. Then ask again.
+        // An entry that is applied during the request makes the indexes differ, and a change of leader leaves a shard
+        // without digests. Then ask again.
         var shards: [ClusterView.Shard] = []
-        try await eventually(within: .seconds(30), "the replicas of each shard show one index") {
+        try await eventually(within: .seconds(30), "the replicas of each shard show a digest at one index") {
             shards = try await answeredView(digest: true)?.shards ?? []
-            return shards.allSatisfy { Set($0.replicas.map(\.applied)).count == 1 }
+            let hasDigests = !shards.isEmpty && shards.flatMap(\.replicas).allSatisfy { $0.digest != nil }
+            return hasDigests && shards.allSatisfy { Set($0.replicas.map(\.applied)).count == 1 }
         }
-        #expect(!shards.isEmpty, sourceLocation: sourceLocation)
         for shard in shards {
             let digests = Set(shard.replicas.map(\.digest))
-            #expect(digests.count == 1 && !digests.contains(nil), "I8: \(shard)", sourceLocation: sourceLocation)
+            #expect(digests.count == 1, "I8: \(shard)", sourceLocation: sourceLocation)
         }
     }
 }

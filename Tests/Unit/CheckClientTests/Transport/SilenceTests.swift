@@ -95,7 +95,8 @@ struct SilenceTests {
 
     @Test("a download ends if its node freezes")
     func download() async throws {
-        try await StubNode.with([.headOnly, .silence]) { node in
+        let script = StubScript { _, request in request.target.contains("export") ? .headOnly : .silence }
+        try await StubNode.with(script) { node in
             let pieces = try await makeClient([node], SilentNodes(seconds: 0.3), patience: 0).export(format: .csv)
             await #expect(throws: ClientError.silentStream) { for try await _ in pieces {} }
         }

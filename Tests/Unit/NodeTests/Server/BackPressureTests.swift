@@ -111,7 +111,7 @@ struct BackPressureTests {
     @Test("a head that begins while an answer is pending gets its deadline after the answer")
     func headDuringAnswer() async throws {
         var limits = HTTPLimits()
-        limits.head = .milliseconds(500)
+        limits.head = .seconds(2)
         let (held, release) = AsyncStream<Void>.makeStream()
         let (forwarded, note) = AsyncStream<Void>.makeStream()
         try await TestServer.run(

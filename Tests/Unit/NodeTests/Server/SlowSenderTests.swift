@@ -1,4 +1,5 @@
 import Coordinator
+import HTTPServer
 import NIOCore
 import TestConditions
 import Testing
@@ -8,6 +9,13 @@ import Testing
     "Slow senders lose their connection, with an answer if a request has begun", .needsRealNodes,
     .timeLimit(.minutes(1)))
 struct SlowSenderTests {
+    /// On a busy machine, a short deadline for the head could pass before the one that is tested begins.
+    private static var shortAfterHead: HTTPLimits {
+        var limits = HTTPLimits.short
+        limits.head = HTTPLimits().head
+        return limits
+    }
+
     @Test("an incomplete head is 408")
     func slowHead() async throws {
         try await TestServer.run(limits: .short) { server in
@@ -28,7 +36,7 @@ struct SlowSenderTests {
                 // Each byte waits for an answer to another request, so that time passes without a sleep.
                 for byte in "GET /healthz HTTP/1.1\r\nHost: x\r\n".utf8 {
                     try? await connection.send([byte])
-                    _ = try await server.send("GET", "/healthz")
+                    _ = try? await server.send("GET", "/healthz")
                 }
                 let answer = try #require(try await connection.answer())
                 #expect(answer.status == 408)
@@ -38,7 +46,7 @@ struct SlowSenderTests {
 
     @Test("an incomplete body is 408")
     func slowBody() async throws {
-        try await TestServer.run(limits: .short) { server in
+        try await TestServer.run(limits: Self.shortAfterHead) { server in
             try await RawConnection.open(port: server.port) { connection in
                 try await connection.send(
                     "POST /v1/marks HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer \(StandInCoordinator.operatorToken)\r\n"
@@ -59,7 +67,7 @@ struct SlowSenderTests {
 
     @Test("a stream that pauses is 408; what was stored stays stored")
     func pausingStream() async throws {
-        try await TestServer.run(limits: .short) { server in
+        try await TestServer.run(limits: Self.shortAfterHead) { server in
             try await RawConnection.open(port: server.port) { connection in
                 try await connection.send(
                     "POST /v1/users HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer \(StandInCoordinator.operatorToken)\r\n"
@@ -72,9 +80,16 @@ struct SlowSenderTests {
         }
     }
 
-    @Test("a connection without a request, or between two, is closed without an answer")
+    @Test("a connection without any request is 408, and one between two requests is closed without an answer")
     func idle() async throws {
         try await TestServer.run(limits: .short) { server in
+            try await RawConnection.open(port: server.port) { connection in
+                let answer = try await connection.answer()
+                #expect(answer?.status == 408)
+                #expect(try await connection.isClosed())
+            }
+        }
+        try await TestServer.run(limits: Self.shortAfterHead) { server in
             try await RawConnection.open(port: server.port) { connection in
                 try await connection.send(TestServer.request("GET", "/healthz"))
                 #expect(try await connection.answer()?.status == 200)

@@ -38,7 +38,7 @@ extension RealNodes {
             }
         }
 
-        @Test("the first stats has rates, and the load of every node")
+        @Test("the first stats has rates and the load of every node, also if the work has just stopped")
         func firstStatistics() async throws {
             try await TestCluster.run(nodes: 3, shards: 2) { cluster in
                 try await addUsers(15_000, to: cluster)
@@ -50,13 +50,14 @@ extension RealNodes {
                         let done = try await cluster.api("n1").operate(.GET, "/v1/counts").json["done"].int ?? 0
                         return done > 0 && members.allSatisfy { $0["load"]["rowsPerSecond"].number ?? 0 > 0 }
                     }
-                    let text = try await run("stats", on: cluster).output
-                    let rates = text.matches(of: /([\d.]+) a second/).compactMap { Double($0.1) }
-                    #expect(rates.count { $0 > 0 } == 2, "\(text)")
-                    #expect(text.matches(of: /\n(n\d) +\d/).map(\.1) == ["n1", "n2", "n3"], "\(text)")
-                    #expect(text.contains("the averages of n1 since it started"))
                 }
                 #expect(await volunteer.ended().status == 0)
+
+                let text = try await run("stats", on: cluster).output
+                let rates = text.matches(of: /([\d.]+) a second/).compactMap { Double($0.1) }
+                #expect(rates.count { $0 > 0 } == 2, "\(text)")
+                #expect(text.matches(of: /\n(n\d) +\d/).map(\.1) == ["n1", "n2", "n3"], "\(text)")
+                #expect(text.contains("the averages of n1 since it started"))
             }
         }
 

@@ -96,13 +96,13 @@ extension RealNodes {
         func interrupted() async throws {
             try await RandomWorld.with(seed: 8, accounts: 1300) { world in
                 try await world.writePeople()
-                try await world.steer("/hang?after=20")
+                try await world.steer("/hang?after=27")
                 let first = try world.start("check ~/people.csv --from me.example --json")
                 var asked = 0
-                // Two leases are under way at a time, so this request comes after the report on an earlier one.
+                // Two leases of up to ten requests are under way at a time, so eight requests of 30 ties are reported.
                 try await eventually(within: .seconds(120), "some ties are read") {
                     asked += try await world.requests().count { $0.contains("getRelationships") }
-                    return asked > 20
+                    return asked > 27
                 }
                 first.signal(SIGKILL)
                 _ = await first.ended()
