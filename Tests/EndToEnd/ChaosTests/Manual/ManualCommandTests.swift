@@ -253,7 +253,8 @@ extension ManualReader {
 
     /// Whether the dataset `people` exists, and none of its accounts waits.
     fileprivate func isAnswered() async throws -> Bool {
-        try await succeeds("dmcheck dataset show people --json | grep -E '\"waiting\":0[,}]'")
+        let (status, output) = try await attempt("dmcheck dataset show people --json 2>/dev/null")
+        return try status == 0 && JSON(text: output)["waiting"] == 0
     }
 
     fileprivate func isIdle(_ service: String) async throws -> Bool {

@@ -122,7 +122,7 @@ final class ManualReader {
         return blocks.removeFirst()
     }
 
-    private func attempt(_ commands: String) async throws -> (status: Int32?, output: String) {
+    func attempt(_ commands: String) async throws -> (status: Int32?, output: String) {
         let (shell, log) = try start(commands)
         defer { stop(shell) }
         return (await shell.ended(within: 120), try text(log))
