@@ -88,9 +88,10 @@ class Tab {
     return result.value;
   }
 
+  /** A page that is still loading does not count, because its styles have yet to hide some of its text. */
   shows(selector, pattern) {
     return until(`${selector} shows ${pattern}`, async () => {
-      assert.match(await this.evaluate(`document.querySelector("${selector}").innerText`), pattern);
+      assert.match(await this.evaluate(`document.readyState === "complete" && document.querySelector("${selector}").innerText`), pattern);
       return true;
     });
   }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
 import { checkLayout, folder, signIn, step, untilDone } from "./rig.mjs";
-import { blockRows, sentenceAbout, startWorld, texts } from "./world.mjs";
+import { blockRows, sentenceAbout, showsFirstPage, startWorld, texts } from "./world.mjs";
 
 const { base, browser, tab: ann, steer, call } = await startWorld(3, 50);
 const dataset = "datasets/followers-of-me-example";
@@ -35,6 +35,9 @@ await ann.click("#followers");
 await ann.shows("#sentence", sentenceAbout(followers));
 await ann.shows("#opted-out", /^[1-9]\d* members are left out/);
 await untilDone(ann);
+const writable = ids([written, disputed, refusing, ...untouched]);
+await ann.shows("#found", new RegExp(`^${writable.length} of ${followers.length} rows match`));
+await showsFirstPage(ann, writable);
 await ann.shows(row(written), /Write/);
 assert.deepEqual(await texts(ann, "#rows .pill"), []);
 assert.deepEqual(await texts(ann, "#state svg"), []);

@@ -5,12 +5,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:https";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
 import { answers, BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
 import { checkDashboard } from "./dashboard.mjs";
+import { freePorts } from "./ports.mjs";
 
 const [binary, chromium, screenshots] = process.argv.slice(2);
 const service = "dmcheck-bluesky";
@@ -33,9 +33,8 @@ async function listen(server) {
 }
 
 const bluesky = new BlueskyStandIn();
-const placeholders = [createServer(), createServer()];
-const [platform, http, peer] = await Promise.all([bluesky.server, ...placeholders].map(listen));
-for (const server of placeholders) server.close();
+const platform = await listen(bluesky.server);
+const [http, peer] = (await freePorts(2)).map(port => `127.0.0.1:${port}`);
 const base = `https://${http}`;
 
 function dmcheck(command, ...options) {
@@ -159,12 +158,15 @@ assert.ok(bluesky.times[before + 1] >= reset * 1000);
 assert.equal((await statistics("Ada")).bucketsDead, 0);
 
 step("two tabs and a command-line volunteer check one list; one tab is killed and one is reloaded");
+// One tab makes several look-ups at once, so the stand-in must tell the tabs apart.
+await grace.send("Emulation.setUserAgentOverride", { userAgent: "Grace" });
 await takePart(grace, "grace.example.com");
 await addUsers(2519, 97);
 await until("both tabs have results", async () => await results("grace.example.com") >= 200 && await results("Ada") >= 680);
 release = bluesky.hold();
-const heldFrom = bluesky.times.length;
-await until("both tabs wait for Bluesky", () => bluesky.times.length >= heldFrom + 2);
+const waiting = new Set();
+bluesky.server.on("request", ({ headers }) => waiting.add(headers["user-agent"]));
+await until("both tabs wait for Bluesky", () => waiting.size === 2);
 grace.kill();
 await ada.shows("#totals", /of 3,000/);
 await checkLayout(ada, "working");

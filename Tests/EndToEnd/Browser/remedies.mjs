@@ -42,6 +42,8 @@ await tab.fill("#sheet", "Present");
 await tab.shows("#upload", /Only the sheet “Present” is read/);
 await tab.click("#start");
 await tab.shows("#waiting", /40 accounts on Bluesky wait, because .* is paused/);
+// A tab that is closing could still take a lease, so its volunteer is stopped first.
+await tab.click("#check");
 await tab.close();
 
 step("accounts that a volunteer has let fail are tried again");

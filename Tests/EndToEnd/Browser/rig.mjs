@@ -3,11 +3,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
 
+export { freePorts } from "./ports.mjs";
 export const [binary, chromium, screenshots] = process.argv.slice(2);
 export const folder = mkdtempSync(`${tmpdir()}/dmcheck-console-`);
 export const bluesky = new BlueskyStandIn();
@@ -23,13 +23,6 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 export async function listen(server) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   return server.address().port;
-}
-
-export async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = await Promise.all(servers.map(listen));
-  for (const server of servers) server.close();
-  return ports;
 }
 
 const platform = `http://127.0.0.1:${await listen(bluesky.server)}`;
