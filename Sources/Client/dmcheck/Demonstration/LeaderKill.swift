@@ -19,7 +19,7 @@ struct LeaderKill {
     }
 
     func run() async throws {
-        let before: Cluster = try await client.send(.cluster())
+        let before: Cluster = try await stateWithAllLeaders()
         func shards(ledBy node: NodeProcess) -> Int { before.shards.count { $0.leader == node.name } }
         guard let victim = cluster.members.dropFirst().max(by: { shards(ledBy: $0) < shards(ledBy: $1) }),
             shards(ledBy: victim) > 0
@@ -44,6 +44,17 @@ struct LeaderKill {
             awaited.removeAll { $0.isReached(state) }
         }
         try say("the volunteers go on with the other \(before.members.count - 1) nodes\n")
+    }
+
+    /// A busy node can miss one survey, which then shows its shards without a leader.
+    private func stateWithAllLeaders() async throws -> Cluster {
+        let deadline: ContinuousClock.Instant = .now + Self.patience
+        while .now < deadline {
+            let state: Cluster = try await client.send(.cluster())
+            if state.shards.allSatisfy({ $0.leader != nil }) { return state }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        throw LocalFailure("waited in vain until every shard has a leader; the logs are \(cluster.path)/n*/log")
     }
 
     private static func milestones(afterLossOf name: String) -> [Milestone] {
