@@ -51,7 +51,7 @@ class DamageTest(unittest.TestCase):
         self.assertRegex(result.stdout + result.stderr, "shard 2 on n2 .*differs")
         damage.wait_until(lambda: "it was replaced" in first.command("node", "list").stdout, "the replica is replaced")
         damage.wait_until(trial.is_healthy, "the copy is complete")
-        self.assertRegex(first.call("/metrics")[1], 'dmcheck_damaged_replicas{state="replaced"} 1')
+        damage.wait_until(lambda: 'dmcheck_damaged_replicas{state="replaced"} 1' in first.call("/metrics")[1], "the metric counts it")
 
         # Without a majority the node waits. It never uses that log again, even if the log looks intact later.
         second.stop(signal.SIGTERM)
@@ -67,7 +67,7 @@ class DamageTest(unittest.TestCase):
         second.start()
         third.start()
         damage.wait_until(lambda: trial.is_healthy("?digest=true"), "the node has new replicas")
-        self.assertIn("damaged: the log on n3", first.command("node", "list").stdout)
+        damage.wait_until(lambda: "damaged: the log on n3" in first.command("node", "list").stdout, "the damage is listed")
 
         for seed in (1, 2):
             trial.run_on_three(random.Random(seed))

@@ -201,7 +201,10 @@ extension RealNodes {
             }
 
             first.kill()
-            try await eventually("the notice ends with that cluster") { try await !list(at: second).contains(notice) }
+            try await eventually("the notice ends with that cluster") {
+                let text = try await list(at: second)
+                return text.contains("healthy") && !text.contains(notice)
+            }
         }
 
         @Test("members that listen on another address than they advertise get advice that works")

@@ -302,7 +302,9 @@ extension RealNodes {
         func member(release: String) async throws {
             try await unpack("member.tar.gz", of: release)
             try node.launch(["--insecure-http"], command: program)
-            try await node.wait(until: "serving", within: .seconds(30)) { node.logTail.contains("serving") }
+            try await node.wait(until: "serving", within: .seconds(30)) {
+                Files.lines(node.log).contains { $0.contains("serving") }
+            }
         }
 
         @Test(
@@ -466,30 +468,12 @@ extension RealNodes {
             try await node.wait(until: "of state version \(version)", within: .seconds(30)) {
                 try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int ?? 0 >= Int(version)
             }
-            try await body(api)
-        }
-    }
-}
-
-extension JSON {
-    /// Whether it equals an older answer, apart from added fields.
-    ///
-    /// - Parameter mayAddTicks: whether a row may gain the flag `contactedElsewhere`.
-    fileprivate func extends(_ old: JSON, mayAddTicks: Bool) -> Bool {
-        switch (self, old) {
-        case (.object(let fields), .object(let old)):
-            old.allSatisfy { key, value in
-                if mayAddTicks, key == "flags", let flags = fields[key]?.string, flags.contains("contactedElsewhere") {
-                    let others = flags.split(separator: " ").filter { $0 != "contactedElsewhere" }
-                    return flags == value.string || others.joined(separator: " ") == value.string
-                }
-                // Release 84331f4 gave a row the newest of its checks, and the manual corrects that to the oldest.
-                return key == "checkedAt" && value != ""
-                    ? fields[key] != "" && fields[key]?.string ?? "~" <= value.string ?? ""
-                    : fields[key]?.extends(value, mayAddTicks: mayAddTicks) == true
+            // That is the registry's version. In each shard's log, a digest follows the entry that raises its own.
+            try await eventually("every shard has that version") {
+                let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
+                return !shards.isEmpty && shards.allSatisfy { $0["replicas"][0]["digest"].string != nil }
             }
-        case (.array(let items), .array(let old)): items.elementsEqual(old) { $0.extends($1, mayAddTicks: mayAddTicks) }
-        default: self == old
+            try await body(api)
         }
     }
 }

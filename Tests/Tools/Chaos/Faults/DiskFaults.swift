@@ -112,10 +112,15 @@ extension Injector {
     /// A node that cannot write must log the reason and exit with status 1.
     private func expectEnd(of name: String, saying word: String) async -> String {
         let began = ContinuousClock.now
-        guard let ended = await cluster.end(of: name, within: Limits.endSeconds) else {
+        guard var ended = await cluster.end(of: name, within: Limits.endSeconds) else {
             await cluster.incident("\(name) had not exited \(Int(Limits.endSeconds)) s after its writes began to fail")
             await cluster.kill(name)
             return "it did not exit"
+        }
+        // Under a limit on its files, another process writes the node's log, and may be behind.
+        _ = await poll(within: .seconds(Limits.stopSeconds)) {
+            ended.words = await cluster.nodes[name]?.logTail ?? ""
+            return ended.words.contains(word)
         }
         if ended.status != 1 || !ended.words.contains(word) {
             await cluster.incident("\(name) could not write and exited with status \(ended.status): \(ended.words)")

@@ -48,7 +48,7 @@ extension RealNodes {
                     try await eventually("there are results, and every node has measured its load") {
                         let members = try await cluster.api("n1").operate(.GET, "/v1/cluster").json["members"].array
                         let done = try await cluster.api("n1").operate(.GET, "/v1/counts").json["done"].int ?? 0
-                        return done > 0 && members.allSatisfy { $0["load"]["rowsPerSecond"].number ?? 0 > 0 }
+                        return done > 0 && members.count { $0["load"]["rowsPerSecond"].number ?? 0 > 0 } == 3
                     }
                 }
                 #expect(await volunteer.ended().status == 0)

@@ -21,7 +21,9 @@ extension RealNodes {
                 }
                 let version = try await output("--version")
                 #expect(version.prefixMatch(of: /\d+\.\d+\.\d+/) != nil)
-                #expect(try await output("node", "list").split(separator: "\n").count { $0.hasSuffix(version) } == 2)
+                try await eventually("both nodes report their version") {
+                    try await output("node", "list").split(separator: "\n").count { $0.hasSuffix(version) } == 2
+                }
                 #expect(try await api.operate(.GET, "/metrics").text.contains("build_info{version=\"\(version)\"} 1"))
 
                 #expect(try await output("service", "set", "dmchek").hasPrefix("created the new service dmchek"))
