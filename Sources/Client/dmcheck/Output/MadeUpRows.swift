@@ -45,7 +45,12 @@ struct MadeUpRows {
     private func notice(counting call: CheckClient.Call<DatasetView>, isExport: Bool) async -> String? {
         do {
             var view: DatasetView = try await cluster.answer(to: call).value
-            if isExport, view.outdatedSince != nil { view.matching = try await countByDownloading(call) }
+            // An outdated view may lack exported rows, or have reverted ones. The download also renews it.
+            if view.outdatedSince != nil, isExport || view.matching > 0 {
+                let count: Int = try await countByDownloading(call)
+                view = try await cluster.answer(to: call).value
+                view.matching = count
+            }
             guard view.matching > 0 else { return nil }
             return await describe(view, as: isExport ? "exported row" : "row")
         } catch let error as ClientError where error.kind == .notFound {
