@@ -471,7 +471,8 @@ extension RealNodes {
             // That is the registry's version. In each shard's log, a digest follows the entry that raises its own.
             try await eventually("every shard has that version") {
                 let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
-                return !shards.isEmpty && shards.allSatisfy { $0["replicas"][0]["digest"].string != nil }
+                let digests = shards.map { $0["replicas"].array.compactMap { $0["digest"].string } }
+                return !digests.isEmpty && !digests.contains([])
             }
             try await body(api)
         }
