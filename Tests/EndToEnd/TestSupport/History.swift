@@ -19,7 +19,7 @@ package final class History: Sendable {
     package func work(as volunteer: Volunteer, rounds: Int) async throws {
         for _ in 0..<rounds {
             let answer = try await volunteer.lease()
-            #expect(answer.status == 200, "\(answer.text)")
+            try #require(answer.status == 200, "\(answer.text)")
             guard answer.json["granted"].int ?? 0 > 0 else { return }
             let lease = answer.json["leases"][0]
             granted(lease)
@@ -33,7 +33,7 @@ package final class History: Sendable {
     package func report(_ lease: JSON, _ users: [String], as volunteer: Volunteer) async throws {
         release(users, of: lease.id)
         let answer = try await volunteer.report(lease.id, of: users)
-        #expect(answer.status == 200, "\(answer.text)")
+        try #require(answer.status == 200, "\(answer.text)")
         let rejected = Set(answer.json["rejected"].array.compactMap { $0["screenName"].string })
         let rows = answer.json["accepted"].int ?? 0
         let gone = answer.json["discarded"].int ?? 0
