@@ -1,5 +1,6 @@
-"""What dataset show says about made-up rows when the node answers from an outdated copy, as it does for a large dataset."""
+"""What the commands say about made-up rows when the node answers from an outdated copy, as it does for a large dataset."""
 
+import contextlib
 import json
 import tempfile
 import unittest
@@ -23,12 +24,14 @@ class OutdatedCopy:
 
     def __init__(self):
         self.view = None
+        self.downloads = 0
 
     def answer(self, path, content):
         if "/view?" not in path:
             return content
         if "format=" in path:
             self.view = None
+            self.downloads += 1
         elif self.view:
             return json.dumps(self.view | {"outdatedSince": "2025-01-15T00:00:00.000Z"}).encode()
         else:
@@ -37,19 +40,36 @@ class OutdatedCopy:
 
 
 class MadeUpRows(unittest.TestCase):
+    def setUp(self):
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.node = stack.enter_context(Node(folder / "node", "--insecure-http", "--shards", "1"))
+        self.node.call("PUT", "/v1/services/dmcheck-bluesky", {"bucketSize": 20})
+        people = folder / "people.csv"
+        people.write_text("handle\n" + "".join(f"user{number}.example\n" for number in range(40)))
+        succeed("dataset", "add", people, "--data", self.node.data)
+        self.copy = OutdatedCopy()
+        self.access = stack.enter_context(relayed(self.node, lambda _: None, self.copy.answer))
+
+    def show(self):
+        return succeed("dataset", "show", "people", *self.access).stdout
+
     def test_reverted_rows_are_not_counted_and_the_next_client_is_named(self):
-        with tempfile.TemporaryDirectory() as folder, Node(Path(folder) / "node", "--insecure-http", "--shards", "1") as node:
-            node.call("PUT", "/v1/services/dmcheck-bluesky", {"bucketSize": 20})
-            people = Path(folder) / "people.csv"
-            people.write_text("handle\n" + "".join(f"user{number}.example\n" for number in range(40)))
-            succeed("dataset", "add", people, "--data", node.data)
-            make_up_bucket(node, 7)
-            with relayed(node, lambda _: None, OutdatedCopy().answer) as access:
-                self.assertRegex(succeed("dataset", "show", "people", *access).stdout, "(?s)20 rows are made up.*client revert 7")
-                make_up_bucket(node, 8)
-                succeed("client", "revert", "7", *access)
-                shown = succeed("dataset", "show", "people", *access).stdout
-                self.assertRegex(shown, "(?s)20 rows are made up.*client revert 8")
-                self.assertNotIn("client revert 7", shown)
-                succeed("client", "revert", "8", *access)
-                self.assertNotIn("made up", succeed("dataset", "show", "people", *access).stdout)
+        make_up_bucket(self.node, 7)
+        self.assertRegex(self.show(), "(?s)20 rows are made up.*client revert 7")
+        make_up_bucket(self.node, 8)
+        succeed("client", "revert", "7", *self.access)
+        shown = self.show()
+        self.assertRegex(shown, "(?s)20 rows are made up.*client revert 8")
+        self.assertNotIn("client revert 7", shown)
+        succeed("client", "revert", "8", *self.access)
+        self.assertNotIn("made up", self.show())
+
+    def test_only_an_export_reads_the_table_again_if_the_copy_has_no_made_up_rows(self):
+        for _ in range(2):
+            self.assertNotIn("made up", self.show())
+        self.assertEqual(self.copy.downloads, 0)
+        make_up_bucket(self.node, 7)
+        exported = succeed("dataset", "export", "people", *self.access)
+        self.assertRegex(exported.stderr, "(?s)20 exported rows are made up.*client revert 7")

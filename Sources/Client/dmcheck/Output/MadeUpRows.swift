@@ -48,6 +48,7 @@ struct MadeUpRows {
             // An outdated view may lack exported rows, or have reverted ones. The download also renews it.
             if view.outdatedSince != nil, isExport || view.matching > 0 {
                 let count: Int = try await countByDownloading(call)
+                guard count > 0 else { return nil }
                 view = try await cluster.answer(to: call).value
                 view.matching = count
             }

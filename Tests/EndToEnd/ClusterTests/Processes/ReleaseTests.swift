@@ -468,7 +468,7 @@ extension RealNodes {
             try await node.wait(until: "of state version \(version)", within: .seconds(30)) {
                 try await api.operate(.GET, "/v1/cluster").json["stateVersion"].int ?? 0 >= Int(version)
             }
-            // That is the registry's version. In each shard's log, a digest follows the entry that raises its own.
+            // That is only the registry's version. A shard logs its new version before it logs this digest.
             try await eventually("every shard has that version") {
                 let shards = try await api.operate(.GET, "/v1/cluster?digest=true").json["shards"].array
                 let digests = shards.map { $0["replicas"].array.compactMap { $0["digest"].string } }
