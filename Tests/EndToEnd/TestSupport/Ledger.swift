@@ -79,8 +79,10 @@ package final class Ledger: Sendable {
     package func check(against api: API, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         let known = state.withLock { ($0.added, $0.reported, $0.clients, $0.violations) }
         #expect(known.3.isEmpty, "\(known.3.prefix(5))", sourceLocation: sourceLocation)
-        let export = try await api.operate(.GET, "/v1/export?format=ndjson")
-        #expect(export.status == 200, sourceLocation: sourceLocation)
+        // A read can be refused during an election, which says nothing about what is stored.
+        let caller = PersistentCaller([api])
+        let export = try await caller.answered { try await $0.operate(.GET, "/v1/export?format=ndjson") }
+        try #require(export.status == 200, "\(export.text)", sourceLocation: sourceLocation)
         var stored: [String: JSON] = [:]
         for line in export.text.split(separator: "\n") {
             let row = try JSON(text: String(line))
@@ -98,7 +100,8 @@ package final class Ledger: Sendable {
             #expect(row["clients"] == [.string(result.client)], "I3: \(row)", sourceLocation: sourceLocation)
         }
         for client in known.2.sorted() {
-            let statistics = try await api.operate(.GET, "/v1/clients/\(client)").json["statistics"]
+            let record = try await caller.answered { try await $0.operate(.GET, "/v1/clients/\(client)") }
+            let statistics = record.json["statistics"]
             let parts = ["bucketsDone", "bucketsReleased", "bucketsHeld"].map { statistics[$0].int ?? -1000 }
             #expect(
                 statistics["bucketsAssigned"].int == parts.reduce(0, +), "I4: \(client) \(statistics)",
