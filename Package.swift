@@ -111,6 +111,7 @@ let product: [Target] = Array([support, protocols, model, core, server, client].
 /// What the tests share, and the programs that only test. Their folders are in `Tests`.
 // swift-format-ignore
 let testTools: [Target] = [
+    .target(name: "TestEnvironment", path: "Tests/Tools/TestEnvironment"),
     module("TestConditions", in: "Tools/TestConditions"),
     module("Packing", in: "Tools/Packing", imports: ["CZlib"]),
     module("CrawlModel", in: "Tools/CrawlModel", imports: ["SeededRandom"]),
@@ -272,10 +273,11 @@ func program(_ name: String, in folder: String? = nil, imports: [String]) -> Tar
     .executableTarget(name: name, path: folder.map { "Tests/\($0)" }).importing(imports)
 }
 
+/// Every test target links `TestEnvironment`, which acts without being imported.
 func tests(_ folder: String, imports: [String], exclude: [String] = [], resources: [Resource]? = nil) -> Target {
     let name = String(folder.split(separator: "/")[1])
     let target = Target.testTarget(name: name, path: "Tests/\(folder)", exclude: exclude, resources: resources)
-        .importing(imports)
+        .importing(imports + ["TestEnvironment"])
     // SwiftPM insists on an index of the tests. It need not cover the toolchain's modules.
     target.swiftSettings? += [.unsafeFlags(["-index-ignore-system-modules"], .when(configuration: .release))]
     return target

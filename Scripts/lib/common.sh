@@ -87,6 +87,23 @@ absolute() {
     esac
 }
 
+# Tests put paths into command lines and LD_PRELOAD, where a space or a colon would end them.
+use_plain_temporary_folder() { [[ ${TMPDIR:-/tmp} =~ ^/[A-Za-z0-9/._-]*$ ]] || export TMPDIR=/tmp; }
+
+# isolated COMMAND ...: runs a test away from the user's variables, profile and cluster. The tests in Swift and those of
+# Tests/EndToEnd/Scripts do the same by themselves.
+isolated() (
+    for name in "${!DMCHECK_@}" {all,http,https}_proxy {ALL,HTTP,HTTPS}_PROXY; do
+        [[ $name == DMCHECK_BIN || $name == DMCHECK_LEFT_OUT ]] || unset "$name"
+    done
+    use_plain_temporary_folder
+    state=$(mktemp -d)
+    trap 'rm -rf "$state"' EXIT
+    # Without DMCHECK_DATA, a command would find the node in ./dmcheck-data.
+    export XDG_STATE_HOME=$state DMCHECK_DATA=$state DMCHECK_{BLUESKY,BLUESKY_LINK,X}_URL=http://127.0.0.1:9
+    "$@"
+)
+
 # Groups of tests that Scripts/test and Scripts/dev/sanitize run separately.
 #
 # Suites that occupy all threads for a minute. Network tests beside them would time out.

@@ -7,6 +7,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from isolation import isolate
+
+# Every test that starts the program imports this module.
+isolate()
+
 ROOT = Path(__file__).resolve().parents[3]
 BASICS = "bash basename cat chmod cp date dirname env grep head ln ls mkdir mktemp realpath rm sed sleep tail tee timeout xargs".split()
 

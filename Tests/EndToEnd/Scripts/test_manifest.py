@@ -40,7 +40,8 @@ class Manifest(unittest.TestCase):
     def test_each_module_declares_exactly_what_it_imports(self):
         for target in self.targets:
             with self.subTest(target["name"]):
-                self.assertEqual(declared(target), imported(target))
+                linked = {"TestEnvironment"} if target["type"] == "test" else set()
+                self.assertEqual(declared(target), imported(target) | linked)
 
     def test_each_module_imports_only_those_that_stand_earlier(self):
         names = [target["name"] for target in self.targets]

@@ -7,6 +7,8 @@ struct SharedVolumeTests {
     /// The user that runs the node, and the group that may write to the volume.
     private static let user: uid_t = 12345
     private static let group: gid_t = 23456
+    /// `TMPDIR` may be closed to that user.
+    private static let openFolder = "/tmp"
 
     /// Creates a group-writable folder owned by root.
     private static func makeVolume(_ path: String) {
@@ -30,7 +32,7 @@ struct SharedVolumeTests {
         "a group-writable folder owned by root is accepted, and the node's files in it are private",
         .enabled(if: getuid() == 0, "only root can make such a volume"))
     func writableByGroup() async throws {
-        try await withScratchFolder { scratch in
+        try await withScratchFolder(in: Self.openFolder) { scratch in
             chmod(scratch, 0o755)
             let volume = scratch + "/volume"
             Self.makeVolume(volume)
@@ -57,7 +59,7 @@ struct SharedVolumeTests {
         "its user creates operators without a token, and still owns all files after commands run by root",
         .enabled(if: getuid() == 0, "only root can make such a volume"))
     func commands() async throws {
-        try await withScratchFolder { scratch in
+        try await withScratchFolder(in: Self.openFolder) { scratch in
             chmod(scratch, 0o755)
             let volume = scratch + "/volume"
             Self.makeVolume(volume)
@@ -87,7 +89,7 @@ struct SharedVolumeTests {
         "files that root restores belong to the folder's owner or the volume's group", .enabled(if: getuid() == 0),
         arguments: [true, false])
     func restore(isVolume: Bool) async throws {
-        try await withScratchFolder { scratch in
+        try await withScratchFolder(in: Self.openFolder) { scratch in
             chmod(scratch, 0o755)
             try await FolderNode.run(in: scratch + "/old") { try await $0.backup(to: scratch + "/b") }
             let folder = scratch + "/new"

@@ -9,7 +9,7 @@ struct CommandRun: Sendable {
     let output: String
     let errorOutput: String
 
-    /// Runs the program to its end on a separate thread. It inherits no environment variable that could name a cluster.
+    /// Runs the program to its end on a separate thread.
     ///
     /// - Parameter scratch: a folder for its output.
     static func of(_ arguments: [String], scratch: String, environment: [String: String] = [:]) async throws
@@ -35,8 +35,7 @@ struct CommandRun: Sendable {
             environment: [String: String] = [:]
         ) throws {
             said = "\(scratch)/\(UUID().uuidString)"
-            let inherited = ProcessInfo.processInfo.environment.keys.filter { $0.hasPrefix("DMCHECK_") }
-            let wrapper = ["env"] + inherited.flatMap { ["-u", $0] } + environment.map { "\($0)=\($1)" }
+            let wrapper = ["env"] + environment.map { "\($0)=\($1)" }
             process = try ChildProcess(
                 wrapper + [program] + arguments, output: .file(said + ".out"), errors: .file(said + ".err"))
         }

@@ -168,8 +168,10 @@ struct FolderVolunteer: Sendable {
 }
 
 /// Provides a temporary folder and deletes it afterwards.
-func withScratchFolder<Value>(_ body: (String) async throws -> Value) async throws -> Value {
-    let path = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
+func withScratchFolder<Value>(
+    in parent: String = FileManager.default.temporaryDirectory.path, _ body: (String) async throws -> Value
+) async throws -> Value {
+    let path = "\(parent)/dmcheck-\(UUID().uuidString)"
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(atPath: path) }
     return try await body(path)

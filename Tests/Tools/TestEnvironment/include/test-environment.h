@@ -1,0 +1,1 @@
+// This module has nothing to call: it acts when a program of tests is loaded.
