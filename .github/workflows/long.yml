@@ -109,14 +109,12 @@ jobs:
     container: swift:6.3
     steps:
       - uses: actions/checkout@v4
-      # About fifty simulations of 210 seconds each take three hours, however fast the machine is.
+      # About sixty simulations of 210 seconds each take under four hours, however fast the machine is.
       - name: as many seeds as fit
         env:
           BUDGET: ${{ inputs.seconds || '210' }}
           DMCHECK_TRACES: .build/traces
-          # Other seeds every time.
-          RUN: ${{ github.run_number }}
-        run: DMCHECK_FIRST_SEED=$((RUN * 10000)) Scripts/test --long "$BUDGET"
+        run: Scripts/test --long "$BUDGET"
       - name: traces of failing seeds
         if: failure() || cancelled()
         uses: actions/upload-artifact@v4
@@ -234,7 +232,7 @@ jobs:
           - Scripts/dev/planted-faults
           - Scripts/dev/test-damage
           - Scripts/dev/test-damage --nodes 1
-          - DMCHECK_FIRST_SEED=$((GITHUB_RUN_NUMBER * 10000)) DMCHECK_YEARS=100 Scripts/test YearTests
+          - Scripts/test --long 1800 --filter YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018
     runs-on: ubuntu-latest

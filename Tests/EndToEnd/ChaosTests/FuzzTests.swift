@@ -17,8 +17,9 @@ struct FuzzTests {
     static let time: Duration = mutations == 8000 ? .seconds(8) : .seconds(3600)
 
     @Test("the corpus and seeded mutations of it")
-    func corpus() async throws {
-        let seed = ProcessInfo.processInfo.environment["DMCHECK_SEED"].flatMap(UInt64.init) ?? .random(in: 0 ... .max)
+    func corpus() async throws { try await Seeds.each(1, from: 1) { try await play(seed: $0) } }
+
+    private func play(seed: UInt64) async throws {
         try await SingleNode.run(arguments: ["--insecure-http"]) { node, api in
             try await Self.prepare(api)
             let calls = try await Self.calls(of: api)

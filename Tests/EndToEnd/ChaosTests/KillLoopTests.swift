@@ -13,10 +13,11 @@ struct KillLoopTests {
 
     @Test("killed at random moments: nothing acknowledged is missing, no user is leased twice, the accounts balance")
     func U14_to_U18_randomMoments() async throws {
-        let seed =
-            ProcessInfo.processInfo.environment["DMCHECK_SEED"].flatMap(UInt64.init) ?? .random(in: 0 ... .max)
+        try await Seeds.each(1, from: 1) { try await killAtRandomMoments(seed: $0) }
+    }
+
+    private func killAtRandomMoments(seed: UInt64) async throws {
         var random = SplitMix64(seed: seed)
-        print("seed \(seed)")
         try await SingleNode.run { node, api in
             _ = try await api.operate(.PATCH, "/v1/settings", ["registrationsPerMinutePerSource": 100_000])
             _ = try await api.operate(

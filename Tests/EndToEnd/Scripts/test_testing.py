@@ -17,7 +17,7 @@ class ScriptTest(MachineTest):
 
     def setUp(self):
         super().setUp()
-        for name in ("awk", "cmp", "cut", "nice", "shuf", "sort", "wc"):
+        for name in ("awk", "cmp", "cut", "nice", "sha256sum", "shuf", "sort", "wc"):
             (self.bin / name).symlink_to(shutil.which(name))
         for name in ("curl", "ip", "faketime", "program"):
             self.add(name)
@@ -73,16 +73,34 @@ class ShortRun(ScriptTest):
 
 
 class Seeds(ScriptTest):
-    def test_they_follow_from_the_commit_except_in_the_short_run(self):
-        self.add("git", "echo 000000ffabcdef")
+    def seeds(self, command):
         self.add("tests", f'{self.PASSED}; program first seed "${{DMCHECK_FIRST_SEED:-1}}"')
-        for command, seeds in (
-            ("Scripts/test", ["1"] * 3), ("Scripts/test --all", ["255"] * 4), ("Scripts/test --long 1", ["255"]),
-            ("DMCHECK_FIRST_SEED=9 Scripts/test --all", ["9"] * 4),
+        self.output = self.shell(f": >calls; {command}")
+        return re.findall(r"seed (\d+)", self.calls())
+
+    def test_they_are_fixed_in_the_short_run_and_can_be_chosen(self):
+        self.assertEqual(self.seeds("Scripts/test"), ["1"] * 3)
+        self.assertEqual(self.seeds("DMCHECK_FIRST_SEED=9 Scripts/test --all"), ["9"] * 4)
+
+    def test_those_of_the_whole_run_follow_from_the_simulated_code_alone(self):
+        before = self.seeds("Scripts/test --all")
+        self.assertEqual(before, before[:1] * 4)
+        (self.clone / "Sources").unlink()
+        shutil.copytree(ROOT / "Sources", self.clone / "Sources")
+        for files, is_kept in (
+            ("Manual/API.md Client/dmcheck/Dmcheck.swift Core/Coordinator/Limits.swift~", True),
+            ("Core/Coordinator/Limits.swift", False), ("Protocols/Consensus/Log.swift", False),
         ):
-            with self.subTest(command):
-                self.shell(f": >calls; {command}")
-                self.assertEqual(re.findall(r"seed (\d+)", self.calls()), seeds)
+            with self.subTest(files):
+                after = self.seeds(f"(cd Sources; echo | tee -a {files}); Scripts/test --all")
+                self.assertEqual(after == before, is_kept)
+                before = after
+
+    def test_those_of_a_long_run_are_random_and_printed(self):
+        first, second = self.seeds("Scripts/test --long 1"), self.seeds("Scripts/test --long 1")
+        self.assertNotEqual(first, second)
+        self.assertIn(f"DMCHECK_FIRST_SEED={second[0]}\n", self.output)
+        self.assertRegex(self.calls(), "YearTests.*MonthsTests")
 
     def test_the_summary_says_how_to_repeat_a_failure_and_a_crash(self):
         self.add("tests", "printf '%s\\n' 'seed begins: one' '↳ to repeat: one' 'seed ends: one' 'seed begins: two'; exit 132")

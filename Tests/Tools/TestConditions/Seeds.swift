@@ -4,7 +4,7 @@ import Testing
 
 /// Runs a simulation with several seeds, and says how to repeat one that fails.
 ///
-/// - `DMCHECK_FIRST_SEED` replaces a test's fixed seeds by new ones. `Scripts/test --all` takes it from the commit.
+/// - `DMCHECK_FIRST_SEED` replaces a test's fixed seeds by new ones. `Scripts/test --all` derives it from the code.
 /// - `DMCHECK_SEEDS` replaces their number, and leaves out the seeds that once failed.
 /// - `DMCHECK_SCENARIO_SECONDS` runs seeds until that time is over. `Scripts/test --long` sets it.
 package enum Seeds {
