@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "./chromium.mjs";
+import { fetchPatiently } from "./retries.mjs";
 import { binary, bluesky, checkLayout, folder, freePorts, listen, openBrowser, run, signIn, step, takePart, untilDone } from "./rig.mjs";
 import { writeWorkbook } from "./workbook.mjs";
 
@@ -238,7 +239,7 @@ await volunteers.shows("#clients", /organiser\s*\d+\s+(active|unregistered)\s+0/
 
 step("a number keeps its digits");
 const upload = { method: "PUT", headers: { authorization: `Bearer ${token}` } };
-await fetch(`${bases[0]}/v1/datasets/numbers`, {
+await fetchPatiently(`${bases[0]}/v1/datasets/numbers`, {
   ...upload,
   body: '[{"handle":"@a1","ticket":1234567890123456789,"price":1.50,"note":"\\" 7"}]',
 });
@@ -247,7 +248,7 @@ await numbers.click("#more-columns summary");
 await numbers.click("#columns [value=note]");
 await numbers.shows("#rows", /1234567890123456789\s+1\.50\s+" 7/);
 await numbers.close();
-await fetch(`${bases[0]}/v1/datasets/numbers`, { ...upload, method: "DELETE" });
+await fetchPatiently(`${bases[0]}/v1/datasets/numbers`, { ...upload, method: "DELETE" });
 
 step("another site cannot use the session");
 const site = await listen(createServer((_, response) => response.end("<title>Another site</title>")));

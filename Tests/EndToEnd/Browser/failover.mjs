@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
+import { fetchPatiently } from "./retries.mjs";
 import { binary, bluesky, folder, freePorts, openBrowser, run, step, takePart } from "./rig.mjs";
 
 const ports = await freePorts(6);
@@ -21,7 +22,7 @@ async function startNode(index, ...options) {
 async function call(method, path, body) {
   const token = readFileSync(`${folder}/n0/operator.token`, "utf8").trim();
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const answer = await fetch(`${bases[0]}/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+  const answer = await fetchPatiently(`${bases[0]}/v1/${path}`, { method, headers, body: JSON.stringify(body) });
   assert.ok(answer.ok, `${method} ${path} answers ${answer.status}`);
   return answer.json();
 }

@@ -11,6 +11,7 @@ import { answers, BlueskyStandIn } from "./bluesky.mjs";
 import { Chromium, until } from "./chromium.mjs";
 import { checkDashboard } from "./dashboard.mjs";
 import { freePorts } from "./ports.mjs";
+import { patiently } from "./retries.mjs";
 
 const [binary, chromium, screenshots] = process.argv.slice(2);
 const service = "dmcheck-bluesky";
@@ -48,8 +49,8 @@ function dmcheck(command, ...options) {
 async function call(method, path, json, token) {
   token ??= readFileSync(`${folder}/data/operator.token`, "utf8").trim();
   const headers = { authorization: `Bearer ${token}`, ...(json && { "content-type": "application/json" }) };
-  const sent = request(base + path, { method, headers, ca: readFileSync(authority) }).end(JSON.stringify(json));
-  const [response] = await once(sent, "response");
+  const send = () => request(base + path, { method, headers, ca: readFileSync(authority) }).end(JSON.stringify(json));
+  const response = await patiently(async () => (await once(send(), "response"))[0]);
   const body = await text(response);
   assert.ok(response.statusCode < 300, `${method} ${path}: ${body}`);
   return response.headers["content-type"] === "application/json" ? JSON.parse(body) : body;

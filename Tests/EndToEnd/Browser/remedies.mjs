@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { until } from "./chromium.mjs";
+import { fetchPatiently } from "./retries.mjs";
 import { binary, bluesky, checkLayout, folder, freePorts, openBrowser, run, signIn, step } from "./rig.mjs";
 import { writeWorkbook } from "./workbook.mjs";
 
@@ -15,7 +16,7 @@ const operator = readFileSync(`${folder}/data/operator.token`, "utf8").trim();
 
 async function call(method, path, body, token = operator) {
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const answer = await fetch(`${base}/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+  const answer = await fetchPatiently(`${base}/v1/${path}`, { method, headers, body: JSON.stringify(body) });
   assert.ok(answer.ok, `${method} ${path} answers ${answer.status}`);
   return answer.json();
 }

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { until } from "./chromium.mjs";
+import { fetchPatiently } from "./retries.mjs";
 import { binary, folder, freePorts, openBrowser, run, signIn } from "./rig.mjs";
 
 const reachColumns = ["canWrite", "why", "via", "followsYou", "youFollow"];
@@ -28,7 +29,7 @@ export async function startWorld(seed, people) {
   async function call(method, path, body, caller = token) {
     const isFile = typeof body === "string";
     const headers = { authorization: `Bearer ${caller}`, "content-type": isFile ? "text/csv" : "application/json" };
-    const answer = await fetch(`${base}/v1/${path}`, { method, headers, body: isFile ? body : JSON.stringify(body) });
+    const answer = await fetchPatiently(`${base}/v1/${path}`, { method, headers, body: isFile ? body : JSON.stringify(body) });
     const text = await answer.text();
     assert.ok(answer.ok, `${method} ${path} answers ${answer.status}: ${text}`);
     return text;

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from machine import ROOT, built_program
@@ -26,6 +27,20 @@ def succeed(*words, **options):
     run = dmcheck(*words, **options)
     assert run.returncode == 0, f"{words}: {run.stderr}"
     return run
+
+
+def exchange_patiently(connection, method, path, body, headers):
+    """Returns the answer and its content. It repeats a call that the node refuses for a moment, such as after a pause."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while True:
+        with contextlib.closing(connection):
+            connection.request(method, path, body, headers)
+            answer = connection.getresponse()
+            content = answer.read()
+        is_safe = method != "POST" or b'"notApplied"' in content
+        if answer.status not in (503, 504) or not is_safe or time.monotonic() > deadline:
+            return answer, content
+        time.sleep(0.2)
 
 
 class Node:
@@ -57,13 +72,7 @@ class Node:
         return self
 
     def exchange(self, method, path, body, headers):
-        connection = http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS)
-        try:
-            connection.request(method, path, body, headers)
-            answer = connection.getresponse()
-            return answer, answer.read()
-        finally:
-            connection.close()
+        return exchange_patiently(http.client.HTTPConnection(self.address, timeout=PATIENCE_SECONDS), method, path, body, headers)
 
     def lines(self, method, path, body=None, token=None):
         """The JSON values in the answer. A body that is a text is sent as a file."""

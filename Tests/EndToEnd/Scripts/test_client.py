@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from machine import ROOT, built_program
+from nodes import exchange_patiently
 
 sys.path.append(str(ROOT / "Tests/Tools/Damage"))
 from damage import ENVIRONMENT, PATIENCE_SECONDS, wait_until  # noqa: E402
@@ -69,10 +70,9 @@ class ClientTest(unittest.TestCase):
     def call(self, method: str, path: str, body: Any = None) -> tuple[int, Any]:
         tls = ssl.create_default_context(cafile=self.authority)
         connection = http.client.HTTPSConnection("127.0.0.1", PORT, context=tls, timeout=PATIENCE_SECONDS)
-        self.addCleanup(connection.close)
-        connection.request(method, path, None if body is None else json.dumps(body), {"Authorization": f"Bearer {self.token}"})
-        answer = connection.getresponse()
-        return answer.status, json.loads(answer.read() or "null")
+        text = None if body is None else json.dumps(body)
+        answer, content = exchange_patiently(connection, method, path, text, {"Authorization": f"Bearer {self.token}"})
+        return answer.status, json.loads(content or "null")
 
     def register(self) -> None:
         self.assertEqual(self.call("PUT", "/v1/clients/7", {"screenName": "ann", "secret": SECRET})[0], 201)

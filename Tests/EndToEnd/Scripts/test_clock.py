@@ -1,6 +1,7 @@
 """A real node with TLS that is started under wrong dates. Its callers always have the right one."""
 
 import contextlib
+import http.client
 import json
 import os
 import secrets
@@ -9,11 +10,11 @@ import subprocess
 import tempfile
 import time
 import unittest
-import urllib.request
 from datetime import datetime, timezone
 from pathlib import Path
 
 from machine import ROOT, built_program
+from nodes import exchange_patiently
 
 PORT = 9290
 YEAR = 400 * 86400
@@ -41,11 +42,10 @@ class WrongDateTest(unittest.TestCase):
         headers = {"Content-Type": "application/json"}
         if token != "":
             headers["Authorization"] = f"Bearer {token or (self.data / 'operator.token').read_text().strip()}"
-        request = urllib.request.Request(f"https://127.0.0.1:{PORT}{path}", body and json.dumps(body).encode(), headers)
-        request.method = method or request.get_method()
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-        with opener.open(request, timeout=PATIENCE_SECONDS) as answer:
-            return json.load(answer) if path.startswith("/v1") else None
+        connection = http.client.HTTPSConnection("127.0.0.1", PORT, context=context, timeout=PATIENCE_SECONDS)
+        answer, content = exchange_patiently(connection, method or ("POST" if body else "GET"), path, body and json.dumps(body), headers)
+        self.assertLess(answer.status, 300, content)
+        return json.loads(content)
 
     @contextlib.contextmanager
     def node(self, error, verifies=True):

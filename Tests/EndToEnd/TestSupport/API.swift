@@ -10,6 +10,8 @@ package struct Answer: Sendable {
     package let headers: HTTPHeaders
     package let text: String
     package let json: JSON
+    /// Whether an earlier attempt of the same call may have been applied.
+    package var mayBeReplay = false
 
     /// The problem's slug, if the answer is an error.
     package var slug: String? {
@@ -18,18 +20,34 @@ package struct Answer: Sendable {
 }
 
 /// Calls a node over TLS as any other program would: paths, headers and JSON.
+///
+/// A node may refuse any call for a moment, such as during an election or after a pause of its process. So this client repeats
+/// what the API calls safe to repeat. A test of refusals uses ``withoutRetries``.
 package struct API: Sendable {
     package let http: HTTPClient
     package let base: String
     package let operatorToken: String
-    /// The timeout of a call.
+    /// The timeout of an attempt, and the time after which no further one begins.
     package let patience: TimeAmount
+    private var retries = true
+
+    /// Their 503 is an answer, and no refusal.
+    private static let probes = ["/readyz", "/startupz"]
+    /// Each `POST` to them creates another secret.
+    private static let creators = ["/v1/invites", "/v1/join-tokens", "/v1/operators"]
 
     package init(http: HTTPClient, base: String, operatorToken: String, patience: TimeAmount = .seconds(60)) {
         self.http = http
         self.base = base
         self.operatorToken = operatorToken
         self.patience = patience
+    }
+
+    /// A client that returns the first answer to each call.
+    package var withoutRetries: API {
+        var copy = self
+        copy.retries = false
+        return copy
     }
 
     package func call(
@@ -50,6 +68,34 @@ package struct API: Sendable {
         if let token { request.headers.add(name: "authorization", value: "Bearer \(token)") }
         for (name, value) in headers { request.headers.add(name: name, value: value) }
         if let body { request.body = .bytes(body) }
+        guard retries, !Self.probes.contains(where: path.hasPrefix) else { return try await attempt(request) }
+
+        if method == .POST, path == "/v1/leases", !request.headers.contains(name: "idempotency-key") {
+            request.headers.add(name: "idempotency-key", value: UUID().uuidString)
+        }
+        return try await repeated(request, isIdempotent: method != .POST || !Self.creators.contains(path))
+    }
+
+    private func repeated(_ request: HTTPClientRequest, isIdempotent: Bool) async throws -> Answer {
+        let deadline = NIODeadline.now() + patience
+        var mayBeApplied = false
+        while true {
+            do {
+                var answer = try await attempt(request)
+                answer.mayBeReplay = mayBeApplied
+                guard [503, 504].contains(answer.status), .now() < deadline else { return answer }
+
+                if answer.json["outcome"] != "notApplied" { mayBeApplied = true }
+                guard isIdempotent || !mayBeApplied else { return answer }
+            } catch let error as HTTPClientError where [.connectTimeout, .tlsHandshakeTimeout].contains(error) {
+                // Nothing was sent.
+                guard .now() < deadline else { throw error }
+            }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    private func attempt(_ request: HTTPClientRequest) async throws -> Answer {
         let response = try await http.execute(request, timeout: patience)
         let buffer = try await response.body.collect(upTo: 64 << 20)
         let text = String(buffer: buffer)

@@ -35,7 +35,8 @@ package final class History: Sendable {
         let answer = try await volunteer.report(lease.id, of: users)
         try #require(answer.status == 200, "\(answer.text)")
         let rejected = Set(answer.json["rejected"].array.compactMap { $0["screenName"].string })
-        let rows = answer.json["accepted"].int ?? 0
+        let replayed = answer.mayBeReplay ? answer.json["replayed"].int ?? 0 : 0
+        let rows = (answer.json["accepted"].int ?? 0) + replayed
         let gone = answer.json["discarded"].int ?? 0
         state.withLock { state in
             if rows + gone + rejected.count != users.count {

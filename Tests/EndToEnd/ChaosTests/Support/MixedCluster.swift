@@ -51,7 +51,7 @@ final class MixedCluster {
     func node(_ number: Int) -> Member {
         let (process, token) = (folder.node(number), Files.lines(folder.tokenFile).joined())
         let api = API(http: http, base: process.base, operatorToken: token, patience: .seconds(70))
-        return Member(name: process.name, version: versions[number] ?? .old, api: api)
+        return Member(name: process.name, version: versions[number] ?? .old, api: api.withoutRetries)
     }
 
     var nodes: [Member] { versions.keys.sorted().map(node) }

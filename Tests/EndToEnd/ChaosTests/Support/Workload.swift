@@ -18,7 +18,7 @@ final class Workload: Sendable {
     private let state = Mutex(State())
 
     init(api: API, ledger: Ledger) {
-        self.api = api
+        self.api = api.withoutRetries
         self.ledger = ledger
     }
 

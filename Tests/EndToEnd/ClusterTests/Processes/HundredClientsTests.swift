@@ -17,7 +17,8 @@ extension RealNodes {
                 let users: [JSON] = (0..<6000).map { ["screenName": .string("user\($0)")] }
                 let added = try await api.operate(
                     .POST, "/v1/users", ["users": .array(users), "mark": ["service": "dmcheck"]])
-                #expect(added.json["marked"].int == 6000, "\(added.text)")
+                try #require(added.status == 200, "\(added.text)")
+                if !added.mayBeReplay { #expect(added.json["marked"].int == 6000) }
                 let apis = try cluster.names.map { try cluster.api($0) }
                 let volunteers = (0..<100).map { Volunteer(apis[$0 % 3], $0) }
                 let history = History()

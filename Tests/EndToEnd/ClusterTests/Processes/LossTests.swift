@@ -72,14 +72,14 @@ extension RealNodes {
                 for name in ["n2", "n3"] { try cluster.process(name).kill() }
                 let killed = ContinuousClock.now
                 try await eventually(within: .seconds(10), "n1 knows that it is alone") {
-                    try await api.operate(.GET, "/v1/counts").status == 503
+                    try await api.withoutRetries.operate(.GET, "/v1/counts").status == 503
                 }
                 for path in ["/v1/counts", "/v1/users", "/v1/users/user7", "/v1/clients", "/v1/services", "/v1/stats"] {
                     let alone = ContinuousClock.now - killed
-                    let stale = try await api.operate(.GET, "\(path)?consistency=stale")
+                    let stale = try await api.withoutRetries.operate(.GET, "\(path)?consistency=stale")
                     #expect(stale.status == 200, "\(path): \(stale.text)")
                     #expect(try .seconds(bound(of: stale)) >= alone, "\(path)")
-                    let exact = try await api.operate(.GET, path)
+                    let exact = try await api.withoutRetries.operate(.GET, path)
                     #expect(exact.status == 503, "\(path): \(exact.text)")
                     #expect(exact.headers.first(name: Self.boundHeader) == nil)
                 }
@@ -103,8 +103,8 @@ extension RealNodes {
                 let api = try cluster.api("n1")
                 let users: [JSON] = (0..<400).map { ["screenName": .string("user\($0)")] }
                 _ = try await api.operate(.POST, "/v1/users", ["users": .array(users), "mark": ["service": "dmcheck"]])
-                let volunteer = Volunteer(api, 1)
-                try await volunteer.register()
+                try await Volunteer(api, 1).register()
+                let volunteer = Volunteer(api.withoutRetries, 1)
                 for name in ["n2", "n3"] { try cluster.process(name).pause() }
                 let stopped = ContinuousClock.now
                 // Calls may wait until the node detects the loss. After that it refuses them at once.

@@ -90,14 +90,14 @@ extension RealNodes {
                 var shown: (name: String, missing: [JSON])?
                 try await eventually("a user of a living shard is shown") {
                     for name in names where shown == nil {
-                        let answer = try await api.operate(.GET, "/v1/users/\(name)?partial=true")
+                        let answer = try await api.withoutRetries.operate(.GET, "/v1/users/\(name)?partial=true")
                         if answer.status == 200 { shown = (name, answer.json["missingShards"].array) }
                     }
                     return shown != nil
                 }
                 let user = try #require(shown)
                 #expect(user.missing.contains("1"))
-                #expect(try await api.operate(.GET, "/v1/users/\(user.name)").status == 503)
+                #expect(try await api.withoutRetries.operate(.GET, "/v1/users/\(user.name)").status == 503)
                 let command = try await run("users show \(user.name)", on: cluster)
                 #expect(command.output.contains("followings") && command.errorOutput.contains("no answer from shard"))
                 let record = try await api.operate(.GET, "/v1/users/\(user.name)?partial=true").json

@@ -27,7 +27,7 @@ package final class PersistentCaller: Sendable {
 
     /// - Parameter home: the node that is asked first.
     package init(_ nodes: [API], home: Int = 0) {
-        self.nodes = nodes
+        self.nodes = nodes.map(\.withoutRetries)
         state = Mutex(State(position: home % nodes.count))
     }
 

@@ -1,0 +1,13 @@
+// A node may refuse any call for a moment, such as during an election or after a pause of its process.
+
+import { setTimeout as sleep } from "node:timers/promises";
+
+/** Repeats a call for up to a minute while it is refused so. `send` returns an answer of `fetch` or of `node:https`. */
+export async function patiently(send) {
+  for (const deadline = Date.now() + 60_000; ; await sleep(200)) {
+    const answer = await send();
+    if (![503, 504].includes(answer.status ?? answer.statusCode) || Date.now() > deadline) return answer;
+  }
+}
+
+export const fetchPatiently = (url, options) => patiently(() => fetch(url, options));
