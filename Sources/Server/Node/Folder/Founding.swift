@@ -85,7 +85,8 @@ enum Founding {
         guard CommonLimits.shardCounts.contains(configuration.shards) else {
             throw StartError("--shards \(configuration.shards) is out of range", remedy: "choose 1 to 1024")
         }
-        let keys = ClusterKeys.make()
+        var random = BufferedRandom(replacement: configuration.seededRandom)
+        let keys = ClusterKeys.make(using: &random)
         let node = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         let cluster = NodeID(rawValue: UInt128.random(in: 1 ... .max))
         if configuration.operatorToken == nil {

@@ -64,9 +64,9 @@ struct ClusterKeys: Sendable {
     /// Hashes the names of deleted users.
     let tombstone: [UInt8]
 
-    /// Fresh keys from the system's source of randomness.
-    static func make() -> ClusterKeys {
-        ClusterKeys(placement: .secret(count: length), tombstone: .secret(count: length))
+    static func make(using random: inout BufferedRandom) -> ClusterKeys {
+        func key() -> [UInt8] { (0..<length).map { _ in random.next() } }
+        return ClusterKeys(placement: key(), tombstone: key())
     }
 
     /// The shard of a key: HMAC-SHA-256 under the placement key, its first 64 bits modulo the number of shards.

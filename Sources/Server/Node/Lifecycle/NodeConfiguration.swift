@@ -52,6 +52,9 @@ package struct NodeConfiguration: Sendable {
     /// socket in that folder, has no HTTP port and serves no pages.
     package var isPrivate: Bool = false
     var rules: any NodeRules & ShardRules = StandardNodeRules()
+    /// Lets a test repeat a run: it replaces the system's random numbers for the placement key and the choice of buckets.
+    /// No option or variable sets it, because clients must not be able to predict their buckets.
+    package var seededRandom: (any RandomNumberGenerator & Sendable)?
     /// Where the page for volunteers looks accounts up (`--bluesky-url`).
     package var bluesky = WebAddress.bluesky
     /// Where the console resolves Bluesky's short links (`DMCHECK_BLUESKY_LINK_URL`).

@@ -82,7 +82,8 @@ struct NodeServices: ServiceLifecycle.Service {
         restored.replacedLog = found.replacedLog
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
-            observer: observer, rules: configuration.rules)
+            observer: observer, rules: configuration.rules,
+            random: BufferedRandom(replacement: configuration.seededRandom))
         let ordered = appliers.keys.sorted().compactMap { appliers[$0] }
         for applier in ordered { await applier.connect(host.post) }
         await log.connect(host.post)
@@ -95,6 +96,8 @@ struct NodeServices: ServiceLifecycle.Service {
             authorityFingerprint: { SHA256.hash(network.registry?.secrets.authorityCertificate ?? []) },
             metrics: metrics, logger: logger)
         environment.name = restored.identity.name
+        let origin = ContinuousClock.now
+        environment.pauseDetector = PauseDetector { clock.runsByItself ? .now : origin }
         environment.timeOfDate = { network.clocks.time(of: $0, seenAt: now()) }
         environment.registry = { network.registry }
         environment.figures = NodeFigures.source(of: folder, node: found.identity.node, showing: publicCertificate)

@@ -5,8 +5,13 @@ struct BufferedRandom: RandomNumberGenerator {
     /// `getentropy` returns at most 256 bytes.
     private var words = [UInt64](repeating: 0, count: 32)
     private var remaining = 0
+    private var replacement: (any RandomNumberGenerator & Sendable)?
+
+    /// - Parameter replacement: ``NodeConfiguration/seededRandom``.
+    init(replacement: (any RandomNumberGenerator & Sendable)?) { self.replacement = replacement }
 
     mutating func next() -> UInt64 {
+        if let word = replacement?.next() { return word }
         if remaining == 0 {
             remaining = words.count
             let status = getentropy(&words, remaining * MemoryLayout<UInt64>.size)

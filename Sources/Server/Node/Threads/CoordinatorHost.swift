@@ -40,7 +40,7 @@ package actor CoordinatorHost: CallPerforming {
     private let folder: DataFolder
     private let network: ClusterNetwork
     private var coordinator: Coordinator
-    private var random = BufferedRandom()
+    private var random: BufferedRandom
     private var waiting: [RequestID: CheckedContinuation<Answer, Never>] = [:]
     private var alarm: (deadline: Duration, cancel: @Sendable () -> Void)?
     private var handedOver: [CheckedContinuation<Void, Never>] = []
@@ -52,7 +52,8 @@ package actor CoordinatorHost: CallPerforming {
 
     init(
         restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
-        folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules
+        folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules,
+        random: consuming BufferedRandom
     ) {
         self.folder = folder
         self.network = network
@@ -61,6 +62,7 @@ package actor CoordinatorHost: CallPerforming {
         self.appliers = appliers
         self.observer = observer
         coordinator = Coordinator(restored, rules: rules, now: clock.now(), using: &random)
+        self.random = random
     }
 
     /// Starts the coordinator and handles what has arrived so far.

@@ -11,6 +11,8 @@ import Values
 
 /// The runtime's source of time. Tests replace it.
 package protocol NodeClock: Sendable {
+    /// Whether time passes while the process is paused. If not, the node detects no pauses.
+    var runsByItself: Bool { get }
     /// The current monotonic and wall-clock time.
     func now() -> Moment
     /// Returns when the monotonic clock has reached `deadline`; throws when the task is cancelled.
@@ -26,6 +28,8 @@ package struct SystemClock: NodeClock {
     private let origin = ContinuousClock.now
 
     package init() {}
+
+    package var runsByItself: Bool { true }
 
     package func now() -> Moment {
         Moment(

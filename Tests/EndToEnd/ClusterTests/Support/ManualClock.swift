@@ -29,6 +29,8 @@ final class ManualClock: NodeClock {
         state = Mutex(State(moment: Moment(monotonic: .zero, wall: wall)))
     }
 
+    var runsByItself: Bool { false }
+
     func now() -> Moment { state.withLock { $0.moment } }
 
     /// Sets only the wall clock back.

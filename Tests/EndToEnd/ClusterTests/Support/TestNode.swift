@@ -5,6 +5,8 @@ import NIOCore
 import NIOHTTP1
 import NIOSSL
 import Node
+import Routes
+import SeededRandom
 import TestSupport
 import Testing
 import Values
@@ -30,8 +32,21 @@ struct TestNode: Sendable {
 
     /// Runs `body` against the node of `folder`, which may have served before.
     static func run(
-        in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false,
+        in folder: String, clock: ManualClock, shards: Int = 4, hasOwnVolunteer: Bool = false, seed: UInt64? = nil,
         _ body: (TestNode) async throws -> Void
+    ) async throws {
+        try await serve(in: folder, clock: clock, shards: shards, hasOwnVolunteer: hasOwnVolunteer, seed: seed) {
+            // While the clock stands still, waiting would not end a refusal.
+            try await body(TestNode(clock: clock, api: $1.withoutRetries, folder: folder, running: $0))
+        }
+    }
+
+    /// Runs a node in this process, under any clock.
+    ///
+    /// - Parameter seed: decides the placement key and the choice of buckets.
+    static func serve(
+        in folder: String, clock: any NodeClock, shards: Int, hasOwnVolunteer: Bool = false, seed: UInt64?,
+        _ body: (RunningNode, API) async throws -> Void
     ) async throws {
         var configuration = NodeConfiguration(name: "n1", peer: HostPort(host: "127.0.0.1", port: 0))
         configuration.dataFolder = folder
@@ -39,6 +54,7 @@ struct TestNode: Sendable {
         configuration.peer = HostPort(host: "127.0.0.1", port: 0)
         configuration.shards = shards
         configuration.hasOwnVolunteer = hasOwnVolunteer
+        configuration.seededRandom = seed.map(SplitMix64.init)
         var logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         logger.logLevel = .error
         let node = try await RunningNode.start(configuration, clock: clock, logger: logger)
@@ -54,7 +70,7 @@ struct TestNode: Sendable {
             operatorToken: token.trimmingCharacters(in: .whitespacesAndNewlines))
         let outcome: Result<Void, any Error>
         do {
-            try await body(TestNode(clock: clock, api: api, folder: folder, running: node))
+            try await body(node, api)
             outcome = .success(())
         } catch {
             outcome = .failure(error)

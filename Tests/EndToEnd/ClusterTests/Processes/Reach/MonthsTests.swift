@@ -1,6 +1,7 @@
 import Foundation
 import LocalCluster
 import NIOHTTP1
+import Routes
 import SeededRandom
 import TestConditions
 import TestSupport
@@ -220,12 +221,13 @@ extension RealNodes {
         /// Runs `body` with a world whose commands reach one node, which has a vouched volunteer.
         private static func withNode(seed: Int, _ body: (RandomWorld, API) async throws -> Void) async throws {
             try await RandomWorld.with(seed: seed, accounts: 120) { world in
-                try await TestCluster.run(nodes: 1, shards: 2) { cluster in
+                let data = world.path("node")
+                try await TestNode.serve(in: data, clock: SystemClock(), shards: 2, seed: UInt64(seed)) { _, api in
                     var world = world
-                    world.cluster = ["DMCHECK_DATA": try cluster.process("n1").data]
+                    world.cluster = ["DMCHECK_DATA": data]
                     let volunteer = try world.start("work --checker bluesky --profile ~/volunteer.json")
                     defer { volunteer.signal(SIGKILL) }
-                    try await body(world, try cluster.api("n1"))
+                    try await body(world, api)
                 }
             }
         }
