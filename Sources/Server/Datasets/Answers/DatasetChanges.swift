@@ -8,7 +8,7 @@ import Values
 ///
 /// For `follow` and `unfollow`, `account` is the one whose list has shown it, `from` is the follower and `to` the
 /// followed. An account that is gone or has opted out leaves all lists, which does not count as an unfollow, and its
-/// return does not count as a follow.
+/// return does not count as a follow. What differs between two readings of its own list does count.
 package struct DatasetChanges: Sendable {
     package static let headings: [String] = ["at", "account", "change", "from", "to", "accountID"]
 
@@ -87,8 +87,7 @@ package struct DatasetChanges: Sendable {
         }
         for question in record.questions where question != .dm {
             let found: [ListChange] = try await listChanges(of: member, history, question, times(for: [question]))
-            try await addFollows(
-                found.filter { !$0.change.isListed || !history.explains($0.change) }, of: member, question, to: changes)
+            try await addFollows(found, of: member, question, to: changes)
         }
     }
 

@@ -78,15 +78,19 @@ struct Office {
             pass(seconds: 2)
             idleRounds = try await node.running.rest() == before ? idleRounds + 1 : 0
             for (question, service) in Self.services.sorted(by: <) {
+                // What the last reports have caused must not race with this request.
+                _ = try await node.running.rest()
                 var answer = try await volunteer.lease(count: 10, service: service)
                 // A volunteer that has let many leases die is throttled.
                 if let seconds = answer.json["retryAfterSeconds"].int, answer.status == 429 {
                     pass(seconds: seconds + 1)
                     answer = try await volunteer.lease(count: 10, service: service)
                 }
-                for lease in answer.json["leases"].array {
+                // The shards grant in parallel, so the order in the answer depends on their threads.
+                for lease in answer.json["leases"].array.sorted(by: { $0.names.min() ?? "" < $1.names.min() ?? "" }) {
                     guard leases < limit else { return lookUps }
                     node.clock.advance(by: .milliseconds(20))
+                    sky.time = node.clock.now().wall.milliseconds
                     let rows = lease["users"].array.map {
                         sky.result(for: $0, question: question, limit: lease["maxConnections"].int)
                     }

@@ -27,6 +27,7 @@ struct Sky {
         /// Counts all look-ups.
         let number: Int
         let month: Int
+        let time: Int64
         let question: String
         let verdict: String
         let name: String?
@@ -42,12 +43,17 @@ struct Sky {
     var bioEnding = ""
     var people: [Person] = []
     var month = 0
+    /// The time of the next look-ups, in milliseconds.
+    var time: Int64 = 0
     private(set) var checks: [Int: [Check]] = [:]
     /// The names that were looked up without an id, with whom they led to.
     var foundByName: [(name: String, person: Int)] = []
-    /// The names that a look-up has found nobody under, and those who were found under one of them later.
-    private var missed: Set<String> = []
+    /// When look-ups have found nobody under a name, and those who were found under such a name later.
+    private var missed: [String: [Int64]] = [:]
     private(set) var foundLate: Set<Int> = []
+    /// Whether each person was away, as far as look-ups have shown. The misses of the name under which somebody was first
+    /// found count as absences.
+    private(set) var sightings: [Int: [(time: Int64, isAway: Bool)]] = [:]
     private var lastHandle = 0
     private var lookUps = 0
 
@@ -128,12 +134,16 @@ struct Sky {
         let key = question == "dm" ? "verdict" : "outcome"
         let id = user["accountID"].string
         guard let number = id.map({ id in people.firstIndex { $0.id == id } }) ?? owner(of: name) else {
-            missed.insert(name)
+            missed[name, default: []].append(time)
             return .object(row.merging([key: "nonexistent"]) { $1 })
         }
         if id == nil { foundByName.append((name, number)) }
-        if id == nil, missed.remove(name) != nil { foundLate.insert(number) }
+        if id == nil, let misses = missed.removeValue(forKey: name) {
+            foundLate.insert(number)
+            if sightings[number] == nil { sightings[number] = misses.map { ($0, true) } }
+        }
         let person = people[number]
+        sightings[number, default: []].append((time, person.state != .active))
         let isThere = person.state != .deactivated
         if isThere { (row["accountID"], row["currentName"]) = (.string(person.id), person.handle.map(JSON.string)) }
         if person.state == .optedOut { row["flags"] = ["optedOut"] }
@@ -163,7 +173,7 @@ struct Sky {
         lookUps += 1
         checks[number, default: []].append(
             Check(
-                number: lookUps, month: month, question: question, verdict: person.verdict,
+                number: lookUps, month: month, time: time, question: question, verdict: person.verdict,
                 name: isThere ? person.handle : nil,
                 list: shown))
         return .object(row)

@@ -1,3 +1,4 @@
+import Coordinator
 import Foundation
 import NIOHTTP1
 import Node
@@ -14,20 +15,32 @@ struct YearTests {
         try await Seeds.each(
             Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [113, 125, 3_957_098_016, 4_083_659_987]
         ) {
-            try await year(seed: $0)
+            let seen = try await live(months: 12, seed: $0).seen
+            let wanted: Set = ["verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers"]
+            try Seeds.requireActivity(wanted.isSubset(of: seen), "it lacks \(wanted.subtracting(seen))")
         }
     }
 
-    private func year(seed: UInt64) async throws {
+    @Test("a seed decides which accounts share a lease, and the order of the leases")
+    func seedRepeats() async throws {
+        let first = try await live(months: 2, seed: 1).leases
+        let second = try await live(months: 2, seed: 1).leases
+        #expect(first.count > 20)
+        #expect(first == second)
+    }
+
+    private func live(months: Int, seed: UInt64) async throws -> Year {
         let scratch = FileManager.default.temporaryDirectory.path + "/dmcheck-\(UUID())"
         try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: scratch) }
         let clock = ManualClock()
         var year = Year(seed: seed)
         var folder = scratch + "/first"
-        for month in 1...12 {
+        var starts = SplitMix64(seed: ~seed)
+        for month in 1...months {
+            let began = clock.now().monotonic
             // The node stops in the middle of the work, with leases out. Once it comes back from a backup.
-            try await TestNode.run(in: folder, clock: clock) { node in
+            try await TestNode.run(in: folder, clock: clock, seed: starts.next()) { node in
                 try await year.begin(in: Office(node))
                 guard month == 4 + seed % 6 else { return }
                 let access = [
@@ -44,12 +57,15 @@ struct YearTests {
                 folder = scratch + "/restored"
                 _ = try Restore.run(scratch + "/backup", into: folder)
             }
-            clock.advance(by: .seconds(3600))
-            try await TestNode.run(in: folder, clock: clock) { try await year.finish(in: Office($0)) }
+            // However long the backup took, the work goes on at the same time.
+            let hours = Int((clock.now().monotonic - began) / .seconds(3600)) + 2
+            clock.advance(by: began + .seconds(3600 * hours) - clock.now().monotonic)
+            try await TestNode.run(in: folder, clock: clock, seed: starts.next()) {
+                try await year.finish(in: Office($0))
+            }
             clock.advance(by: .seconds(31 * 86_400))
         }
-        let wanted: Set = ["verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers"]
-        try Seeds.requireActivity(wanted.isSubset(of: year.seen), "it lacks \(wanted.subtracting(year.seen))")
+        return year
     }
 }
 
@@ -84,6 +100,14 @@ private struct Year {
     init(seed: UInt64) {
         self.seed = seed
         random = SplitMix64(seed: seed)
+    }
+
+    /// The look-ups of each lease, in the order of the reports.
+    var leases: [Set<String>] {
+        let lookUps = sky.checks.flatMap { person, checks in
+            checks.map { (time: $0.time, text: "\($0.question) \(person)") }
+        }
+        return Dictionary(grouping: lookUps, by: \.time).sorted { $0.key < $1.key }.map { Set($1.map(\.text)) }
     }
 
     // MARK: Doing
@@ -225,10 +249,14 @@ private struct Year {
         return all.filter { ($0.new.number > answers[0] || $0.new.month >= months[1]) && $0.new.number <= answers[1] }
     }
 
-    /// Whether checks have found the person away in a month; `nil` if only those of other months suggest it.
-    private func wasAway(_ person: Int, in month: Int) -> Bool? {
-        if let check = checks(of: person).first(where: { $0.month == month }) { return check.isAbsent }
-        return checks(of: person).contains(where: \.isAbsent) || sky.foundLate.contains(person) ? nil : false
+    /// Whether the person has entered or left a list between these readings only by being away. The look-up nearest to the
+    /// reading that lacks the person decides. A return between the readings is no follow either.
+    private func isExplainedByAbsence(of person: Int, isFollow: Bool, from old: Int64, to new: Int64) -> Bool {
+        let known = (sky.sightings[person] ?? []).filter { isFollow ? $0.time < new : $0.time > old }
+        let lacking = isFollow ? old : new
+        let nearest = known.min { abs($0.time - lacking) < abs($1.time - lacking) }
+        let hasReturned = isFollow && known.contains { $0.isAway && $0.time > old }
+        return nearest?.isAway == true || hasReturned
     }
 
     /// Whether the changes may call the person so. One that the dataset has just seen has its present handle.
@@ -250,7 +278,7 @@ private struct Year {
         let query = byDefault ? "" : "&since=\(monthStart)"
         let table = try await office.lines("datasets/\(dataset.name)/changes?format=ndjson\(query)")
         seen.formUnion(table.compactMap { $0["change"].string })
-        var follows: [(kind: String, pair: [Int], isCertain: Bool)] = []
+        var follows: [(kind: String, pair: [Int])] = []
         for person in dataset.people {
             let own = table.filter { $0["accountID"].string == sky.people[person].id }
             func shown(_ kind: String) -> [[String?]] {
@@ -276,26 +304,20 @@ private struct Year {
                     let (before, after) = (old.list ?? [], new.list ?? [])
                     for other in before.symmetricDifference(after) where !sky.people[other].isBlocked {
                         let isFollow = after.contains(other)
-                        func isBack(_ somebody: Int) -> Bool {
-                            isFollow
-                                && checks(of: somebody).contains {
-                                    $0.isAbsent && (old.month..<new.month).contains($0.month)
-                                }
+                        // The list's owner was there for both readings, so its own absence in between explains nothing.
+                        guard !isExplainedByAbsence(of: other, isFollow: isFollow, from: old.time, to: new.time) else {
+                            if isFollow { seen.insert("return") }
+                            continue
                         }
-                        let isAway = wasAway(other, in: isFollow ? old.month : new.month)
-                        if isBack(person) || isBack(other) { seen.insert("return") }
-                        guard !isBack(other), isAway != true else { continue }
                         let pair = question == "followings" ? [person, other] : [other, person]
-                        // The list's owner was there for both readings, so the follow is true even if it was away between
-                        // them. The changes leave it out only if they reach back to that absence.
-                        follows.append((isFollow ? "follow" : "unfollow", pair, isAway == false && !isBack(person)))
+                        follows.append((isFollow ? "follow" : "unfollow", pair))
                     }
                 }
             }
         }
         let rows = table.filter { $0["change"].string?.hasSuffix("follow") == true }
         let matches = rows.map { row in
-            follows.filter { kind, pair, _ in
+            follows.filter { kind, pair in
                 row["change"].string == kind && pair.contains { sky.people[$0].id == row["accountID"].string }
                     && isName(row["from"].string, of: pair[0], in: dataset)
                     && isName(row["to"].string, of: pair[1], in: dataset)
@@ -304,7 +326,7 @@ private struct Year {
         for (row, found) in zip(rows, matches) {
             #expect(!found.isEmpty, "\(place): invented \(row)\n\(sky.histories(of: [row["from"], row["to"]]))")
         }
-        let missing = Set(follows.filter(\.isCertain).map { "\($0.kind) \($0.pair)" }).subtracting(matches.joined())
+        let missing = Set(follows.map { "\($0.kind) \($0.pair)" }).subtracting(matches.joined())
         #expect(missing == [], "\(place): \(rows)")
         for pair in Dictionary(grouping: rows, by: { [$0["from"].string, $0["to"].string] }).values {
             let repeated = zip(pair, pair.dropFirst()).filter { $0["change"] == $1["change"] }
