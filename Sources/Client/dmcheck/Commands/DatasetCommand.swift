@@ -377,19 +377,6 @@ extension ClusterOptions {
 }
 
 extension ClusterClient {
-    /// Uploads a file and shows the progress.
-    func addDataset(_ upload: AddDataset, file: String) async throws -> Verbatim<Dataset> {
-        let pieces = try await FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
-        defer { Terminal.endProgress() }
-        do {
-            return try await self.upload(pieces, to: .addDataset(upload))
-        } catch ClientError.unreachable(let reason) {
-            throw CommandFailure(
-                "\(reason); the dataset was added fully or not at all, so you can safely add it again with --replace"
-            )
-        }
-    }
-
     /// Passes the body of a streamed answer to `write`.
     func save(
         _ call: CheckClient.Call<Done>, search: MadeUpRows.FlagSearch? = nil, with write: ([UInt8]) async throws -> Void

@@ -92,11 +92,17 @@ struct UserUpload: Sendable {
     private mutating func send() async throws {
         try await settle()
         let (client, call, body) = (client, call, Self.header + batch)
-        let pieces = AsyncStream<[UInt8]> {
-            $0.yield(body)
-            $0.finish()
+        let task = Task {
+            // A batch that was stored in part would count its users as existing.
+            try await client.repeatingUpload(isIdempotent: false) {
+                let pieces = AsyncStream<[UInt8]> {
+                    $0.yield(body)
+                    $0.finish()
+                }
+                return try await client.importUsers(pieces, format: .csv, call).value
+            }
         }
-        sending = (lines, Task { try await client.importUsers(pieces, format: .csv, call).value })
+        sending = (lines, task)
         (batch, lines) = ([], [])
     }
 

@@ -61,7 +61,7 @@ struct Demonstration {
             let client = try ClusterClient(
                 nodes: NodeAddress.list(nodes.map(\.base)),
                 credential: Credential(token: Files.lines(cluster.tokenFile).joined()),
-                trust: .authority(file: cluster.authority))
+                trust: .authority(file: cluster.authority), patienceSeconds: Double(stalledSeconds))
             try await ClusterClient.with(client, demonstrate)
         }
         let watcher = Task {
@@ -89,6 +89,8 @@ struct Demonstration {
         Terminal.printError("loading \(options.file)")
         var upload = AddDataset(name: Self.dataset)
         upload.ask = question.rawValue
+        // The cluster is new, so this only makes the upload safe to repeat.
+        upload.replace = true
         let imported: Dataset = try await client.addDataset(upload, file: options.file).value
         if isGraph { try await startCrawl(client) }
         let counts = try await check(client)

@@ -33,7 +33,7 @@ struct LeaderKill {
         var awaited: [Milestone] = Self.milestones(afterLossOf: victim.name)
         while let next = awaited.first {
             guard ContinuousClock.now - killedAt < Self.patience else {
-                throw LocalFailure("waited in vain until \(next.sentence); the logs are \(cluster.path)/n*/log")
+                throw LocalFailure("timed out waiting until \(next.sentence); the logs are \(cluster.path)/n*/log")
             }
             try await Task.sleep(for: .milliseconds(100))
             let state: Cluster = try await client.send(.cluster())
@@ -54,7 +54,7 @@ struct LeaderKill {
             if state.shards.allSatisfy({ $0.leader != nil }) { return state }
             try await Task.sleep(for: .milliseconds(100))
         }
-        throw LocalFailure("waited in vain until every shard has a leader; the logs are \(cluster.path)/n*/log")
+        throw LocalFailure("timed out waiting until every shard has a leader; the logs are \(cluster.path)/n*/log")
     }
 
     private static func milestones(afterLossOf name: String) -> [Milestone] {

@@ -5,6 +5,9 @@ import { element } from "./common.js";
 // Good news goes away by itself.
 const noticeSeconds = 8;
 let noticeTimer = 0;
+// A node refuses calls for a few seconds during an election, or after its machine has paused.
+const patienceSeconds = 10;
+const retrySeconds = 1;
 
 /** An answer that is not a success. */
 export class Problem extends Error {
@@ -22,6 +25,26 @@ export const queryText = query => String(query).replaceAll("+", "%20");
 export const idInPath = id => encodeURIComponent(id).replaceAll("%3A", ":");
 
 /**
+ * Repeats a change that the node has refused without applying it.
+ * @param {string} path
+ * @param {RequestInit} request
+ * @returns {Promise<{ response: Response, json: any }>}
+ */
+async function send(path, request) {
+  const deadline = performance.now() + patienceSeconds * 1000;
+  while (true) {
+    const response = await fetch(path, request).catch(() => {
+      request.signal?.throwIfAborted();
+      throw new Problem(0, "The node cannot be reached.");
+    });
+    const json = await response.json().catch(() => null);
+    const isRepeatable = request.method !== "GET" && response.status === 503 && json?.outcome === "notApplied";
+    if (!isRepeatable || performance.now() > deadline) return { response, json };
+    await new Promise(resolve => setTimeout(resolve, retrySeconds * 1000));
+  }
+}
+
+/**
  * Returns the answer's JSON, or null if it has none.
  * @param {string} method
  * @param {string} path
@@ -31,12 +54,7 @@ export const idInPath = id => encodeURIComponent(id).replaceAll("%3A", ":");
 export async function call(method, path, { body, signal, token } = {}) {
   const headers = new Headers(token ? { Authorization: `Bearer ${token}` } : {});
   if (body) headers.set("Content-Type", body instanceof Blob ? "application/octet-stream" : "application/json");
-  const sent = fetch(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
-  const response = await sent.catch(() => {
-    signal?.throwIfAborted();
-    throw new Problem(0, "The node cannot be reached.");
-  });
-  const json = await response.json().catch(() => null);
+  const { response, json } = await send(path, { method, headers, signal, body: body instanceof Blob ? body : JSON.stringify(body) });
   signal?.throwIfAborted();
   if (response.status === 401 && !token) throw new Problem(401, "Your session has ended. Please sign in again.");
   if (!response.ok) throw new Problem(response.status, json?.detail ?? `The node answered ${response.status}.`);

@@ -1,0 +1,44 @@
+import CheckClient
+import CommandIO
+
+extension ClusterClient {
+    /// Uploads a file and shows the progress. A pipe is tried only once, because it cannot be read again.
+    func addDataset(_ upload: AddDataset, file: String) async throws -> Verbatim<Dataset> {
+        func attempt() async throws -> Verbatim<Dataset> {
+            let pieces = try await FilePieces(path: file, progress: { Terminal.progress("sent \($0 >> 20) MiB") })
+            defer { Terminal.endProgress() }
+            return try await self.upload(pieces, to: .addDataset(upload))
+        }
+
+        do {
+            guard UserFile(path: file).isRegular else { return try await attempt() }
+            return try await repeatingUpload(isIdempotent: upload.replace, attempt)
+        } catch ClientError.unreachable(let reason) {
+            throw CommandFailure(
+                "\(reason); the dataset was added fully or not at all, so you can safely add it again with --replace"
+            )
+        }
+    }
+
+    /// Repeats an upload that a node has refused for the moment. The client cannot do that by itself, since it reads a
+    /// stream only once. Its patience counts from the first refusal, because one attempt may take longer.
+    ///
+    /// - Parameter isIdempotent: whether the answer is the same if an earlier attempt was applied.
+    func repeatingUpload<Answer>(isIdempotent: Bool, _ attempt: () async throws -> Answer) async throws -> Answer {
+        var firstRefusal: SuspendingClock.Instant?
+        while true {
+            do {
+                return try await attempt()
+            } catch ClientError.refused(let problem) where [.unavailable, .timeout].contains(problem.kind) {
+                let since = firstRefusal ?? .now
+                firstRefusal = since
+                let pause = max(1, problem.retryAfterSeconds ?? 0)
+                let isSafe = isIdempotent || problem.outcome == "notApplied"
+                guard isSafe, (.now - since) / .seconds(1) + pause <= patience else {
+                    throw ClientError.refused(problem)
+                }
+                try await Task.sleep(for: .seconds(pause))
+            }
+        }
+    }
+}
