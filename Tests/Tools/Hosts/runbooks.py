@@ -271,10 +271,10 @@ def disk_is_full(cluster: Cluster, _: Runbook) -> None:
     cluster.start("c")
 
 
-def node_is_slow(cluster: Cluster, _: Runbook) -> None:
+def node_is_slow(cluster: Cluster, book: Runbook) -> None:
     """A stopped process stands for a node whose disk does not recover."""
     cluster.processes["c"].send_signal(signal.SIGSTOP)
-    expect("the node is named", lambda: re.search("c is (suspect|dead)", dmcheck("node", "list").stdout), 60)
+    expect("the node is named", lambda: re.search("c is (suspect|dead)", book.run("node list")), 60)
     cluster.lose("c")
     cluster.start("c")
 
@@ -299,8 +299,12 @@ def nobody_gets_work(cluster: Cluster, book: Runbook) -> None:
     dmcheck("client", "quarantine", client, "--reason", "a test")
     cluster.people.add(20)
     expect("the dataset says that it waits", lambda: "wait" in book.run("dataset show", NAME=list(cluster.people.datasets)[-1]), 30)
-    for command, word in (("counts", "pending"), ("service list", "active"), ("client list", client), ("client show", "quarantined")):
-        expect(f"{command} says {word}", lambda: word in book.run(command, ID=client).lower())
+    expect("the work is counted", lambda: "pending" in book.run("counts").lower())
+    expect("the client is listed", lambda: client in book.run("client list"))
+    expect("its record says why", lambda: "a test" in book.run("client show", ID=client))
+    dmcheck("service", "pause", "dmcheck-bluesky")
+    expect("a paused service is named", lambda: "paused" in book.run("stats"), 30)
+    dmcheck("service", "resume", "dmcheck-bluesky")
     book.run("client reinstate", ID=client)
     expect("every shard has a leader", lambda: "no leader" not in book.run("node list"))
     cluster.work()
