@@ -76,6 +76,8 @@ struct RecordedFramesTests {
             #expect("\(field.value)" != "[]", "\(field)")
         }
         var lines = try (history() + extremes + [.found(registry), .found(Registry())] + eras(in: registry)).map(entry)
+        let ownChecker = ServiceChange(schema: .verdict, settings: [.init(name: .ownChecker, value: 1)])
+        lines.append(try entry(.putService(#require(ServiceName("own")), ownChecker)))
         for message in try messages(registry) {
             #expect("\(try PeerMessage(encoded: message.encoded()))" == "\(message)")
             lines.append(line(message, message.encoded()))
@@ -205,12 +207,15 @@ struct RecordedFramesTests {
         ]
         leading.condition.unlinked = [other]
         leading.condition.load = DatabaseLoad(milliseconds: 1, statements: 2, rows: 3, bytesWritten: 1 << 33, fsyncs: 5)
+        var overloaded = NodeReport(replicas: [], clockOffsetMilliseconds: 1)
+        overloaded.condition.isAtCapacity = true
         let answers: [CallAnswer] =
             outcomes.map { .registry($0, version: 8) } + [
                 .outcome(.refused(.throttled(retryAfterSeconds: 300))), .found(.refused(.notYours)), .room(300),
                 .drained, .report(NodeReport(replicas: replicas, clockOffsetMilliseconds: -9)),
                 .lost(Loss(reason: .overloaded, outcome: .unknown)), .notLeader(node), .notLeader(nil),
                 .report(troubled), .outcome(.refused(.noteChanged)), .report(measured), .report(leading),
+                .report(overloaded),
             ]
         let leads: [Announcement.LedGroup] = [
             .init(group: .registry, term: 1, ready: [], jobs: false, confirmed: nil),
@@ -225,7 +230,7 @@ struct RecordedFramesTests {
             .raft([.init(group: .registry, message: heartbeat), .init(group: .shard(shard), message: heartbeat)]),
             .registrySnapshot(heartbeat, image: [1, 2]), .leading(Announcement(wall: now, leads: leads)),
             .pushPull(try PushPull(sender: sender, registryVersion: 4, content: .agreement)),
-            .contacts(registry.contacts), .strain(.congested),
+            .contacts(registry.contacts), .strain(.congested), .strain(.full), .strain(.stalled),
         ]
     }
 }

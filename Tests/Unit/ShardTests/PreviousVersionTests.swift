@@ -66,7 +66,7 @@ struct PreviousVersionTests {
 
     @Test("all versions are recorded")
     func found() {
-        let released = ["1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a"]
+        let released = ["1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633"]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
     }
 
@@ -142,6 +142,7 @@ private struct Recording: Codable {
         let snapshotIndex = log(of: world.shards).count
         try checkGroupsAgain(in: world)
         try setClockBackByMistake(in: world)
+        try world.shards.configure(#require(ServiceName("own"))) { $0.settings.ownChecker = true }
         let entries = log(of: world.shards)
         for (index, entry) in zip(UInt64(1)..., entries) {
             let outcome = try machine.apply([(index, 1, entry)]).outcomes[0].outcome

@@ -51,7 +51,8 @@ extension RealNodes {
 
         @Test("all releases are recorded")
         func recorded() {
-            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + ["3a332fa", "f487807", "38b482a"]))
+            let later = ["3a332fa", "f487807", "38b482a", "8072633"]
+            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + later))
         }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
@@ -74,6 +75,10 @@ extension RealNodes {
                 if release == "655db8a" {
                     let rows = try await api.operate(.GET, "/v1/datasets/replaced/rows").json["items"].array
                     #expect(rows.map { $0["flags"].string?.contains("contactedElsewhere") } == [true, true, false])
+                }
+                if release == "8072633" {
+                    let service = try await api.operate(.GET, "/v1/services/own").json
+                    #expect(service["ownChecker"] == true)
                 }
                 #expect(try await api.operate(.GET, "/v1/counts").json["possiblyRenamed"].int == 1)
                 #expect(try await api.operate(.GET, "/v1/settings").json["unreportedUsersPerSource"].int == 2000)
