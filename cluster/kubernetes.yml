@@ -107,9 +107,10 @@ spec:
             - {name: https, containerPort: 7480}
             - {name: peer, containerPort: 7481}
             - {name: gossip, containerPort: 7481, protocol: UDP}
-          # A rollout waits here until the pod's own replicas have caught up. Copying them whole may take long, so it gets a day.
+          # A rollout waits here until the pod's own replicas have caught up and every shard has a leader, and so does the
+          # next eviction. Copying replicas whole may take long, so it gets a day.
           startupProbe:
-            httpGet: {path: /startupz, port: https, scheme: HTTPS}
+            httpGet: {path: "/startupz?ready=true", port: https, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 17280
@@ -117,8 +118,9 @@ spec:
             httpGet: {path: /healthz, port: https, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
+          # One lost shard must not take every pod out of the service.
           readinessProbe:
-            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            httpGet: {path: "/readyz?partial=true", port: https, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

@@ -28,6 +28,10 @@ package enum Limits {
     /// After this many announcement intervals in which no lease request has waited, leases are no longer paced. That is
     /// longer than the retry delay.
     static let calmChecks: Int = 10
+    /// For this many announcement intervals, a node remembers why leases are paced. That covers the calm ones.
+    static let strainChecks: Int = 3 * calmChecks
+    /// A disk is blamed if its writes wait so long, and so many times as long as those of most other nodes.
+    static let slowDisk: (milliseconds: Int, factor: Int) = (50, 4)
 
     /// Clients, and lease holders, in a shard leader's credential cache: about 1 MB for each kind. A miss costs one
     /// query.
@@ -156,9 +160,9 @@ package enum Limits {
     static let removedNodes = 4096
     /// How many names of removed nodes, and how many retired cluster secrets, are remembered.
     static let removedNames: Int = 1024
-    /// An invite link stays valid through this many removals of nodes. Each removal leaves a kilobyte of certificates
-    /// in the registry.
-    static let successions: Int = 16
+    /// An invite link stays valid through this many removals of nodes, and so does a `ca.pem` for its last day. Each
+    /// removal leaves a kilobyte of certificates in the registry, and half of that in the handshakes of that day.
+    package static let successions: Int = 16
     /// A member with a TCP link counts as cut off from UDP if no datagram has come from it for this time, plus two
     /// seconds for each member. A member probes every other member at least once in two rounds.
     static let gossipSilence: Duration = .seconds(10)
@@ -169,8 +173,7 @@ package enum Limits {
     static let joinTokens = 1000
     /// Gossip keys accepted for decryption: the previous, the current and the next.
     static let gossipKeys = 3
-    /// Cross-certificates from the current authority to earlier ones. Each removal adds one, valid for a day. Every
-    /// client handshake carries them, half a kilobyte each.
+    /// The length of ``ClusterSecrets/crossCertificates``. Old logs replay by it, so it must not change.
     static let crossCertificates = 8
     /// Former peer addresses kept per member, so that it is found if it moves back.
     static let formerPeers = 3
@@ -194,6 +197,11 @@ package enum Limits {
     /// This is four heartbeats, so callers are answered within a second of the last one.
     static let silence = Duration.milliseconds(650)
     static let silenceGrain = Duration.milliseconds(150)
+    /// How long a removal waits for a shard's majority. That covers a short pause of a node, the election and another
+    /// survey, and leaves time for the rest of the request.
+    static let majorityWait: Duration = .seconds(6)
+    /// A leader is forgotten after this many announcement intervals in which nothing has confirmed it.
+    static let unconfirmedChecks: Int = 4
     /// The timeout for a node's report.
     static let reportTimeout = Duration.seconds(1)
     /// The timeout for other nodes to deliver pending events to a home shard.

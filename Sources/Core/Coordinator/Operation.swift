@@ -179,6 +179,6 @@ extension Reply {
 
     /// Replaces the outcome of a loss, because other steps decide what the caller must assume.
     func ifLost(_ outcome: DeliveryOutcome) -> Reply {
-        loss.map { .lost(Loss(reason: $0.reason, outcome: outcome)) } ?? self
+        loss.map { .lost(Loss(reason: $0.reason, outcome: outcome).at($0.group)) } ?? self
     }
 }

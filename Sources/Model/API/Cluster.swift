@@ -114,8 +114,11 @@ public struct Cluster: Model {
         public var version: String?
         /// `true` if its disk does not answer. Its health is `suspect` then.
         public var diskStalled: Bool?
-        /// `true` while it holds new leases back, because its clients report more than it can store.
+        /// `true` while it holds new leases back, because the clients report more than some node can store.
         public var atCapacity: Bool?
+        /// Set if the leases of the whole cluster wait for this node: for its `disk`, for the `copy` of a shard that it
+        /// receives, or for its other `work`.
+        @Field(.oneOf(BottleneckCause.allCases.map(\.rawValue))) public var bottleneck: String? = nil
         /// The members that it reaches by TCP, but gets no UDP from; `nil` if there are none.
         public var noUDPFrom: [String]?
         /// Where the answering node reaches it, if it does not answer at `peer`.
@@ -214,6 +217,17 @@ public struct Cluster: Model {
         package init() {}
     }
 
+    /// Nodes that can fail together.
+    public struct Zone: Model {
+        /// Empty for the nodes that have no zone.
+        public var name: String = ""
+        /// Whether every shard and the registry would still serve if all of its nodes failed now.
+        public var survivesLoss: Bool = false
+
+        package static let schemaNote: String = "survivesLoss: whether the cluster would serve without the zone's nodes"
+        package init() {}
+    }
+
     /// The hash ring, which assigns shards to nodes.
     public struct Ring: Model {
         /// The version of the assignment.
@@ -269,6 +283,8 @@ public struct Cluster: Model {
     public var registryUnderReplicated: Bool?
     /// How many more nodes may fail, whichever they are, before a shard stops serving; `nil` from older nodes.
     @Always public var survivesFailures: Int? = nil
+    /// The members' zones; `nil` if none has one, and from older nodes.
+    public var zones: [Zone]?
     /// `true` if the answering node reaches no majority. The members that it calls dead may be serving.
     public var minority: Bool?
     /// After the certificate authority was replaced: when older copies of `ca.pem` stop working. `nil` once they have.
@@ -301,10 +317,15 @@ package enum VoterFault: String, CaseIterable, Sendable {
     case silent, damaged, diskStalled, missing, cutOff, copying, behind
 }
 
+/// The values of ``Cluster/Member/bottleneck``.
+package enum BottleneckCause: String, CaseIterable, Sendable {
+    case copy, disk, work
+}
+
 /// An accepted order to drain, undrain or remove a node.
 package struct NodeOrder: Model {
     package var name = ""
-    /// Set if the cluster will survive fewer failures without the node.
+    /// Set if the cluster will survive fewer failures without the node, or if an old `ca.pem` ends early.
     package var warning: String?
 
     package init() {}

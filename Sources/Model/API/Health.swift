@@ -7,12 +7,15 @@ package struct ShowReadiness: APIOperation {
     package static let endpoint = Endpoint<Readiness>(
         Self(), .GET, "/readyz", "The node can serve", access: .anyone, answers: .json(200, "The node is ready"),
         problems: [.unavailable])
+    @QueryItem(note: "for a balancer: the leaders of more than half of the shards are enough")
+    package var partial: Bool = false
 }
 
 package struct ShowStartup: APIOperation {
     package static let endpoint: Endpoint<Readiness> = Endpoint(
         Self(), .GET, "/startupz", "The node has caught up since its start", access: .anyone,
         answers: .json(200, "The node has caught up"), problems: [.unavailable])
+    @QueryItem(note: "for a rollout: /readyz must succeed too") package var ready: Bool = false
 }
 
 package struct ShowAuthority: APIOperation {

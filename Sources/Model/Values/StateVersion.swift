@@ -6,7 +6,7 @@
 package enum StateVersion {
     /// The newest version that this program applies. A new or changed command or query names its version in its
     /// `Needs`. It must be a version that no release has used.
-    package static let newest: UInt32 = 12
+    package static let newest: UInt32 = 13
 
     /// Added handles, DIDs, the platform of a service, the history of results and the setting `publicPage`.
     package static let bluesky: UInt32 = 2
@@ -54,4 +54,7 @@ package enum StateVersion {
     package static let departuresByTies: UInt32 = 11
     /// Added the setting `ownChecker`.
     package static let ownCheckers: UInt32 = 12
+    /// From this version on, the voters of every group are chosen by zone. Until then, a leader with an older program
+    /// would move them back.
+    package static let votersByZone: UInt32 = 13
 }

@@ -59,6 +59,8 @@ final class Adversary: SimulatedActor {
         case .crash: crash(nodes.prefix(1), in: cluster)
         case .crashOfMajority: crash(nodes.prefix(nodes.count / 2 + 1), in: cluster)
         case .crashOfAll: crash(nodes[...], in: cluster)
+        case .crashOfZone: switchOff(cluster.nodes(inZone: node.identity.zone), in: cluster)
+        case .isolationOfZone: isolate(cluster.nodes(inZone: node.identity.zone), in: cluster)
         case .pause: pause(node, in: cluster)
         case .stutter: stutter(node, until: cluster.time + cluster.draw(500...8_000), in: cluster)
         case .partition: partition(nodes, in: cluster)
@@ -78,7 +80,7 @@ final class Adversary: SimulatedActor {
         case .flood: flood(node, in: cluster)
         case .crashOfLeader: targetLeader(of: nodes, in: cluster) { crash([$0], in: cluster) }
         case .pauseOfLeader: targetLeader(of: nodes, in: cluster) { pause($0, in: cluster) }
-        case .isolationOfLeader: targetLeader(of: nodes, in: cluster) { isolate($0, in: cluster) }
+        case .isolationOfLeader: targetLeader(of: nodes, in: cluster) { isolate([$0], in: cluster) }
         }
     }
 
@@ -92,6 +94,15 @@ final class Adversary: SimulatedActor {
             cluster.after(cluster.draw(cluster.random.oneIn(4) ? 2_000...12_000 : 100...1_500)) {
                 if !node.isRetired, !node.isSwitchedOff { try node.boot() }
             }
+        }
+    }
+
+    /// Cuts the power of all the nodes, and brings it back for all. That may be after they were declared lost.
+    private func switchOff(_ nodes: [SimulatedNode], in cluster: SimulatedCluster) {
+        let running = nodes.filter(\.isRunning)
+        for node in running { node.crash(losingPower: true) }
+        cluster.after(cluster.draw(1_000...15_000)) {
+            for node in running where !node.isRetired && !node.isSwitchedOff { try node.boot() }
         }
     }
 
@@ -128,9 +139,9 @@ final class Adversary: SimulatedActor {
         failure(leader)
     }
 
-    /// Cuts the node off in one or both directions. The cut may or may not last long enough for an election.
-    private func isolate(_ node: SimulatedNode, in cluster: SimulatedCluster) {
-        cluster.partition([node], oneWay: cluster.random.oneIn(3))
+    /// Cuts the nodes off in one or both directions. The cut may or may not last long enough for an election.
+    private func isolate(_ nodes: [SimulatedNode], in cluster: SimulatedCluster) {
+        cluster.partition(nodes, oneWay: cluster.random.oneIn(3))
         cluster.after(cluster.draw(cluster.random.oneIn(3) ? 4_000...15_000 : 500...3_000)) { cluster.repairCuts() }
     }
 
@@ -312,6 +323,9 @@ package struct FailureMix: Sendable {
     package var crashOfLeader = 0
     package var pauseOfLeader = 0
     package var isolationOfLeader = 0
+    /// These two hit all nodes of one zone.
+    package var crashOfZone = 0
+    package var isolationOfZone = 0
 
     package init() {}
 
@@ -323,7 +337,8 @@ package struct FailureMix: Sendable {
             (.refusal, refusal), (.datagramReordering, datagramReordering), (.fullDisk, fullDisk),
             (.writeError, writeError), (.damage, damage), (.clockDrift, clockDrift), (.misconduct, misconduct),
             (.flood, flood), (.crashOfLeader, crashOfLeader), (.pauseOfLeader, pauseOfLeader),
-            (.isolationOfLeader, isolationOfLeader), (.wrongDate, wrongDate),
+            (.isolationOfLeader, isolationOfLeader), (.wrongDate, wrongDate), (.crashOfZone, crashOfZone),
+            (.isolationOfZone, isolationOfZone),
         ]
     }
 }
@@ -335,4 +350,5 @@ private enum Failure {
     case clockJump, clockDrift, wrongDate
     case misconduct, flood
     case crashOfLeader, pauseOfLeader, isolationOfLeader
+    case crashOfZone, isolationOfZone
 }

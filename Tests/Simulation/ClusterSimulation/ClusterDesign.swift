@@ -9,6 +9,8 @@ package struct ClusterDesign: Sendable {
     package var stateVersion = StateVersion.newest
     package var shardCount = 4
     package var replicationFactor = 3
+    /// The zone and the weight of each node, in order of creation. Further nodes begin at the start again.
+    package var machines: [(zone: String, weight: Int)] = [("", 1)]
     /// The founding operators.
     package var operators: [(name: String, secret: SecretHash)] = []
     /// Whether the founding operators are revoked when the founding node is removed, as the real first operator is.
@@ -25,11 +27,12 @@ package struct ClusterDesign: Sendable {
     package init() {}
 
     /// Makes a node's identity. Placement uses an unkeyed hash, because it need not be secret in a simulation.
-    func identity(_ node: NodeID, name: String, port: Int) -> NodeIdentity {
+    func identity(_ node: NodeID, name: String, number: Int) -> NodeIdentity {
+        let (port, machine) = (7480 + 10 * number, machines[number % machines.count])
         let shardCount = shardCount
         var identity = NodeIdentity(
             node: node, cluster: "simulated", name: name, http: "127.0.0.1:\(port)", peer: "127.0.0.1:\(port + 1)",
-            zone: "", weight: 1, shardCount: shardCount, replicationFactor: replicationFactor,
+            zone: machine.zone, weight: machine.weight, shardCount: shardCount, replicationFactor: replicationFactor,
             placement: { key in
                 let hash: UInt64 =
                     switch key {

@@ -295,6 +295,6 @@ extension SimulatedNode {
         JoiningNode(
             node: identity.node, key: identity.key, name: identity.name, http: identity.http, peer: identity.peer,
             zone: identity.zone,
-            weight: identity.weight, tokenDigest: tokenDigest)
+            weight: identity.weight, tokenDigest: tokenDigest, stateVersion: identity.stateVersion)
     }
 }

@@ -12,6 +12,11 @@ package struct Scenario {
     package var volunteers = 6
     package var users = 400
     package var shards = 4
+    /// The replicas, the zones and the weights. The run sets the rest.
+    package var design = ClusterDesign()
+    /// How often an operator pins a random shard to a random node, before the work begins.
+    package var pins = 0
+    package var replaceAfterSeconds = 60
     /// The number of agreeing observations needed for a verdict.
     package var redundancy = 1
     /// Whether verdicts are confirmed by sampling. The first volunteer then lies about every user.
@@ -91,6 +96,8 @@ package struct RunCounters: Hashable, Sendable {
     package var elections: Int = 0
     /// How often nodes were killed because the status said that the cluster survives it.
     package var promisesTried: Int = 0
+    /// The same for whole zones.
+    package var zonePromisesTried = 0
     /// Requests that were forwarded.
     package var forwardedCalls = 0
     package var crashes = 0

@@ -30,7 +30,7 @@ final class ScenarioRun {
         self.scenario = scenario
         let token = SecretHash.simulated(0)
         caller = .operator(name: "root", token)
-        var design = ClusterDesign()
+        var design = scenario.design
         design.shardCount = scenario.shards
         design.keptLogBytes = scenario.keptLogBytes
         design.hasSecret = scenario.changes.contains { if case .wipe = $0 { true } else { false } }
@@ -73,7 +73,9 @@ final class ScenarioRun {
     func prepare() throws {
         try awaitReadiness()
         cluster.add(nodeOperator)
-        let hasGrown = try cluster.run(within: .seconds(120)) { nodeOperator.isDone || !findings.isEmpty }
+        let hasGrown = try cluster.run(within: .seconds(40 * max(3, scenario.nodes))) {
+            nodeOperator.isDone || !findings.isEmpty
+        }
         if !hasGrown { report("the cluster did not grow to \(scenario.nodes) nodes") }
         let (lease, grace): (Int, Int) = scenario.asksForShortLeases ? (18, 15) : (5, 2)
         for volunteer in volunteers where scenario.asksForShortLeases { volunteer.wish = (seconds: 4, users: 5) }
@@ -90,8 +92,9 @@ final class ScenarioRun {
         settings.malfunction.enabled = false
         // All clients share one source address, and many leases are never reported.
         settings.unreportedUsersPerSource = 1_000_000
-        settings.replaceAfterSeconds = 60
+        settings.replaceAfterSeconds = scenario.replaceAfterSeconds
         _ = try cluster.answer(to: RegistryCall(.putSettings(settings)).by(caller))
+        for _ in 0..<scenario.pins { try cluster.pinRandomShard(by: caller) }
         if scenario.samplesTrust { try prepareTrust() }
         try accounts?.prepare()
     }
@@ -202,6 +205,7 @@ final class ScenarioRun {
         try cluster.auditReplicas(auditor, scenario.fingerprint)
         try auditOperations()
         span.end = cluster.counters
+        try cluster.auditZones(by: caller)
         if let witness = cluster.randomEndpoint() { try cluster.auditStatus(at: witness, by: caller) }
     }
 
@@ -336,7 +340,7 @@ final class ScenarioRun {
 
 extension ClusterView {
     /// A short description for the finding that the cluster has not settled.
-    fileprivate var summary: String {
+    var summary: String {
         let members = members.map { "\($0.name) \($0.state) \($0.health) \($0.shards)/\($0.leaders)" }
         let moves = shards.filter { $0.move != nil || $0.leader == nil }.map {
             "\($0.id): leader \($0.leader.map(\.description) ?? "none"), move \(String(describing: $0.move))"

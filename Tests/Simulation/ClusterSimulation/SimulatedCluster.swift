@@ -71,7 +71,7 @@ package final class SimulatedCluster {
     /// Creates a node with a new identity, without starting it.
     func addNode(name: String, disk: (NodeIdentity) throws -> SimulatedDisk) rethrows -> SimulatedNode {
         let id = NodeID(rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
-        let identity = design.identity(id, name: name, port: 7480 + 10 * nodes.count)
+        let identity = design.identity(id, name: name, number: nodes.count)
         let node = SimulatedNode(number: nodes.count, identity: identity, disk: try disk(identity), cluster: self)
         nodes.append(node)
         return node

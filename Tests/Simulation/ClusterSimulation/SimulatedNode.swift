@@ -11,7 +11,7 @@ package final class SimulatedNode {
     package let number: Int
     package var identity: NodeIdentity
     /// The factor by which its log writes are slowed down.
-    var diskSlowdown = 1
+    package var diskSlowdown = 1
     package private(set) var crashes = 0
     /// The alarms raised by all of its processes.
     package private(set) var alarms: [Alarm] = []

@@ -7,7 +7,7 @@ import Values
 
 extension SimulatedCluster {
     /// How long an election may take, with a silent link's timeout and one split vote.
-    private static let electionSeconds: Int = 8
+    static let electionSeconds: Int = 8
 
     /// Reads the status at `witness`, and kills as many nodes as it says that the cluster survives. Every shard must then
     /// take a write. No fault may have begun in the last five seconds.
@@ -41,7 +41,7 @@ extension SimulatedCluster {
     }
 
     /// Writes to each shard through every running node, because some of them may be cut off.
-    private func shardsWithoutWrite(by caller: Caller) throws -> [ShardID] {
+    func shardsWithoutWrite(by caller: Caller) throws -> [ShardID] {
         var silent = allShards
         for _ in 0..<Self.electionSeconds where !silent.isEmpty {
             let writes = silent.flatMap { shard in

@@ -127,7 +127,7 @@ final class UserOperator: SimulatedActor {
             absent.insert(name)
             unacknowledged.remove(name)
         case (_, .failure(.internalError(let detail))): findings.report("internal error: \(detail)")
-        case (_, .failure(.timeout(let outcome))), (_, .failure(.unavailable(let outcome, _))):
+        case (_, .failure(.timeout(let outcome))), (_, .failure(.unavailable(let outcome, _, _))):
             if outcome == .unknown { noteUnknownOutcome(action) }
             retry = action
         case (_, .failure(let refusal)): findings.report("the operator was refused: \(refusal)")

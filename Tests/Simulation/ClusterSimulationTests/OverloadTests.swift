@@ -46,8 +46,11 @@ struct OverloadTests {
             #expect(try #require(waits.max()) < .seconds(5))
             #expect(view.shards.map(\.term) == terms)
             #expect(view.members.allSatisfy { $0.isAtCapacity })
+            #expect(!view.members.contains { $0.bottleneck == .disk })
             #expect(cluster.nodes.flatMap(\.alarms).allSatisfy { $0 == .atCapacity })
-            let others = crowd.refusals.filter { if case .unavailable(.notApplied, _) = $0 { false } else { true } }
+            let others = crowd.refusals.filter {
+                if case .unavailable(.notApplied, _, .capacity) = $0 { false } else { true }
+            }
             #expect(others.count == 0, "\(Set(others))")
 
             crowd.isHoarding = true
@@ -56,6 +59,24 @@ struct OverloadTests {
             #expect(stillAtCapacity == 0, "requests that get no lease are no load")
             #expect(cluster.findings.list == [])
         }
+    }
+
+    private func bottlenecks(of three: ThreeNodes) throws -> [String: Bottleneck] {
+        try three.view(at: three.node("n1")).members.reduce(into: [:]) { $0[$1.name] = $1.bottleneck }
+    }
+
+    @Test("one node that holds all leases back is named, with the cause", arguments: [Bottleneck.disk, .work])
+    func I18_slowNode(cause: Bottleneck) throws {
+        let three = try ThreeNodes(seed: 1, shards: 3)
+        let crowd = try Crowd(in: three, users: 90_000)
+        let slow = try three.node("n2")
+        if cause == .disk { slow.diskSlowdown = 200 } else { slow.applyingByte = Self.applyingByte }
+        crowd.grow(to: 100)
+        for _ in 0..<30 where !slow.alarms.contains(.atCapacity) { try three.cluster.run(for: .seconds(1)) }
+        try three.cluster.run(for: .seconds(3))
+
+        let causes = try bottlenecks(of: three)
+        #expect(causes == ["n2": cause])
     }
 
     @Test("a shard with a full queue refuses a report before it is decoded")
@@ -120,7 +141,10 @@ struct OverloadTests {
 
         let transfers = cluster.counters.transfers
         try absent.boot()
-        try cluster.run(for: .seconds(35))
+        try cluster.run(for: .seconds(24))
+        let causes = try bottlenecks(of: three)
+        #expect(causes == [absent.identity.name: .copy])
+        try cluster.run(for: .seconds(11))
         let accepted = crowd.accepted
         try cluster.run(for: .seconds(15))
         let view = try three.view(at: leader)

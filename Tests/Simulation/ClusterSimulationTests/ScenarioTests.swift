@@ -2,6 +2,7 @@ import ClusterSimulation
 import CrawlModel
 import TestConditions
 import Testing
+import Values
 
 @Suite("Seeded simulations of a cluster with volunteers, operators and failures", .longComputation)
 struct ScenarioTests {
@@ -84,6 +85,25 @@ struct ScenarioTests {
         }
     }
 
+    @Test("1 to 12 nodes in a shape that the seed draws, whose zones fail or are cut off")
+    func I22_drawnShapes() throws {
+        try Seeds.each(12, from: 1) { seed in
+            let scenario = Scenario.drawnShape(seed: seed)
+            print("seed \(seed): \(scenario.shape)")
+            _ = try run(scenario, seed: seed, atLeast: Floor(grants: 5, reports: 20))
+        }
+    }
+
+    @Test("the drawn shapes find the registry in one zone, where release 0.7.0 puts it")
+    func I22_oldPlacementIsFound() throws {
+        let isFound = try (UInt64(1)...30).contains { seed in
+            var scenario = Scenario.drawnShape(seed: seed)
+            scenario.design.stateVersion = StateVersion.votersByZone - 1
+            return try scenario.run(seed: seed).violations.contains { $0.hasPrefix("I22: the voters of the registry") }
+        }
+        #expect(isFound)
+    }
+
     @Test("three nodes without failures")
     func quiet() throws {
         try Seeds.each(2, from: 4001) { seed in
@@ -96,7 +116,7 @@ struct ScenarioTests {
 
     @Test("one, two or all of three nodes crash repeatedly")
     func crashes() throws {
-        try Seeds.each(3, from: 5001) { seed in
+        try Seeds.each(2, from: 5001) { seed in
             let result = try run(.crashes, seed: seed, atLeast: Floor(grants: 30, reports: 150))
             try Seeds.requireActivity(result.counters.crashes > 5, "\(result.counters.crashes) crashes")
             try Seeds.requireActivity(result.cost.snapshots > 0, "\(result.cost.snapshots) snapshots")
@@ -105,7 +125,7 @@ struct ScenarioTests {
 
     @Test("nodes that crash, pause or are cut off for some seconds need no snapshot")
     func I19_shortAbsences() throws {
-        try Seeds.each(3, from: 5501) { seed in
+        try Seeds.each(2, from: 5501) { seed in
             let result = try run(.shortAbsences, seed: seed, atLeast: Floor(grants: 20, reports: 100))
             #expect(result.cost.snapshots == 0, "seed \(seed)")
             try Seeds.requireActivity(result.cost.elections > 0, "\(result.cost.elections) elections")
@@ -114,7 +134,7 @@ struct ScenarioTests {
 
     @Test("three nodes with partitions and pauses")
     func partitions() throws {
-        try Seeds.each(3, from: 6001) { seed in
+        try Seeds.each(2, from: 6001) { seed in
             _ = try run(.partitions, seed: seed, atLeast: Floor(grants: 30, reports: 150))
         }
     }

@@ -38,7 +38,7 @@ struct UnknownOutcomeTests {
         #expect(wasReported, "seed \(seed)")
         guard case .failure(let refusal) = answer else { return }
         switch refusal {
-        case .unavailable(.notApplied, _), .timeout(.notApplied): Issue.record("seed \(seed): \(refusal)")
+        case .unavailable(.notApplied, _, _), .timeout(.notApplied): Issue.record("seed \(seed): \(refusal)")
         default: break
         }
     }

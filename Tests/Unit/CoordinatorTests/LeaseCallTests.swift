@@ -144,7 +144,7 @@ struct LeaseCallTests {
         for _ in 0..<300 {
             refusals.insert(try test.answer(to: ReportCall(lease: id, rows: rows).by(test.caller)).refusal)
         }
-        #expect(refusals == [nil, .unavailable(.notApplied, retryAfterSeconds: 1)])
+        #expect(refusals == [nil, .because(of: .capacity)])
         #expect(test.script.exchange.count <= 100)
     }
 

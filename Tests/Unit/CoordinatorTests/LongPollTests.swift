@@ -97,6 +97,6 @@ struct LongPollTests {
         try test.node.run(for: .seconds(1))
         #expect(test.node.takeAnswer(to: request)?.leases == [])
         #expect(test.node.isDrained)
-        #expect(try test.answer(to: test.order()).refusal == .unavailable(.notApplied, retryAfterSeconds: 1))
+        #expect(try test.answer(to: test.order()).refusal == .because(of: .shutdown))
     }
 }

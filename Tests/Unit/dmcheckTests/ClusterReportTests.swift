@@ -192,6 +192,27 @@ struct ClusterReportTests {
         }
     }
 
+    @Test(
+        "a node that holds all leases back is named, with the cause",
+        arguments: [
+            ("disk", "the disk of n2 is slow"), ("copy", "a shard to n2 is slow"), ("work", "only n2 cannot keep up"),
+        ])
+    func bottleneck(cause: String, words: String) throws {
+        var cluster = try cluster([member("n1"), member("n2")], [])
+        cluster.members[0].atCapacity = true
+        cluster.members[1].bottleneck = cause
+        #expect(ClusterReport(cluster).notes.joined().contains(words))
+    }
+
+    @Test("the summary says for each zone whether its loss is survived")
+    func zones() throws {
+        var cluster = try cluster([member("n1")], [])
+        #expect(ClusterReport(cluster).zoneTolerance == nil)
+        cluster.zones = ["", "a", "b"].map { name in .with { ($0.name, $0.survivesLoss) = (name, !name.isEmpty) } }
+        let line = "survives the loss of zone a or zone b, but cannot survive the loss of the nodes without a zone"
+        #expect(ClusterReport(cluster).summary.contains(line))
+    }
+
     @Test("a node without shards or leaderships has no holdings to report")
     func holdsNothing() throws {
         let empty = member("n2", shards: 0).replacing("\"leaders\":1", with: "\"leaders\":0")

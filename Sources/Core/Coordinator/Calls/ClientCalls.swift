@@ -88,7 +88,9 @@ package struct RegistrationCall: CoordinatorCall, Operation {
             registration.invite = invite.map(InviteID.init(digest:))
             node.propose(.register(client, registration), to: node.home(of: client), then(.registered))
         case .rested:
-            guard node.leads(node.home(of: client)) else { throw Loss.deposed.refusal }
+            guard node.leads(node.home(of: client)) else {
+                throw Loss.deposed.at(.shard(node.home(of: client))).refusal
+            }
             node.admit(.register(client, registration), to: node.home(of: client), then(.registered))
         }
     }

@@ -94,12 +94,18 @@ package struct ClusterCall: OperatorCall {
 /// The reasons why the node cannot serve, one sentence each. Empty if it is ready. Anyone may ask.
 package struct ReadinessCall: CoordinatorCall {
     private let isAboutStartup: Bool
+    private let isPartial: Bool
 
-    /// - Parameter isAboutStartup: asks instead why its own replicas have not caught up since its start.
-    package init(isAboutStartup: Bool = false) { self.isAboutStartup = isAboutStartup }
+    /// - Parameters:
+    ///   - isAboutStartup: asks instead why its own replicas have not caught up since its start.
+    ///   - isPartial: whether the leaders of more than half of the shards are enough (I23).
+    package init(isAboutStartup: Bool = false, isPartial: Bool = false) {
+        self.isAboutStartup = isAboutStartup
+        self.isPartial = isPartial
+    }
 
     package func plan(for caller: Caller, in cluster: some ClusterFacts) -> Plan<[String]> {
-        Plan(.success(isAboutStartup ? cluster.startupObstacles : cluster.obstacles), as: nil)
+        Plan(.success(isAboutStartup ? cluster.startupObstacles : cluster.obstacles(isPartial: isPartial)), as: nil)
     }
 }
 

@@ -28,6 +28,8 @@ package struct ClusterView: Hashable, Sendable {
     package var isRegistryUnderReplicated: Bool = false
     /// How many more nodes may fail, whichever they are, before a shard or the registry has no majority.
     package var survivesFailures: Int = 0
+    /// In order of names; empty if no member has a zone.
+    package var zones: [Zone] = []
     /// The voters that each shard should have.
     package var replicationFactor: Int = 0
     /// Whether this node reaches too few members to know how the cluster is.
@@ -55,6 +57,13 @@ package struct ClusterView: Hashable, Sendable {
         case behind
     }
 
+    package struct Zone: Hashable, Sendable {
+        /// Empty for the members without a zone.
+        package var name: String
+        /// Whether every group has a majority of working voters outside it.
+        package var survivesLoss: Bool
+    }
+
     package struct Member: Hashable, Sendable {
         package var name: String
         package var id: NodeID
@@ -80,6 +89,8 @@ package struct ClusterView: Hashable, Sendable {
         package var isDiskStalled: Bool = false
         /// Whether it holds new leases back.
         package var isAtCapacity: Bool = false
+        /// Set if the leases of the whole cluster wait for this node.
+        package var bottleneck: Bottleneck?
         /// The members to which it has a TCP link, but from which it receives no UDP datagrams.
         package var unheard: [NodeID] = []
         package var findings: [NodeReport.Finding] = []

@@ -116,7 +116,9 @@ package protocol ClusterFacts {
     var operatorUses: OperatorUses { get }
     var now: Moment { get }
     /// The reasons why the node cannot serve, one sentence each. Empty if it is ready.
-    var obstacles: [String] { get }
+    ///
+    /// - Parameter isPartial: whether the leaders of more than half of the shards are enough.
+    func obstacles(isPartial: Bool) -> [String]
     /// What the node has not caught up with since its start. Once this is empty, it stays so.
     var startupObstacles: [String] { get }
 }

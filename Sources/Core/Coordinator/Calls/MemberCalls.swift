@@ -99,8 +99,8 @@ package struct MemberCall: OperatorCall {
     var member: NodeID?
     var isProposed = false
     var survey = ReportSurvey()
-    /// Until then, a shard without a leader may only be changing it.
-    var leaderPatience: Duration = .zero
+    /// Until then, a shard without a majority may only be waiting for a paused node or an election.
+    var majorityPatience: Duration = .zero
 
     /// Moves all shard replicas off the node.
     package static func drain(_ name: String) -> Self { Self(name: name, isLeaving: false) }
@@ -121,7 +121,7 @@ package struct MemberCall: OperatorCall {
             try reply.expect(registry: .current)
             member = node.registry.member(named: name)?.node
             guard member != nil else { throw .noNode(name, in: node.registry) }
-            leaderPatience = node.now.monotonic + Limits.leaderWait
+            majorityPatience = node.now.monotonic + Limits.majorityWait
             try beginSurvey(in: &node)
         case .rested: try beginSurvey(in: &node)
         case .reported:
@@ -141,7 +141,7 @@ package struct MemberCall: OperatorCall {
     private mutating func propose(in node: inout NodeContext) throws(Refusal) {
         guard let member, node.registry.member(member) != nil else { throw .notFound("\(name) has just been removed") }
         if let shard = shardLost(without: member, in: node) {
-            if survey.leadership(of: .shard(shard)) == nil, node.now.monotonic < leaderPatience {
+            if node.now.monotonic < majorityPatience {
                 return node.wake(after: Limits.surveyRetry, then(.rested))
             }
             throw .conflict(
@@ -155,6 +155,7 @@ package struct MemberCall: OperatorCall {
     /// A shard that has no majority without the node and would lose its data.
     private func shardLost(without gone: NodeID, in node: NodeContext) -> ShardID? {
         node.shards.first { shard in
+            guard node.registry.replica(of: .shard(shard), on: gone) != nil else { return false }
             guard let leadership = survey.leadership(of: .shard(shard)) else {
                 // The shard has no leader, so assume that it has no majority.
                 return node.health(of: gone) == .dead

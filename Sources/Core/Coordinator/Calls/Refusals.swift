@@ -19,9 +19,18 @@ package enum Refusal: Error, Hashable, Sendable {
     case idempotencyMismatch
     case rateLimited(retryAfterSeconds: Int)
     /// No leader, or too many requests under way: it may be tried again.
-    case unavailable(DeliveryOutcome, retryAfterSeconds: Int)
+    case unavailable(DeliveryOutcome, retryAfterSeconds: Int, cause: Unavailability = .change)
     case timeout(DeliveryOutcome)
     case internalError(String)
+}
+
+/// Why a request is refused for the moment (I23).
+package enum Unavailability: Hashable, Sendable {
+    case noLeader(GroupKey)
+    case capacity
+    case shutdown
+    /// A change that is under way, such as a shard's first configuration or another registration of the client.
+    case change
 }
 
 /// The failure of a command or query: it was not executed, or its outcome is unknown.
@@ -30,6 +39,8 @@ package struct Loss: Error, Hashable, Sendable, PackedRecord {
     package let reason: Reason
     /// Whether it may have been executed anyway.
     package let outcome: DeliveryOutcome
+    /// The group that was asked. It is not sent, because the calling node knows it.
+    private(set) var group: GroupKey?
 
     package init(reason: Reason, outcome: DeliveryOutcome) {
         self.reason = reason
@@ -42,10 +53,17 @@ package struct Loss: Error, Hashable, Sendable, PackedRecord {
     static let tooLarge = Loss(reason: .tooLarge, outcome: .notApplied)
     static let fault = Loss(reason: .fault, outcome: .unknown)
 
+    func at(_ group: GroupKey?) -> Loss {
+        var loss = self
+        loss.group = group
+        return loss
+    }
+
     /// The refusal returned to the caller.
     var refusal: Refusal {
         switch reason {
-        case .noLeader, .overloaded: .unavailable(outcome, retryAfterSeconds: Limits.busyRetrySeconds)
+        case .noLeader: .because(of: group.map { .noLeader($0) } ?? .change, outcome)
+        case .overloaded: .because(of: .capacity, outcome)
         case .tooLarge: .invalidFields(field: "body", detail: "too large for one log entry; send it in smaller parts")
         case .fault: .internalError("the shard's store failed; see the node's log")
         }
@@ -89,6 +107,11 @@ extension Refusal {
             self = .unavailable(.notApplied, retryAfterSeconds: Limits.busyRetrySeconds)
         case .confirmSlots, .notFinished: self = .internalError("a shard requested a completed step")
         }
+    }
+
+    /// The node is unavailable, and asks for the usual delay.
+    package static func because(of cause: Unavailability, _ outcome: DeliveryOutcome = .notApplied) -> Refusal {
+        .unavailable(outcome, retryAfterSeconds: Limits.busyRetrySeconds, cause: cause)
     }
 
     /// A shard's reply has the wrong type for its command or query.

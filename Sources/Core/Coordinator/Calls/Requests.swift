@@ -19,7 +19,11 @@ struct Requests: Sendable {
         load = ClientLoad(threads: applierThreads)
     }
 
-    var hasRoom: Bool { ending != .draining && running.count < Limits.requestsUnderWay }
+    /// Why no further request is taken; `nil` if there is room.
+    var obstacle: Unavailability? {
+        if ending == .draining { return .shutdown }
+        return running.count < Limits.requestsUnderWay ? nil : .capacity
+    }
 
     func operation(of id: RequestID) -> OperationID? { running[id] }
 

@@ -25,7 +25,7 @@ extension NodeState {
     {
         // A node that takes no more calls must still say so.
         if plan.role == nil, case .result(.success) = plan.work { return plan.work }
-        guard requests.hasRoom else { throw Loss.noLeader.refusal }
+        if let obstacle = requests.obstacle { throw .because(of: obstacle) }
         if registry.version > 0, registry.stateVersion < plan.needs.version {
             throw .conflict("this request needs the new program on every node; finish the upgrade")
         }
@@ -52,9 +52,21 @@ extension NodeState {
         registry.members.count { $0.node == identity.node || peers.isConnected($0.node) }
     }
 
-    var obstacles: [String] {
+    func obstacles(isPartial: Bool) -> [String] {
         var reasons: [String] = []
         if registry.version == 0 { reasons.append("there is no registry yet") }
+        // Leases and results need only their shards, and no leader of the registry.
+        let reachesEnough = isPartial && 2 * shards.count(where: serves) > shards.count
+        if !reachesEnough { reasons += missingLeaders }
+        if isClockSetBack, mayBeginEra { reasons.append("the clock was set back, and this node is adjusting to it") }
+        if isDiskStalled { reasons.append("this node's disk does not answer") }
+        if requests.ending != .none { reasons.append("the node is shutting down") }
+        return reasons
+    }
+
+    /// Says which leaders are out of reach, and why.
+    private var missingLeaders: [String] {
+        var reasons: [String] = []
         if isMinority {
             reasons.append(
                 "this node is in a minority: it reaches \(reachedMembers) of \(registry.members.count) members")
@@ -70,9 +82,6 @@ extension NodeState {
         }
         let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
         if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
-        if isClockSetBack, mayBeginEra { reasons.append("the clock was set back, and this node is adjusting to it") }
-        if isDiskStalled { reasons.append("this node's disk does not answer") }
-        if requests.ending != .none { reasons.append("the node is shutting down") }
         return reasons
     }
 

@@ -115,7 +115,7 @@ struct Unregistration: Operation {
 
     /// Schedules a retry if this node still leads the home shard. Otherwise the next leader resumes the work.
     private func retryLater(in node: inout NodeContext) throws(Refusal) {
-        guard node.leads(node.home(of: client)) else { throw Loss.deposed.refusal }
+        guard node.leads(node.home(of: client)) else { throw Loss.deposed.at(.shard(node.home(of: client))).refusal }
         node.wake(after: Limits.recoveryRetry, then(.retry))
     }
 }

@@ -107,8 +107,10 @@ struct CatchUps: Sendable {
         for replica in records.keys { records[replica]?.held = nil }
     }
 
-    /// Whether the log is held for a replica that can be expected to take it.
-    var hasPromisingCopy: Bool { records.values.contains { $0.held != nil && $0.isReachable && !$0.isStalled } }
+    /// The replicas for which the log is held, and that can be expected to take it. They are in no order.
+    var promisingCopies: [ReplicaID] {
+        records.compactMap { $1.held != nil && $1.isReachable && !$1.isStalled ? $0 : nil }
+    }
 
     // MARK: Progress
 

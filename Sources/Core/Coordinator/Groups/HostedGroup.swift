@@ -230,7 +230,7 @@ struct HostedGroup: Sendable {
                     first.committedAt = agenda.now.monotonic
                     applying.append(first)
                 } else {
-                    agenda.fail(first.ticket, Loss(reason: .noLeader, outcome: .notApplied))
+                    agenda.fail(first.ticket, .noLeader.at(key))
                 }
             }
         }
@@ -278,13 +278,13 @@ struct HostedGroup: Sendable {
 
     /// Fails all uncommitted proposals with an unknown outcome.
     mutating func loseProposed(as loss: Loss = .deposed, in agenda: inout Agenda) {
-        for awaited in proposed { agenda.fail(awaited.ticket, loss) }
+        for awaited in proposed { agenda.fail(awaited.ticket, loss.at(key)) }
         proposed = []
     }
 
     /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
     mutating func loseAwaited(as loss: Loss = .deposed, in agenda: inout Agenda) {
-        for awaited in applying { agenda.fail(awaited.ticket, loss) }
+        for awaited in applying { agenda.fail(awaited.ticket, loss.at(key)) }
         applying = []
         loseProposed(as: loss, in: &agenda)
     }
@@ -427,8 +427,8 @@ struct HostedGroup: Sendable {
         guard isSilent(at: agenda.now.monotonic), leads else { return }
         loseProposed(in: &agenda)
         let (proposals, questions) = takeUnsent()
-        for proposal in proposals { agenda.fail(proposal.ticket, .noLeader) }
-        for question in questions { agenda.fail(question.ticket, .noLeader) }
+        for proposal in proposals { agenda.fail(proposal.ticket, .noLeader.at(key)) }
+        for question in questions { agenda.fail(question.ticket, .noLeader.at(key)) }
     }
 
     /// Whether the group's leader, or for a leader its quorum, has been silent for too long.

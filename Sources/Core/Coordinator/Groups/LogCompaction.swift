@@ -146,13 +146,16 @@ extension NodeState {
         }
     }
 
-    /// Whether the clients must wait, because the log that is held for copies would soon exceed its bound. Those copies
-    /// would have to begin again, and might never end (I13).
-    var needsQuietForCopies: Bool {
+    /// The nodes for which the clients must wait, because the log that is held for their copies would soon exceed its
+    /// bound. Those copies would have to begin again, and might never end (I13).
+    var receiversOfSlowCopies: [NodeID] {
         let copied = groups.indices.filter {
-            groups[$0].catchUps.hasPromisingCopy && groups[$0].keepsCheckpointedEntries
+            !groups[$0].catchUps.promisingCopies.isEmpty && groups[$0].keepsCheckpointedEntries
         }
-        return copied.reduce(0) { $0 + groups[$1].checkpointedBytes } > identity.mostLogBytes / 2
+        guard copied.reduce(0, { $0 + groups[$1].checkpointedBytes }) > identity.mostLogBytes / 2 else { return [] }
+        return copied.flatMap { position in
+            groups[position].catchUps.promisingCopies.compactMap { registry.node(of: $0, in: groups[position].key) }
+        }
     }
 
     /// Bounds the memory that slow replicas and copies can take. The largest logs drop all that their files hold.

@@ -155,7 +155,7 @@ extension NodeState {
             propose(command, ticket: ticket)
         case (.sources(let shard, let tallies), let ticket?):
             let room = sources.count(tallies, at: shard, budget: sourceBudget, in: &agenda)
-            agenda.complete(ticket, with: room.map(Reply.room) ?? .lost(.noLeader))
+            agenda.complete(ticket, with: room.map(Reply.room) ?? .lost(.noLeader.at(.shard(shard))))
         case (.drain, _), (.report, _), (_, nil): break
         }
     }

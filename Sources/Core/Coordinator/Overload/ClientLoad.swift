@@ -4,6 +4,7 @@ import HashRing
 /// the calls of operators do not pass through here.
 struct ClientLoad: Sendable {
     var leases: LeasePacing = LeasePacing()
+    var history: StrainHistory = StrainHistory()
     /// By the thread that applies them.
     private var reports: [ReportQueue]
     /// The shard of each report that is not answered yet.

@@ -12,6 +12,7 @@ extension ClusterView {
             Shard($0, survey, voters[$0.index + 1], in: node, withDigest: digested.contains($0))
         }
         let leftOut = Self.membersLeftOut(survey, of: registry)
+        let bottlenecks = Bottleneck.find(in: survey.reports.mapValues(\.condition))
         let members = registry.members.map { member in
             let isStalled: Bool = survey.isDiskStalled(at: member.node)
             var shown = Member(
@@ -24,6 +25,7 @@ extension ClusterView {
                 programVersion: survey.reports[member.node]?.programVersion ?? "")
             shown.isDiskStalled = isStalled
             shown.isAtCapacity = survey.reports[member.node]?.condition.isAtCapacity == true
+            shown.bottleneck = bottlenecks[member.node]
             shown.unheard = survey.reports[member.node]?.condition.unheard ?? []
             shown.findings = survey.reports[member.node]?.condition.findings ?? []
             shown.bytesOnDisk = survey.reports[member.node]?.condition.bytesOnDisk ?? 0
@@ -52,10 +54,19 @@ extension ClusterView {
                 && members.allSatisfy { $0.findings.allSatisfy(\.isReplaced) },
             underReplicated: shards.count(where: \.isUnderReplicated))
         registryReplicas = Self.replicas(of: .registry, survey, voters[0], in: registry, withDigest: false)
-        isRegistryUnderReplicated = voters[0].isShort(of: min(node.ring.voterCount, RingTarget.registryVoterLimit))
+        isRegistryUnderReplicated = voters[0].isShort(of: node.ring.fewestRegistryVoters)
         survivesFailures = voters.map(\.spare).min() ?? 0
+        zones = Self.zones(of: registry, voters)
         replicationFactor = registry.replicationFactor
         isMinority = node.isMinority
+    }
+
+    private static func zones(of registry: Registry, _ groups: [WorkingVoters]) -> [Zone] {
+        guard registry.members.contains(where: { !$0.zone.isEmpty }) else { return [] }
+        return Dictionary(grouping: registry.members, by: \.zone).map { name, members in
+            let nodes = Set(members.map(\.node))
+            return Zone(name: name, survivesLoss: groups.allSatisfy { $0.survives(lossOf: nodes, in: registry) })
+        }.sorted { $0.name < $1.name }
     }
 
     /// The silent members whose old folders must not be started. A recovery takes replicas out of their groups, and

@@ -88,14 +88,20 @@ extension NodeState {
         watchCatchUps()
         watchLoad()
         watchCommits()
+        router.forgetUnconfirmedLeaders(except: identity.node)
         let needsReports = [watchIntegrity(), watchLogs()]
         if needsReports.contains(true) { agenda.start(UpkeepSurvey()) }
         announce(groups.indices.compactMap(lead), to: peers.nodes)
     }
 
     private mutating func watchLoad() {
-        let strain: Strain =
-            isDiskStalled ? .stalled : needsQuietForCopies ? .congested : requests.load.strain(at: now.monotonic)
+        var strain = requests.load.strain(at: now.monotonic)
+        let check = StrainHistory.Check(
+            isStrained: strain != .light, writeWait: agenda.writeWait, slowCopiesTo: receiversOfSlowCopies)
+        requests.load.history.note(check)
+
+        if !check.slowCopiesTo.isEmpty { strain = .congested }
+        if isDiskStalled { strain = .stalled }
         requests.load.check(own: strain, in: &agenda)
         guard strain != .light, registry.stateVersion >= StateVersion.ownCheckers else { return }
         for node in peers.nodes { peers.post(.strain(strain), to: node) }
@@ -142,6 +148,7 @@ extension NodeState {
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
         report.condition.isDiskStalled = isDiskStalled
         report.condition.isAtCapacity = requests.load.leases.isPacing
+        if report.condition.isAtCapacity { requests.load.history.describe(in: &report.condition) }
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
         report.condition.findings = findings
         report.condition.bytesOnDisk = bytesOnDisk

@@ -218,6 +218,10 @@ package struct NodeReport: Sendable, PackedRecord {
         package var load: DatabaseLoad?
         /// Whether it holds new leases back.
         package var isAtCapacity: Bool = false
+        /// While it does, these three tell why: see ``StrainHistory/Check``.
+        package var isStrained: Bool = false
+        package var writeMilliseconds: Int = 0
+        package var slowCopiesTo: [NodeID] = []
 
         package static func code(_ coder: inout NumberedCoder<Self>) throws(CodingError) -> Self {
             // Field 5 holds only 32 bits, so a larger size follows in a field of its own.
@@ -229,7 +233,9 @@ package struct NodeReport: Sendable, PackedRecord {
                 bytesOnDisk: max(small, Int(clamping: large)), followers: coder.rows(6, \.followers),
                 unlinked: coder.repeated(7, \.unlinked),
                 load: coder.repeated(9) { $0.load.map { [$0] } ?? [] }.first,
-                isAtCapacity: coder.field(10, \.isAtCapacity))
+                isAtCapacity: coder.field(10, \.isAtCapacity), isStrained: coder.field(11, \.isStrained),
+                writeMilliseconds: coder.field(12, \.writeMilliseconds),
+                slowCopiesTo: coder.repeated(13, \.slowCopiesTo))
         }
     }
 

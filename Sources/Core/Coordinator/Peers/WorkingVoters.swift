@@ -82,6 +82,12 @@ struct WorkingVoters {
             .map { max(0, $0.count(where: works) - ($0.count / 2 + 1)) }.min() ?? 0
     }
 
+    /// Whether a majority works without these nodes.
+    func survives(lossOf nodes: Set<NodeID>, in registry: Registry) -> Bool {
+        let others = registry.replicas(of: key).filter { !nodes.contains($0.node) }.map(\.id)
+        return leader != nil && configuration.hasQuorum { works($0) && others.contains($0) }
+    }
+
     private func fault(of voter: ReplicaID, on holder: NodeID) -> ClusterView.Fault? {
         guard survey.reports[holder] != nil else { return .silent }
         if survey.isDamaged(key, at: holder) { return .damaged }

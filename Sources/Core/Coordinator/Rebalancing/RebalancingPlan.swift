@@ -4,6 +4,7 @@ import HashRing
 /// All inputs from which a leader computes the next rebalancing step.
 struct RebalancingPlan: Sendable {
     var target: GroupTarget
+    var zones: Zones
     /// Which node holds which replica, by the registry.
     var holders: [(id: ReplicaID, node: NodeID)]
     var configuration: Configuration
@@ -57,11 +58,27 @@ struct RebalancingPlan: Sendable {
             return reachable.contains(node) || configuration.voters.contains(replica) ? replica : nil
         }
         let releasesLeaving = isMajority(wanted) && !awaitsVoters(beside: wanted)
-        let spare = configuration.voters
+        var spare = configuration.voters
             .filter { !wanted.contains($0) && !(releasesLeaving && isLeaving($0)) }
             .sorted { priority($0) < priority($1) }
-        wanted += spare.prefix(max(0, target.voterCount - wanted.count))
+        while wanted.count < target.voterCount, !spare.isEmpty {
+            wanted.append(spare.remove(at: spare.firstIndex { fitsZones($0, beside: wanted) } ?? 0))
+        }
         return wanted.sorted()
+    }
+
+    /// Whether the replica is reachable, and would not crowd its zone. A move of several replicas must keep the voters
+    /// spread at each step.
+    private func fitsZones(_ replica: ReplicaID, beside voters: [ReplicaID]) -> Bool {
+        guard let holder = node(of: replica), reachable.contains(holder) else { return false }
+        return zones.hasRoom(for: holder, beside: voters.compactMap(node), inGroupOf: target.voterCount)
+    }
+
+    /// Whether the change would crowd a zone only because it comes too early, as with the fourth of five voters.
+    private func isPremature(changeTo wanted: [ReplicaID]) -> Bool {
+        let present = configuration.voters.compactMap(node)
+        guard present.allSatisfy(reachable.contains), zones.areSpread(present) else { return false }
+        return !zones.areSpread(wanted.compactMap(node)) && awaitsVoters(beside: wanted)
     }
 
     /// Whether `voters` are a majority of the target count. A leaving node then need not replace a dead one, which
@@ -88,7 +105,7 @@ struct RebalancingPlan: Sendable {
         let going = configuration.voters.filter { !wanted.contains($0) }
         guard !joining.isEmpty || !going.isEmpty else { return nil }
         let ready = joining.filter { rules.mayPromote(isCaughtUp: follower($0)?.isCaughtUp == true) }
-        guard ready.count == joining.count else { return .wait }
+        guard ready.count == joining.count, !isPremature(changeTo: wanted) else { return .wait }
         // A majority of the new voters must be active, or the change would stall the group.
         let well = wanted.count { id in node(of: id) == own || follower(id)?.isActive == true }
         guard well > wanted.count / 2 else { return .wait }

@@ -29,7 +29,7 @@ extension NodeState {
         followEra()
         peers.noteRegistry(version: registry.version)
         if registry.members != before.members || registry.pins != before.pins
-            || registry.shardCount != before.shardCount
+            || registry.shardCount != before.shardCount || registry.stateVersion != before.stateVersion
         {
             ring.update(registry) { [rules, peers] in rules.isOnRing($0, health: peers.health(of: $0.node)) }
             peers.updatePeers(registry: registry, in: &agenda)
@@ -106,7 +106,7 @@ extension NodeState {
         let lastTransfer = groups[position].rebalancing.lastTransfer
         let leaderSince = groups[position].leaderState.leadership?.since
         return RebalancingPlan(
-            target: target, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
+            target: target, zones: ring.zones, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
             configuration: status.configuration, followers: status.followers, committed: status.commit,
             own: identity.node,
             reachable: reachable,

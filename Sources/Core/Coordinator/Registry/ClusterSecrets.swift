@@ -72,6 +72,12 @@ package struct ClusterSecrets: Hashable, Sendable, NumberedRecord {
 
     package init() {}
 
+    /// All known cross-certificates, newest first. The succession keeps more of them, but older clusters began without it.
+    package var chain: [[UInt8]] {
+        let kept = stride(from: succession.count - 1, to: 0, by: -2).map { succession[$0] }
+        return kept.starts(with: crossCertificates) ? kept : crossCertificates
+    }
+
     /// The key used to encrypt gossip.
     package var sealingKey: GossipKey? { gossip.first { $0.number == sealing } ?? gossip.last }
 

@@ -101,7 +101,7 @@ struct RegistryReplica: Sendable {
     mutating func giveUpAwaitedVersions(in agenda: inout Agenda) {
         let time = agenda.now.monotonic
         for awaited in awaitingVersion where awaited.due <= time {
-            agenda.fail(awaited.ticket, .deposed)
+            agenda.fail(awaited.ticket, .deposed.at(.registry))
         }
         awaitingVersion.removeAll { $0.due <= time }
     }

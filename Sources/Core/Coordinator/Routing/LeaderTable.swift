@@ -29,8 +29,8 @@ package struct LeaderTable: Sendable {
 
     /// By shard.
     fileprivate var leaders: [Leader]
-    /// Whether the node takes new requests.
-    fileprivate var hasRoom = true
+    /// Why the node takes no new requests; `nil` if it does.
+    fileprivate var obstacle: Unavailability?
     /// Whether the node holds new leases back.
     package fileprivate(set) var isAtCapacity: Bool = false
     fileprivate var fullShards: [ShardID] = []
@@ -53,12 +53,17 @@ package struct LeaderTable: Sendable {
         return Loss.overloaded.refusal
     }
 
+    /// The cause of ``Decision/refuse``.
+    package func causeOfRefusal(for owner: Owner?) -> Unavailability {
+        obstacle ?? owner.map { .noLeader(.shard($0.shard(by: placement))) } ?? .change
+    }
+
     /// - Parameters:
     ///   - owner: `nil` if any node can serve the call.
     ///   - isForwarded: whether the call came from another node. It is never forwarded twice.
     package func decide(_ owner: Owner?, isForwarded: Bool) -> Decision {
         guard let shard = owner?.shard(by: placement), shard.index < leaders.count else { return .serve }
-        guard hasRoom else { return .refuse }
+        guard obstacle == nil else { return .refuse }
         return switch leaders[shard.index] {
         case .here: .serve
         case .soon: .wait(shard)
@@ -79,14 +84,14 @@ extension LeaderTable {
 
     /// Returns whether the table changed. O(shards), and below the capacity without an allocation unless it did.
     mutating func update(from node: NodeState) -> Bool {
-        let before = (hasRoom, isAtCapacity, fullShards)
-        hasRoom = node.requests.hasRoom
+        let before = (obstacle, isAtCapacity, fullShards)
+        obstacle = node.requests.obstacle
         isAtCapacity = node.requests.load.leases.isPacing
         fullShards =
             isAtCapacity
             ? ShardID.all(count: node.groups.count - 1).filter { node.requests.load.isFull($0, at: node.now.monotonic) }
             : []
-        var hasChanged = before != (hasRoom, isAtCapacity, fullShards)
+        var hasChanged = before != (obstacle, isAtCapacity, fullShards)
         for index in leaders.indices {
             // After a flush the leader states are current. Asking Raft would copy each group.
             let leader: Leader =
@@ -124,7 +129,7 @@ package struct LeaderWait: CoordinatorCall, Operation {
 
     func resume(at _: Void, with _: Reply, in node: inout NodeContext) throws(Refusal) {
         node.stopAwaitingLeader(of: shard)
-        throw Loss.noLeader.refusal
+        throw .because(of: .noLeader(.shard(shard)))
     }
 
     func handle(_ notice: Notice, in node: inout NodeContext) throws(Refusal) {
@@ -132,7 +137,7 @@ package struct LeaderWait: CoordinatorCall, Operation {
         switch notice {
         case .ready: finish(in: &node)
         case .abandoned: throw .timeout(.notApplied)
-        case .shuttingDown, .ending: throw Loss.noLeader.refusal
+        case .shuttingDown, .ending: throw .because(of: .shutdown)
         }
     }
 }

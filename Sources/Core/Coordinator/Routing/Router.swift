@@ -7,9 +7,11 @@ import ShardMessages
 /// does not lead rejects the call.
 struct Router: Sendable {
     /// A presumed leader and its term.
-    private struct Hint: Hashable, Sendable {
+    private struct Hint: Sendable {
         var node: NodeID
         var term: UInt64
+        /// The checks since an announcement or a heartbeat last confirmed it.
+        var unconfirmedChecks: Int = 0
     }
 
     private var hints: [Hint?]
@@ -21,9 +23,19 @@ struct Router: Sendable {
 
     /// Stores a hint unless a newer one is known. Returns whether the route changed.
     mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
-        if let known = hints[position], known.term > term || known == Hint(node: node, term: term) { return false }
+        let known = hints[position]
+        if let known, known.term > term { return false }
         hints[position] = Hint(node: node, term: term)
-        return true
+        return known?.node != node || known?.term != term
+    }
+
+    /// A leader that has lost its majority steps down without a word, and has no successor that would replace the hint.
+    /// Runs once in each ``Limits/announcementInterval``.
+    mutating func forgetUnconfirmedLeaders(except own: NodeID) {
+        for position in hints.indices where hints[position]?.node != own {
+            hints[position]?.unconfirmedChecks += 1
+            if hints[position]?.unconfirmedChecks == Limits.unconfirmedChecks { hints[position] = nil }
+        }
     }
 
     /// Drops the group's hint if it names `node`.
@@ -137,7 +149,7 @@ struct ServedCall: Duty {
             case .room(let users): .room(users)
             case .report(let report, _): .report(report)
             case .done: .drained
-            case .lost(let loss): loss == .noLeader ? node.notLeaderAnswer(of: body) : .lost(loss)
+            case .lost(let loss): loss.at(nil) == .noLeader ? node.notLeaderAnswer(of: body) : .lost(loss)
             }
         node.answer(call, of: peer, with: answer)
     }

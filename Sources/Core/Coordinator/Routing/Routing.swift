@@ -168,7 +168,7 @@ extension NodeState {
         if case .drain = call.body, let ticket = call.ticket {
             outboxes.finishDrain(of: ticket.operation, in: &agenda)
         } else {
-            agenda.fail(call.ticket, loss)
+            agenda.fail(call.ticket, loss.at(call.body.group))
         }
     }
 }

@@ -44,7 +44,7 @@ struct Agenda: Sendable {
     private(set) var current = OperationID(rawValue: 0)
 
     private var effects: [Effect] = []
-    private var writes = Deque<(ticket: PersistTicket, write: Write)>()
+    private var writes = Deque<(ticket: PersistTicket, write: Write, since: Duration)>()
     private var queries: [QueryID: AskedQuery] = [:]
     private var timers = DeadlineQueue<TimedWork>()
     private var events = Deque<(OperationID, Event)>()
@@ -69,7 +69,7 @@ struct Agenda: Sendable {
     mutating func persist(_ write: GroupWrite, as purpose: Write) {
         last.write += 1
         let ticket = PersistTicket(rawValue: last.write)
-        writes.append((ticket, purpose))
+        writes.append((ticket, purpose, now.monotonic))
         emit(.persist(ticket, write))
     }
 
@@ -90,6 +90,8 @@ struct Agenda: Sendable {
     mutating func takeQuery(_ id: QueryID) -> AskedQuery? { queries.removeValue(forKey: id) }
 
     var oldestWrite: PersistTicket? { writes.first?.ticket }
+    /// How long that write has waited.
+    var writeWait: Duration { writes.first.map { now.monotonic - $0.since } ?? .zero }
 
     /// The oldest unanswered query of each shard.
     var oldestQueries: [GroupKey: QueryID] { Dictionary(queries.map { (.shard($1.shard), $0) }, uniquingKeysWith: min) }

@@ -27,7 +27,7 @@ package struct ClusterReport: Sendable {
 
     /// The notes, the advice, and then a line that begins with the status. Scripts wait for `healthy, balanced`.
     package var summary: [String] {
-        let lines: [String] = notes + (advice.map { [$0] } ?? [])
+        let lines: [String] = notes + [zoneTolerance, advice].compactMap(\.self)
         guard status == .healthy else { return lines + ["\(status.rawValue): \(explanation)"] }
         let spare: [String] = cluster.survivesFailures.map { [tolerance(of: $0)] } ?? []
         return lines + spare + [cluster.balanced ? "healthy, balanced" : "healthy, not balanced"]
@@ -128,6 +128,21 @@ package struct ClusterReport: Sendable {
         let drained: String? = members.first { $0.state == "draining" }?.name
         return "cannot survive the failure of a node"
             + (drained.map { ": add one, or run dmcheck node undrain \($0)" } ?? "")
+    }
+
+    /// Says for each zone whether the cluster survives its loss; `nil` without zones, and during an outage.
+    package var zoneTolerance: String? {
+        guard let zones = cluster.zones, status != .unavailable else { return nil }
+        func names(survived: Bool) -> String? {
+            let names = zones.filter { $0.survivesLoss == survived }
+                .map { $0.name.isEmpty ? "the nodes without a zone" : "zone \($0.name)" }
+            return names.isEmpty ? nil : names.joined(separator: " or ")
+        }
+        let parts = [
+            names(survived: true).map { "survives the loss of \($0)" },
+            names(survived: false).map { "cannot survive the loss of \($0)" },
+        ]
+        return parts.compactMap(\.self).joined(separator: ", but ")
     }
 
     /// One line for each finding of damage. Damaged checksums come first, because their way back keeps all writes.
@@ -302,10 +317,24 @@ extension Cluster.Damage {
 }
 
 extension Wording {
-    /// Says that the cluster is at its capacity, if it is.
+    /// Says why volunteers wait for new leases, if they do.
     package static func capacity(of members: [Cluster.Member]) -> String? {
         guard members.contains(where: { $0.atCapacity == true }) else { return nil }
+        func nodes(_ cause: BottleneckCause) -> String? {
+            let names = members.filter { $0.bottleneck == cause.rawValue }.map(\.name)
+            return names.isEmpty ? nil : names.sorted(by: ClusterReport.precedes).joinedWithAnd
+        }
+
+        let faults = [
+            nodes(.disk).map { "the disk of \($0) is slow" },
+            nodes(.copy).map { "the copy of a shard to \($0) is slow" },
+        ].compactMap(\.self)
+        guard faults.isEmpty else {
+            return "volunteers wait for new leases, because \(faults.joinedWithAnd): "
+                + "see \"A cluster at its capacity\" in Monitoring.md"
+        }
         return
             "the cluster is at its capacity, so volunteers wait for new leases; more of them would not speed the work up"
+            + (nodes(.work).map { "; only \($0) cannot keep up" } ?? "")
     }
 }

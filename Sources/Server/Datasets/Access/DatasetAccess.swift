@@ -208,7 +208,9 @@ extension DatasetStep {
 extension Refusal {
     /// This refusal with the outcome `unknown`, for a call whose earlier steps may already have been applied.
     package var afterAChange: Refusal {
-        if case .unavailable(_, let seconds) = self { return .unavailable(.unknown, retryAfterSeconds: seconds) }
+        if case .unavailable(_, let seconds, let cause) = self {
+            return .unavailable(.unknown, retryAfterSeconds: seconds, cause: cause)
+        }
         if case .timeout = self { return .timeout(.unknown) }
         return self
     }

@@ -53,7 +53,7 @@ struct ClusterOverview {
     private var ring: HTML {
         let picture: RingPicture = RingPicture(report)
         let advice: HTML = report.advice.map { "<p><strong>What to do:</strong> \($0).</p>" } ?? ""
-        let notes: [HTML] = report.notes.map { "<li>\($0)</li>" }
+        let notes: [HTML] = (report.notes + [report.zoneTolerance].compactMap(\.self)).map { "<li>\($0)</li>" }
         let figures: HTML = .tiles([
             ("failures that it survives", cluster.survivesFailures.map(HTML.number) ?? "–"),
             ("state version", HTML.number(cluster.stateVersion)),

@@ -80,7 +80,7 @@ extension Endpoints {
         try await authorize(call, for: shard)
         do {
             guard let backups = environment.backups, let snapshot = try await backups.takeSnapshot(of: shard) else {
-                throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
+                throw Refusal.because(of: .noLeader(.shard(shard)))
             }
             return (snapshot, backups)
         } catch StoreError.corrupt(let file, let detail) {

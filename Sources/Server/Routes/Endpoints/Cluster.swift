@@ -17,7 +17,7 @@ extension Endpoints {
             },
             Route(DrainNode.self) { operation, call in
                 try await call.run(MemberCall.drain(nodeName(operation.name)))
-                return departure(of: operation.name, from: environment.registry())
+                return departure(of: operation.name, from: environment.registry(), extendsChain: false)
             },
             Route(UndrainNode.self) { operation, call in
                 try await call.run(UndrainCall(name: nodeName(operation.name)))
@@ -27,7 +27,7 @@ extension Endpoints {
                 let name = try nodeName(operation.name)
                 let before: Registry? = environment.registry()
                 try await call.run(MemberCall.remove(name, isCompromised: operation.compromised))
-                return departure(of: name, from: before)
+                return departure(of: name, from: before, extendsChain: !operation.compromised)
             },
             Route(MoveShard.self) { operation, call in
                 try await call.run(MoveCall(shard: operation.id, to: operation.to))
@@ -40,16 +40,17 @@ extension Endpoints {
         ]
     }
 
-    /// The answer to a drain or a removal. It warns if the cluster will survive fewer failures than with the node.
-    private func departure(of name: String, from registry: Registry?) -> NodeOrder {
+    /// The answer to a drain or a removal, with its warnings.
+    ///
+    /// - Parameter extendsChain: whether it adds a cross-certificate for the present authority.
+    private func departure(of name: String, from registry: Registry?, extendsChain: Bool) -> NodeOrder {
         var order: NodeOrder = .with { $0.name = name }
         guard let registry, let member = registry.member(named: name) else { return order }
-        let (before, after) = (
-            registry.failuresAllowedFor(member, isActive: true), registry.failuresAllowedFor(member, isActive: false)
-        )
-        guard after < before else { return order }
-        let left: String = after == 0 ? "no failure of a node" : "the failure of only \(after) of its nodes"
-        order.warning = "without \(name) the cluster survives \(left), until a node is added or undrained"
+        let warnings = [
+            registry.warningAboutFailures(without: member),
+            extendsChain ? registry.warningAboutAuthority(without: member) : nil,
+        ].compactMap(\.self)
+        if !warnings.isEmpty { order.warning = warnings.joined(separator: "; ") }
         return order
     }
 
@@ -99,6 +100,9 @@ extension Cluster {
         healthy = view.healthy
         underReplicated = view.underReplicated
         survivesFailures = view.survivesFailures
+        if !view.zones.isEmpty {
+            zones = view.zones.map { zone in .with { ($0.name, $0.survivesLoss) = (zone.name, zone.survivesLoss) } }
+        }
         status = ClusterStatus(of: self).rawValue
     }
 }
@@ -119,6 +123,7 @@ extension Cluster.Member {
         clockOffsetSeconds = Double(member.clockOffsetMilliseconds) / 1000
         version = member.programVersion.isEmpty ? nil : member.programVersion
         atCapacity = member.isAtCapacity ? true : nil
+        bottleneck = member.bottleneck?.rawValue
         diskStalled = member.isDiskStalled ? true : nil
         bytesOnDisk = member.bytesOnDisk == 0 ? nil : member.bytesOnDisk
         load = member.load.map(Cluster.Load.init)
@@ -181,10 +186,38 @@ extension Cluster.Shard {
     }
 }
 
+extension Registry {
+    /// Set if the cluster survives fewer failures without the member.
+    fileprivate func warningAboutFailures(without member: Member) -> String? {
+        let remaining = failuresAllowedFor(member, isActive: false)
+        let effect: String
+        if remaining < failuresAllowedFor(member, isActive: true) {
+            effect =
+                remaining == 0
+                ? "survives no failure of a node" : "survives the failure of only \(remaining) of its nodes"
+        } else if allowsLossOfZone(member, isActive: true), !allowsLossOfZone(member, isActive: false) {
+            effect = "does not survive the loss of every zone"
+        } else {
+            return nil
+        }
+        return "without \(member.name) the cluster \(effect), until a node is added or undrained"
+    }
+
+    /// Set if the member's removal ends a replaced authority before its day is over.
+    fileprivate func warningAboutAuthority(without member: Member) -> String? {
+        let finished = (try? secrets.crossCertificates(validAt: Date()).count) ?? 0
+        let underWay = members.count { $0.isLeaving && $0.node != member.node }
+        guard finished + underWay >= Limits.successions else { return nil }
+        return
+            "a ca.pem or an invite link from before the last \(Limits.successions) removals stops working with this one: "
+            + "give your programs the new certs/ca.pem from any node"
+    }
+}
+
 extension ClusterSecrets {
     /// The certificates by which clients that trust a replaced authority accept the present one.
     package func crossCertificates(validAt now: Date) throws -> [Certificate] {
-        try crossCertificates.map { try Certificate(der: $0) }.filter { now < $0.notValidAfter }
+        try chain.map { try Certificate(der: $0) }.filter { now < $0.notValidAfter }
     }
 
     /// When the next of the replaced authorities ends; `nil` if all have.

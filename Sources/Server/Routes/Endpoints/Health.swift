@@ -17,9 +17,13 @@ extension Endpoints {
     var health: [Route] {
         [
             Route(ShowHealth.self) { _, _ in API.Health() },
-            Route(ShowReadiness.self) { _, call in try Self.readiness(unless: await call.run(ReadinessCall())) },
-            Route(ShowStartup.self) { _, call in
-                try Self.readiness(unless: await call.run(ReadinessCall(isAboutStartup: true)))
+            Route(ShowReadiness.self) { operation, call in
+                try Self.readiness(unless: await call.run(ReadinessCall(isPartial: operation.partial)))
+            },
+            Route(ShowStartup.self) { operation, call in
+                var reasons = try await call.run(ReadinessCall(isAboutStartup: true))
+                if operation.ready { reasons += try await call.run(ReadinessCall()) }
+                return try Self.readiness(unless: reasons)
             },
             Route(ShowAuthority.self) { _, _ in
                 guard let registry = environment.registry(),

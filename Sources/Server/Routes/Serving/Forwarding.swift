@@ -62,9 +62,11 @@ struct ForwardingAttempts {
     /// Becomes `.unknown` once a write may have been executed without an answer. A refusal then describes only the last
     /// attempt. An earlier one may have succeeded and even caused it: a repeated deletion gives 404.
     private(set) var outcome = DeliveryOutcome.notApplied
+    /// Why the latest attempt fails, if it does.
+    var cause: Unavailability = .change
 
     /// The answer if there is no further attempt.
-    var refusal: Refusal { .unavailable(outcome, retryAfterSeconds: 1) }
+    var refusal: Refusal { .because(of: cause, outcome) }
 
     /// Returns the answer for the client, or `nil` if the call should be tried again.
     mutating func take(_ answer: ForwardedAnswer, to call: Call, of route: Route) throws(Refusal) -> Answer? {

@@ -121,12 +121,15 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
                     isServedHere = true
                     return try await serve(call, body, of: route, exchange)
                 case .forward(let shard, let node):
+                    attempts.cause = .noLeader(.shard(shard))
                     let forwarded = ForwardedCall(exchange, body: bytes)
                     let reply = await environment.forward(forwarded, shard, node, route.timeout)
                     if let answer = try attempts.take(reply, to: call, of: route) { return answer }
-                case .refuse: throw attempts.refusal
+                case .refuse:
+                    attempts.cause = environment.leaders().causeOfRefusal(for: owner)
+                    throw attempts.refusal
                 // The leader that was waited for is already gone.
-                case .wait: break
+                case .wait(let shard): attempts.cause = .noLeader(.shard(shard))
                 }
                 try await attempts.backOff(within: environment.forwardingRetryTime)
             }

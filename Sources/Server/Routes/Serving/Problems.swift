@@ -47,16 +47,26 @@ extension HTTPProblem {
                 .rateLimited(
                     "This client is throttled for \(seconds) s more. Its record has the reason.",
                     retryAfterSeconds: seconds)
-            case .unavailable(let outcome, let seconds):
-                .unavailable(
-                    "The shard has no leader at the moment, or the cluster is at its capacity. If that lasts, an operator "
-                        + "can find the cause with dmcheck node list.", retryAfterSeconds: seconds,
-                    outcome: outcome)
+            case .unavailable(let outcome, let seconds, let cause):
+                .unavailable(cause.detail, retryAfterSeconds: seconds, outcome: outcome)
             case .timeout(let outcome):
                 HTTPProblem(
                     slug: .timeout, detail: "The request was not answered within its deadline.", outcome: outcome)
             case .internalError: .internalError(trace: trace)
             }
+    }
+}
+
+extension Unavailability {
+    fileprivate var detail: String {
+        let advice = "If that lasts, an operator can find the cause with dmcheck node list."
+        return switch self {
+        case .noLeader(.shard(let shard)): "Shard \(shard) has no leader that answers. \(advice)"
+        case .noLeader(.registry): "The registry has no leader that answers. \(advice)"
+        case .capacity: "The cluster is at its capacity. \(advice)"
+        case .shutdown: "This node is shutting down."
+        case .change: "The request met another change that is still under way."
+        }
     }
 }
 

@@ -97,7 +97,19 @@ extension RealNodes {
                 }
                 let user = try #require(shown)
                 #expect(user.missing.contains("1"))
-                #expect(try await api.withoutRetries.operate(.GET, "/v1/users/\(user.name)").status == 503)
+                let refusal = try await api.withoutRetries.operate(.GET, "/v1/users/\(user.name)")
+                #expect(refusal.status == 503)
+                #expect(refusal.text.contains(/(Shard \d+|The registry) has no leader/), "\(refusal.text)")
+                // The placement is random, so the two nodes may take half of the shards with them.
+                let lost = shards.count { Set(victims).isSubset(of: $0["target"].array.compactMap(\.string)) }
+                let probes = [
+                    "/readyz": 503, "/startupz?ready=true": 503, "/readyz?partial=true": lost < 8 ? 200 : 503,
+                ]
+                for (path, status) in probes {
+                    try await eventually("\(path) answers \(status)") {
+                        try await api.call(.GET, path).status == status
+                    }
+                }
                 let command = try await run("users show \(user.name)", on: cluster)
                 #expect(command.output.contains("followings") && command.errorOutput.contains("no answer from shard"))
                 let record = try await api.operate(.GET, "/v1/users/\(user.name)?partial=true").json

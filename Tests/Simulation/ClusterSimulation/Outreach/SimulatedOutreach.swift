@@ -68,7 +68,7 @@ final class SimulatedOutreach {
             if cluster.wasResubmitted(id) { owner.outreach.noteUnknownOutcome(for: worker, at: cluster.time) }
             switch answer {
             case .success(let value): step = next(value)
-            case .failure(.timeout(.unknown)), .failure(.unavailable(.unknown, _)):
+            case .failure(.timeout(.unknown)), .failure(.unavailable(.unknown, _, _)):
                 owner.outreach.noteUnknownOutcome(for: worker, at: cluster.time)
                 fallthrough
             case .failure(.timeout), .failure(.unavailable), .failure(.rateLimited):

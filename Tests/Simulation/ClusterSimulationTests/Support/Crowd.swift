@@ -55,7 +55,7 @@ final class Crowd {
             case .success: isRegistered = true
             case .failure(let refusal):
                 crowd.refusals.append(refusal)
-                if case .unavailable(_, let seconds) = refusal { pause = .seconds(seconds) }
+                if case .unavailable(_, let seconds, _) = refusal { pause = .seconds(seconds) }
             }
             cluster.wake(number, after: pause)
         }

@@ -29,7 +29,7 @@ struct ThreeNodes {
         let growth = NodeOperator(
             caller: Self.caller, tasks: Array(repeating: .add, count: 2 + spare), findings: cluster.findings)
         cluster.add(growth)
-        #expect(try cluster.run(within: .seconds(120)) { growth.isDone || !cluster.findings.isEmpty })
+        #expect(try cluster.run(within: .seconds(120 + 40 * spare)) { growth.isDone || !cluster.findings.isEmpty })
         #expect(cluster.findings.isEmpty)
         // A new leader keeps its leadership for a short time.
         try cluster.run(for: .seconds(5))

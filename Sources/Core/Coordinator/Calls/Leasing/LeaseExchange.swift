@@ -377,7 +377,8 @@ struct LeaseExchange: Operation {
         if !taken.isEmpty { return handOut(in: &node) }
         if isAbandoned { return leave(with: .failure(.timeout(.notApplied)), in: &node) }
         if turn == .refused, reachedLimit == nil {
-            let busy = Refusal.unavailable(.notApplied, retryAfterSeconds: Limits.leaseTurn.retrySeconds)
+            let busy = Refusal.unavailable(
+                .notApplied, retryAfterSeconds: Limits.leaseTurn.retrySeconds, cause: .capacity)
             return leave(with: .failure(busy), in: &node)
         }
         guard reachedLimit == nil, !poll.isOver(at: node.now.monotonic, isDraining: node.isDraining),
