@@ -146,16 +146,22 @@ package struct AttemptError: Error {
                 .badInput(
                     "a proxy in front of the node refuses a request of this size (413); raise its limit (nginx: "
                         + "client_max_body_size 0), gzip the file, or give --url the node's own address")
+            } else if Self.isTemporary(status) {
+                .unreachable("a proxy in front of the node answers \(status)")
             } else {
                 .malformedAnswer("status \(status) without a problem document")
             }
         let retryAfter = (header ?? problem?.retryAfterSeconds).map { min($0, Limits.longestRetryAfterSeconds) }
         switch status {
-        case 408, 502: self.init(failure: .unreachable, error: error)
         case 429: self.init(failure: .limited(retryAfter: retryAfter), error: error)
         case 503, 504: self.init(failure: .unavailable(retryAfter: retryAfter), error: error)
-        default: self.init(failure: nil, error: error)
+        default: self.init(failure: Self.isTemporary(status) ? .unreachable : nil, error: error)
         }
+    }
+
+    /// Whether a proxy answers so while its node is away or busy. Cloudflare uses 520 to 530.
+    static func isTemporary(_ status: Int) -> Bool {
+        [408, 429, 502, 503, 504].contains(status) || (520...530).contains(status)
     }
 
     /// The TLS library gives its reasons only as text.

@@ -70,7 +70,7 @@ package struct InviteLink: Hashable, Sendable {
         }
     }
 
-    /// Asks each node once. Returns `nil` after success, or else which connection was closed.
+    /// Asks each node once. Returns `nil` after success, or else which connection was closed or refused for the moment.
     private func tryToSaveAuthority(to file: String, proxies: ProxySettings, silent: SilentNodes)
         async throws(ClientError) -> String?
     {
@@ -81,6 +81,9 @@ package struct InviteLink: Hashable, Sendable {
             let authority: Authority
             do {
                 authority = try await AuthorityUpdate.fetch(from: node, proxies: proxies)
+            } catch let refusal as AttemptError {
+                closing = "\(node): \(refusal.error.cause)"
+                continue
             } catch {
                 failure = "\(node): \(error is DecodingError ? "unexpected answer" : AttemptError.reason(error))"
                 switch NetworkFault(error) {
