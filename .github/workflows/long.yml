@@ -94,6 +94,8 @@ jobs:
         env:
           MINUTES: ${{ inputs.minutes }}
           SEED: ${{ inputs.seed }}
+      - name: nine nodes in three zones
+        run: Scripts/chaos --nodes 9 --minutes 15 --dir .cluster-chaos-zones
       - name: shards so large that copies overlap with writes
         run: Scripts/chaos --minutes 10 --shard-megabytes 50 --dir .cluster-chaos-large
       - uses: actions/upload-artifact@v4

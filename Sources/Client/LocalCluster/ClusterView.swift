@@ -26,9 +26,15 @@ package struct ClusterView: Decodable, Sendable {
         package let digest: String?
     }
 
+    package struct Zone: Decodable, Sendable {
+        package let name: String
+        package let survivesLoss: Bool
+    }
+
     package let members: [Member]
     package let shards: [Shard]
-    /// Older releases send neither of these.
+    /// Older releases send none of these three.
+    package let zones: [Zone]?
     package let status: String?
     package let survivesFailures: Int?
     private let healthy, balanced: Bool

@@ -1,5 +1,8 @@
 /// Every limit of a run, with its reason.
 enum Limits {
+    /// A cluster of this size has these zones.
+    static let nodesInZones = 9
+    static let zones = ["a", "b", "c"]
     // The service under test. Durations are short, so that a run of minutes covers every way a lease can end.
     static let bucketSize = 10
     static let leaseSeconds = 8

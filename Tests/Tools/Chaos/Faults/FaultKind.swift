@@ -43,6 +43,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case closedPort = "closed-port"
     case slowLink = "slow-link"
     case largePackets = "large-packets"
+    case killZone = "kill-zone"
+    case isolateZone = "isolate-zone"
     case deadAddress = "dead-address"
     case hangingLookUp = "hanging-lookup"
     case absence
@@ -66,13 +68,16 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .volunteersDie, .lateSubmits, .strangers, .liars: .volunteers
         case .addNode, .removeNode, .wipeNode, .wipeAndReturn, .rotateKeys, .flood, .damageLog, .damageShard, .fullDisk,
             .writeError, .clockJump, .clockDrift, .clocksAtStart, .oldCertificate, .killPromised, .closedPort,
-            .slowLink, .largePackets, .deadAddress, .hangingLookUp, .absence, .calm, .overlap, .recoverShard, .restore:
+            .slowLink, .largePackets, .killZone, .isolateZone, .deadAddress, .hangingLookUp, .absence, .calm, .overlap,
+            .recoverShard, .restore:
             nil
         }
     }
 
     /// Whether it is a step of the schedule. Recoveries lose data, so they come after the run has been checked.
     package var isScheduled: Bool { ![.overlap, .recoverShard, .restore].contains(self) }
+
+    package var needsZones: Bool { self == .killZone || self == .isolateZone }
 
     /// Whether the cluster may take a wrong time for the true one.
     var misleadsCluster: Bool { layer == .clocks || self == .clocksAtStart }
@@ -89,7 +94,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     /// The support that it needs from the machine.
     var need: Requirement? {
         switch self {
-        case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .delay, .loss, .reorder: .cuts
+        case .cutOneWay, .cutTwoWays, .isolate, .isolateLeader, .isolateZone, .delay, .loss, .reorder: .cuts
         case .closedPort: .portRules
         case .slowLink: .rateLimit
         case .largePackets: .namespaces
@@ -110,6 +115,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         "clocks": [.clockJump, .clockDrift, .clocksAhead, .clocksBehind, .someClocks, .clocksAtStart, .oldCertificate],
         "recoveries": [.recoverShard, .restore],
         "status": [.killPromised, .closedPort, .slowLink, .largePackets],
+        "zones": [.killZone, .isolateZone],
         "names": [.deadAddress, .hangingLookUp],
         "costs": [.absence, .calm],
         "packets": [.delay, .loss, .reorder],

@@ -159,6 +159,8 @@ struct Injector {
         case .largePackets:
             tell("packets of more than \(Limits.largestPacketBytes) bytes vanish between \(victim.text) and all others")
             ending = try await dropLargePackets(of: victim.name, among: running, &random)
+        case .killZone, .isolateZone:
+            ending = try await loseZone(step, of: victim.name, &random, tell)
         case .deadAddress:
             ending = try await deadenAddress(of: victim.name, among: running, &random, tell)
         case .hangingLookUp:

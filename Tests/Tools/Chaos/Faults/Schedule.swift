@@ -27,7 +27,10 @@ package struct Schedule: Sequence, IteratorProtocol {
 
     package mutating func next() -> Step? {
         guard !kinds.isEmpty else { return nil }
-        if bag.isEmpty { bag = kinds.shuffled(using: &random) }
+        if bag.isEmpty {
+            // A run with zones is made for their faults, so even a short one must reach them.
+            bag = kinds.filter { !$0.needsZones }.shuffled(using: &random) + kinds.filter(\.needsZones)
+        }
         var first: Step = step(bag.removeLast(), after: Limits.calmSeconds)
         guard overlaps, let layer = first.kind.layer else { return first }
         var used: Set<FaultKind.Layer?> = [nil, layer]

@@ -11,6 +11,8 @@ actor ChaosCluster {
     let network: Network
     private let clocks: FakeClocks?
     let shards: Int
+    /// Empty if the nodes have none.
+    let zones: [String]
     let directory = Directory()
     let runLog: RunLog
     var nodes: [String: Node] = [:]
@@ -20,13 +22,17 @@ actor ChaosCluster {
     /// Whether starting nodes is forbidden, because the run is ending.
     private var isClosed = false
 
-    init(program: String, folder: String, network: Network, clocks: FakeClocks?, shards: Int, runLog: RunLog) {
+    init(
+        program: String, folder: String, network: Network, clocks: FakeClocks?, shards: Int, zones: [String],
+        runLog: RunLog
+    ) {
         self.program = program
         self.folder = folder
         self.network = network
         self.clocks = clocks
         self.runLog = runLog
         self.shards = shards
+        self.zones = zones
     }
 
     private var tokenFile: String { "\(folder)/operator.token" }
@@ -42,7 +48,16 @@ actor ChaosCluster {
     private func place() async throws -> Node {
         lastNumber += 1
         try await network.prepare(lastNumber)
-        return try Node(lastNumber, in: folder, network: network, clocks: clocks)
+        var node = try Node(lastNumber, in: folder, network: network, clocks: clocks)
+        node.zone = nextZone
+        return node
+    }
+
+    /// The first zone that lacks a node. If all are full, they take turns.
+    private var nextZone: String? {
+        guard !zones.isEmpty else { return nil }
+        let lacking = zones.first { zone in running.count { $0.zone == zone } < Limits.nodesInZones / zones.count }
+        return lacking ?? zones[lastNumber % zones.count]
     }
 
     /// Starts the first node, which founds the cluster, and waits until it serves.
@@ -94,7 +109,7 @@ actor ChaosCluster {
         return made
     }
 
-    /// Gives the clients the new `ca.pem` once every node has it, as an operator must. An old one outlasts only a few
+    /// Gives the clients the new `ca.pem` once every node has it, as an operator must. An old one outlasts only 16
     /// removals.
     func followAuthority() throws {
         let found = Set(nodes.values.map { FileManager.default.contents(atPath: $0.process.authority) })

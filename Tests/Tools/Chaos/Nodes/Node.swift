@@ -21,6 +21,7 @@ struct Node: Sendable {
     private(set) var state = State.down
     /// Whether its files were ever damaged.
     var wasDamaged = false
+    var zone: String?
 
     init(_ number: Int, in cluster: String, network: Network, clocks: FakeClocks?) throws {
         self.number = number
@@ -51,8 +52,9 @@ struct Node: Sendable {
     /// - Parameter through: a command prefix, which runs in the node's namespace.
     mutating func start(_ program: String, _ options: [String] = [], through: [String] = []) throws {
         let command = network.entry(number) + through + clock + [program]
+        let place = zone.map { ["--zone", $0] } ?? []
         try process.launch(
-            ["--advertise", host, "--cluster-secret-file", secret] + options, command: command)
+            ["--advertise", host, "--cluster-secret-file", secret] + place + options, command: command)
         child = process.child
         if let child { network.node(number, is: child.identifier) }
         state = .running

@@ -33,7 +33,8 @@ struct Run: Sendable {
     func execute(attended: Bool) async throws -> (checked: CheckedHistory, signal: Int32?) {
         let cluster = ChaosCluster(
             program: program, folder: folder, network: tools.network, clocks: tools.clocks,
-            shards: shardMegabytes == nil ? Limits.shards : Limits.largeShards, runLog: runLog)
+            shards: shardMegabytes == nil ? Limits.shards : Limits.largeShards,
+            zones: size == Limits.nodesInZones ? Limits.zones : [], runLog: runLog)
         let runRecord = try RunRecord(folder: folder, runLog: runLog)
         let (board, undoActions) = (Board(), UndoActions())
         let ending = await ending(attended: attended) { try await proceed(cluster, runRecord, board, undoActions) }
@@ -82,7 +83,9 @@ extension Run {
     ) async throws {
         let operate = try await cluster.found()
         if let shardMegabytes { try await fill(operate, megabytes: shardMegabytes * Limits.largeShards) }
-        try await cluster.join(size - 1)
+        // Nodes with zones join one by one, so that the oldest members share a zone.
+        let batches = cluster.zones.isEmpty ? [size - 1] : Array(repeating: 1, count: size - 1)
+        for count in batches { try await cluster.join(count) }
         guard let took = await cluster.settled() else { throw ChaosError.notSettled("the cluster was not settled") }
         runLog.say("\(size) nodes, settled after \(tenths(took)) s: \(tools.network.text)")
         try await configure(operate)

@@ -19,7 +19,7 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "The seed of the schedule and of every client; random by default.")
     var seed: UInt64?
 
-    @Option(help: "How many nodes: 3 or 5.")
+    @Option(help: "How many nodes: 3, 5, or 9 in three zones.")
     var nodes = 3
 
     @Option(help: "Which faults, separated by commas; all by default.")
@@ -47,7 +47,10 @@ struct RunCommand: AsyncParsableCommand {
     var keep = false
 
     func validate() throws {
-        guard nodes == 3 || nodes == 5 else { throw ValidationError("3 or 5 nodes") }
+        guard [3, 5, Limits.nodesInZones].contains(nodes) else { throw ValidationError("3, 5 or 9 nodes") }
+        if nodes != Limits.nodesInZones, (try? chosen())?.contains(where: \.needsZones) == true {
+            throw ValidationError("the faults of zones need --nodes 9")
+        }
         guard minutes > 0 else { throw ValidationError("no time") }
     }
 
@@ -84,7 +87,7 @@ struct RunCommand: AsyncParsableCommand {
 
     /// Throws if no fault is selected, because such a run would pass without testing anything.
     private func chosen() throws(ChaosError) -> [FaultKind] {
-        guard let faults else { return FaultKind.allCases }
+        guard let faults else { return FaultKind.allCases.filter { !$0.needsZones || nodes == Limits.nodesInZones } }
         let kinds = try FaultKind.parse(faults)
         guard !kinds.isEmpty else { throw .noFaults(faults) }
         if kinds.contains(.overlap), Set(kinds.compactMap(\.layer)).count < 2 { throw .nothingToOverlap }
