@@ -37,13 +37,14 @@ let support: [Target] = layer("Support", [
     module("Coding"),
     module("Cryptography", imports: ["COpenSSL"]),
     module("Files", imports: ["SystemPackage"]),
+    module("Invariants"),
     module("SeededRandom"),
 ])
 
 /// The cluster's protocols, without I/O.
 // swift-format-ignore
 let protocols: [Target] = layer("Protocols", [
-    module("HashRing", imports: ["SeededRandom"]),
+    module("HashRing", imports: ["Invariants", "SeededRandom"]),
     module("Membership", imports: ["SeededRandom", "DequeModule"]),
     module("Consensus", imports: ["SeededRandom", "DequeModule"]),
     module("Wire", imports: ["Coding", "Consensus", "Cryptography", "Membership"]),
@@ -52,7 +53,7 @@ let protocols: [Target] = layer("Protocols", [
 /// The values and formats that nodes and clients share.
 // swift-format-ignore
 let model: [Target] = layer("Model", [
-    module("Values", imports: ["Coding", "HashRing"]),
+    module("Values", imports: ["Coding", "HashRing", "Invariants"]),
     module("Tables", imports: ["CExpat", "CUchardet", "CZip", "CZlib", "Files", "Values"]),
     module("API", imports: ["Coding", "HashRing", "Values"]),
 ])
@@ -64,11 +65,11 @@ let core: [Target] = layer("Core", [
     module("AnswerRules", imports: ["Coding", "Values"]),
     module("ShardMessages", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "TrustRules",
         "Values"]),
-    module("ShardStore", imports: ["CSQLite", "CXXHash", "Files"]),
+    module("ShardStore", imports: ["CSQLite", "CXXHash", "Files", "Invariants"]),
     module("Shard", imports: ["AnswerRules", "Coding", "Cryptography", "HashRing", "SeededRandom", "ShardMessages",
         "ShardStore", "TrustRules", "Values"]),
-    module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Membership", "SeededRandom", "ShardMessages",
-        "Values", "Wire", "DequeModule"]),
+    module("Coordinator", imports: ["Coding", "Consensus", "HashRing", "Invariants", "Membership", "SeededRandom",
+        "ShardMessages", "Values", "Wire", "DequeModule"]),
 ])
 
 /// A node: its two ports, and what it serves.
@@ -95,8 +96,8 @@ let server: [Target] = layer("Server", [
 /// The client library and the command line.
 // swift-format-ignore
 let client: [Target] = layer("Client", [
-    module("CheckClient", imports: ["API", "Cryptography", "SeededRandom", "Values", "AsyncHTTPClient", "NIOCore",
-        "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
+    module("CheckClient", imports: ["API", "Cryptography", "Invariants", "SeededRandom", "Values", "AsyncHTTPClient",
+        "NIOCore", "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
     module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
     module("LocalCheck", imports: ["AnswerRules", "CheckClient", "Coding", "CommandIO", "Cryptography", "Datasets",
         "Files", "Node", "Routes", "ShardMessages", "ShardStore", "Tables", "Values", "Logging"]),
@@ -121,8 +122,8 @@ let testTools: [Target] = [
         "ShardMessages", "ShardStore", "Values"]),
     module("ShardChecks", in: "Simulation/ShardChecks", imports: ["Shard", "ShardMessages"]),
     module("ClusterSimulation", in: "Simulation/ClusterSimulation", imports: ["AnswerRules", "Coding", "Consensus",
-        "Coordinator", "CrawlModel", "HashRing", "Membership", "PlantedFaults", "SeededRandom", "Shard", "ShardChecks",
-        "ShardMessages", "ShardStore", "Values"]),
+        "Coordinator", "CrawlModel", "HashRing", "Invariants", "Membership", "PlantedFaults", "SeededRandom", "Shard",
+        "ShardChecks", "ShardMessages", "ShardStore", "Values"]),
     module("FuzzedDecoders", in: "Tools/Fuzzers/Decoders", imports: ["API", "Coding", "Coordinator", "Cryptography",
         "Datasets", "Files", "HTTPServer", "Membership", "Node", "Packing", "PeerNetwork", "Routes", "ShardMessages",
         "Tables", "Values", "Wire", "Logging", "NIOCore", "NIOEmbedded", "NIOHTTP1"]),
@@ -158,15 +159,15 @@ let otherTests: [Target] = [
     tests("Unit/ShardTests", imports: ["AnswerRules", "Coding", "HashRing", "SeededRandom", "Shard", "ShardChecks",
         "ShardMessages", "ShardStore", "TestConditions", "TrustRules", "Values"]),
     tests("Unit/CoordinatorTests", imports: ["ClusterSimulation", "Coding", "Consensus", "Coordinator", "HashRing",
-        "Membership", "SeededRandom", "ShardMessages", "TestConditions", "Values"]),
+        "Invariants", "Membership", "SeededRandom", "ShardMessages", "TestConditions", "Values"]),
     tests("Unit/TablesTests", imports: ["Files", "Packing", "SeededRandom", "Tables", "TestConditions", "Values"]),
     tests("Unit/PagesTests", imports: ["API", "HTTPServer", "Pages", "Values"]),
     tests("Unit/NodeTests", imports: ["API", "CheckClient", "Coding", "Coordinator", "Cryptography", "Datasets",
         "HashRing", "HTTPServer", "Networking", "Node", "Pages", "PeerNetwork", "Routes", "SeededRandom",
         "ShardMessages", "ShardStore", "Tables", "TestConditions", "Values", "Logging", "Metrics", "NIOCore",
         "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle"], exclude: ["Corpus"]),
-    tests("Unit/CheckClientTests", imports: ["CheckClient", "TestConditions", "Values", "NIOCore", "NIOHTTP1",
-        "NIOHTTP2", "NIOPosix", "NIOSSL"]),
+    tests("Unit/CheckClientTests", imports: ["CheckClient", "Invariants", "TestConditions", "Values", "NIOCore",
+        "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL"]),
     tests("Unit/dmcheckTests", imports: ["AnswerRules", "CheckClient", "CommandIO", "Coordinator", "dmcheck", "Node",
         "Pages", "ShardMessages", "Tables", "Values"]),
     tests("Unit/FuzzerTests", imports: ["FuzzedDecoders", "HashRing", "HTTPServer", "Routes", "ShardMessages",

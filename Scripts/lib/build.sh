@@ -11,7 +11,7 @@
 # because it is faster.
 
 # The small modules in which `dmcheck check` spends most of its time without optimisation. The quick build optimises them.
-hot_modules=(Coding Cryptography HashRing SeededRandom Values)
+hot_modules=(Coding Cryptography HashRing Invariants SeededRandom Values)
 # What the simulations run millions of times. After `optimise_simulations`, it optimises these too.
 simulated_modules=(
     AnswerRules ClusterSimulation Consensus ConsensusTests Coordinator CrawlModel HashRingTests Membership MembershipTests

@@ -92,8 +92,14 @@ package struct Coordinator: Sendable {
             ? nil : context.node.groups.reduce(0) { $0 + $1.handedOut.rawValue }
     }
 
-    /// A violated invariant of consensus, if the rules record violations instead of ending the process.
-    package var broken: String? { context.node.groups.lazy.compactMap { $0.raft?.broken }.first }
+    /// A violated invariant of a hosted group. Only the simulation asks. It is `mutating` so that no group is copied.
+    package mutating func violation() -> String? {
+        for position in context.node.groups.indices {
+            guard let name = context.node.groups[position].violation() else { continue }
+            return "\(name) (group \(position))"
+        }
+        return nil
+    }
 
     /// Runs operations and Raft groups until neither has work left.
     private mutating func work(using random: inout some RandomNumberGenerator) -> [Effect] {

@@ -1,4 +1,5 @@
 import CSQLite
+import Invariants
 
 /// A compiled statement. Other modules reach it only through ``StatementCache``.
 @usableFromInline
@@ -31,7 +32,7 @@ final class Statement {
 
     @usableFromInline
     func endBinding(_ parameters: StatementParameters) throws(StoreError) {
-        assert(parameters.count == sqlite3_bind_parameter_count(pointer), "every parameter gets a value")
+        Invariant.check(parameters.count == sqlite3_bind_parameter_count(pointer), "every parameter gets a value")
         guard parameters.status == SQLITE_OK else { throw connection.failure(parameters.status) }
     }
 

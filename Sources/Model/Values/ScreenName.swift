@@ -1,4 +1,5 @@
 import Coding
+import Invariants
 
 /// The key of a user: its name on a platform, folded to lower case. The form of the name tells the platform.
 ///
@@ -40,7 +41,7 @@ package struct ScreenName: Hashable, Comparable, Sendable, CustomStringConvertib
     /// Takes a name that was folded and checked before it was stored.
     @inlinable @inline(__always)
     package init(stored: ShortText) {
-        assert(ScreenName(stored)?.ascii == stored, "a stored screen name is valid and folded")
+        Invariant.check(ScreenName(stored)?.ascii == stored, "a stored screen name is valid and folded")
         ascii = stored
     }
 

@@ -1,5 +1,6 @@
 import Coordinator
 import HashRing
+import Invariants
 import Membership
 import PlantedFaults
 import ShardMessages
@@ -147,14 +148,10 @@ package final class SimulatedNode {
             for input in inputs { node.cluster.onInput(input, node) }
             guard let process = node.process else { return }
             let effects = process.coordinator.handle(inputs, now: now, using: &node.cluster.random)
-            if let broken = Self.violation(in: &process.coordinator) { node.report(broken) }
+            if let violation = process.coordinator.violation() { node.report(violated: violation) }
             node.carryOut(effects)
         }
     }
-
-    /// Reads the coordinator in place. Without `inout`, or once inlined, each call would copy it whole.
-    @inline(never)
-    private static func violation(in coordinator: inout Coordinator) -> String? { coordinator.broken }
 
     /// Schedules an action in the current process. It is dropped if the process ends, and postponed during a pause.
     func schedule(after delay: Duration, _ action: @escaping (SimulatedNode) throws -> Void) {
@@ -165,12 +162,17 @@ package final class SimulatedNode {
         }
     }
 
+    private func report(violated invariant: String) {
+        cluster.onEvent("\(identity.name) violates: \(invariant)")
+        cluster.findings.report("violated: \(invariant), by \(identity.name) at \(cluster.time)")
+    }
+
     /// Runs the action now, or when the process resumes.
     func perform(_ action: @escaping (SimulatedNode) throws -> Void) rethrows {
         if isPaused {
             process?.postponed.append(action)
         } else {
-            try action(self)
+            for name in try Invariant.violations(during: { try action(self) }) { report(violated: name) }
         }
     }
 

@@ -34,6 +34,8 @@ package enum PlantedFault: String, CaseIterable, Sendable {
     case expireEarly
     /// A renewed lease never expires.
     case forgetRenewals
+    /// A checkpoint of a shard's file is taken for its opening.
+    case openUnasked
 
     // State machine
 
@@ -127,7 +129,7 @@ package enum PlantedFault: String, CaseIterable, Sendable {
 
 extension PlantedFault {
     /// The faults that a real node can have. The others need ``change(_:at:)``, which only the simulation calls.
-    private static let ofRealNodes = allCases.filter { $0 != .trustOwnClock && $0 != .forgetRenewals }
+    private static let ofRealNodes = allCases.filter { ![.trustOwnClock, .forgetRenewals, .openUnasked].contains($0) }
 
     /// The fault that `DMCHECK_PLANTED_FAULT` names for a real node, if any.
     package static func named(in environment: [String: String]) throws -> PlantedFault? {

@@ -112,6 +112,7 @@ extension PlantedFault {
                 }
             }
             return .applied(shard, batch)
+        case (.openUnasked, .checkpointed(let shard, _)): return .opened(shard, nil)
         default: return input
         }
     }

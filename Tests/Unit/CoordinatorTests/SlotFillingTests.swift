@@ -1,5 +1,6 @@
 import Coordinator
 import HashRing
+import Invariants
 import ShardMessages
 import Testing
 import Values
@@ -106,13 +107,16 @@ struct SlotFillingTests {
         try #require(rows.count == 1)
         let before = slot(start)
         var after = before
-        let action = after.handle(event(input))
+        var action: SlotFilling.Action?
+        let violations = Invariant.violations { action = after.handle(event(input)) }
         switch rows[0].expected {
         case .becomes(let state, let expectedAction):
+            #expect(violations == [])
             #expect(after.state == state)
             #expect(action == expectedAction)
             #expect(after.ask == (start == .moving && input == .moved ? Self.nextAsk : Self.firstAsk))
         case .ignored(let reason):
+            #expect(violations == ["a slot gets only the reply that it awaits"])
             #expect(after == before, "\(reason)")
             #expect(action == nil, "\(reason)")
         }

@@ -175,6 +175,30 @@ struct HostedGroup: Sendable {
 
     mutating func beginFlush() { isTouched = false }
 
+    // MARK: Invariants
+
+    /// The first invariant that does not hold. They all hold whenever the coordinator has handled its inputs.
+    mutating func violation() -> String? {
+        guard opening >= 0 else { return "a file opens only when it was asked to" }
+        guard damagedReplica == nil || finding != nil else { return "a damaged replica has a finding" }
+        guard leads == (leaderState != .following) else { return "the node leads exactly if its replica does" }
+        guard isEstablishedLeader || unproposed.isEmpty && unread.isEmpty && reading.isEmpty else {
+            return "only an established leader queues commands and queries"
+        }
+        guard !isTouched else { return "a replica that has changed is flushed" }
+        guard let raft else { return inFlight == 0 ? nil : "a stopped replica awaits no proposal" }
+
+        guard damagedReplica ?? raft.id == raft.id else { return "damage ends with its replica" }
+        guard leaderState.leadership?.term ?? raft.term == raft.term else { return "a leadership ends with its term" }
+        guard raft.applied <= handedOut, handedOut <= raft.commit else {
+            return "entries are committed, handed out and applied, in this order"
+        }
+        guard applying.last?.index ?? .zero <= handedOut, proposed.first?.index ?? handedOut.next > handedOut else {
+            return "a proposal waits for the applier exactly if its entry was handed out"
+        }
+        return raft.broken
+    }
+
     // MARK: Proposals
 
     /// - Parameter mayWait: whether the command may wait a moment for another one, with which it then shares a write, a

@@ -1,3 +1,5 @@
+import Invariants
+
 extension Placement {
     /// Assigns the remaining replicas by augmenting paths (Ford and Fulkerson 1956): a full node takes the replica and
     /// passes one of its others on, until a node has room.
@@ -6,7 +8,7 @@ extension Placement {
     mutating func completeReplicas() {
         for shard in 0..<shardCount {
             while filled[shard] < shares.replicas, addReplica(to: shard) {}
-            assert(filled[shard] == shares.replicas, "every shard has all its replicas")
+            Invariant.check(filled[shard] == shares.replicas, "every shard has all its replicas")
         }
     }
 

@@ -38,6 +38,7 @@ extension PlantedFault {
         case .deleteInOneShard: "deletion"
         case .loseDiscoveries, .forgetDepth: "discovery"
         case .revertTooLittle, .ignoreUndo: "revert"
+        case .openUnasked: "violated: a file opens only"
         case .loseRows: "datasets: in an export"
         case .dropNameless, .trustOlderLists: "accounts, unfollow"
         case .forgetNewNames: "accounts, names"
@@ -72,7 +73,7 @@ extension PlantedFault {
             .random("accounts", .shortened(.accounts))
         case .forgetChanges, .trustShortReadings, .keepTitle, .ignoreRevisions, .forgetMarks, .expireTiesEarly:
             .random("calmOutreach", .impatient(.calmOutreach))
-        case .forgetRenewals: .random("silence", .shortened(.silence))
+        case .forgetRenewals, .openUnasked: .random("silence", .shortened(.silence))
         case .trustOwnClock: .random("clocks", .shortened(.clocks))
         case .forgetCancel: .schedule("cancelBeforeGrant") { try $0.cancelBeforeGrant() }
         case .endLaterRegistrations: .schedule("lateUnregistration") { try $0.lateUnregistration() }

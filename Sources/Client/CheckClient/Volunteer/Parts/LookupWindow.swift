@@ -1,3 +1,4 @@
+import Invariants
 import Values
 
 /// A sliding-window limiter for the platform's rate limit.
@@ -45,7 +46,7 @@ package struct LookupWindow: Sendable {
 
     /// Records `count` look-ups that start now. The count must not exceed ``available(now:)``.
     package mutating func take(_ count: Int, now: Double) {
-        assert(count <= available(now: now), "the platform's limit holds")
+        Invariant.check(count <= available(now: now), "the platform's limit holds")
         add(count, at: now)
     }
 

@@ -1,4 +1,5 @@
 import HashRing
+import Invariants
 import ShardMessages
 import Values
 
@@ -128,10 +129,10 @@ package struct SlotFilling: Equatable, Sendable {
             // The slot stays undecided, so the request is not answered a second time.
             return .fail(refusal)
 
-        // No such reply is awaited.
         case (.granting, .recalled), (.granting, .recallFailed), (.fencing, .recalled), (.fencing, .recallFailed),
             (.moving, .recalled), (.moving, .recallFailed), (.recalling, .granted), (.recalling, .refused),
             (.recalling, .moved), (.recalling, .otherOutcome), (.recalling, .lost), (.granted, _), (.closed, _):
+            Invariant.check(false, "a slot gets only the reply that it awaits")
             return nil
         }
     }
