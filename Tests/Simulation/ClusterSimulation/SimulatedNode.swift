@@ -85,6 +85,11 @@ package final class SimulatedNode {
 
     /// Starts a process from the disk. Does nothing if the node is running, has not joined or has a damaged log.
     package func boot() throws {
+        for name in try Invariant.violations(during: startProcess) { report(violated: name) }
+        if let name = process?.coordinator.violation() { report(violated: name) }
+    }
+
+    private func startProcess() throws {
         guard process == nil, !disk.logs.isEmpty, canWriteAtStart() else { return }
         boots += 1
         cluster.onEvent("\(identity.name) starts")

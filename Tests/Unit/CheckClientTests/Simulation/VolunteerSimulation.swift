@@ -1,5 +1,6 @@
 import CheckClient
 import Foundation
+import Invariants
 
 import struct Values.PlatformTerms
 
@@ -64,9 +65,12 @@ final class VolunteerSimulation {
     }
 
     func run(until isOver: () -> Bool) {
-        start()
-        disturb()
-        timeline.run(until: isOver)
+        let violations = Invariant.violations {
+            start()
+            disturb()
+            timeline.run(until: isOver)
+        }
+        timeline.require(violations.isEmpty, "violated: \(violations)")
     }
 
     // MARK: The process
