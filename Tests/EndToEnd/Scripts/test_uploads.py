@@ -60,7 +60,8 @@ class RefusedUploads(unittest.TestCase):
                 self.assertEqual(run.returncode, 0, run.stderr)
                 self.assertEqual(json.loads(run.stdout)[field], 2)
 
-    def test_one_that_may_have_added_the_dataset_is_not(self):
-        run = self.upload("unknown", "dataset", "add")
-        self.assertEqual(run.returncode, 1)
-        self.assertIn("busy", run.stderr)
+    def test_one_that_may_have_been_applied_is_not(self):
+        for command in "dataset", "users":
+            run = self.upload("unknown", command, "add")
+            self.assertEqual(run.returncode, 1)
+            self.assertIn("busy", run.stderr)

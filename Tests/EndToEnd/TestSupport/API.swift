@@ -33,8 +33,6 @@ package struct API: Sendable {
 
     /// Their 503 is an answer, and no refusal.
     private static let probes = ["/readyz", "/startupz"]
-    /// Each `POST` to them creates another secret.
-    private static let creators = ["/v1/invites", "/v1/join-tokens", "/v1/operators"]
 
     package init(http: HTTPClient, base: String, operatorToken: String, patience: TimeAmount = .seconds(60)) {
         self.http = http
@@ -70,10 +68,13 @@ package struct API: Sendable {
         if let body { request.body = .bytes(body) }
         guard retries, !Self.probes.contains(where: path.hasPrefix) else { return try await attempt(request) }
 
-        if method == .POST, path == "/v1/leases", !request.headers.contains(name: "idempotency-key") {
+        let route = path.prefix { $0 != "?" }
+        if method == .POST, route == "/v1/leases", !request.headers.contains(name: "idempotency-key") {
             request.headers.add(name: "idempotency-key", value: UUID().uuidString)
         }
-        return try await repeated(request, isIdempotent: method != .POST || !Self.creators.contains(path))
+        let isUpload = method == .PUT && route.wholeMatch(of: #//v1/datasets/[^/]+/#) != nil
+        let createsAnother = method == .POST && route.contains(/invites|join-tokens|operators|session|sign-in|rechecks/)
+        return try await repeated(request, isIdempotent: isUpload ? path.contains("replace=true") : !createsAnother)
     }
 
     private func repeated(_ request: HTTPClientRequest, isIdempotent: Bool) async throws -> Answer {

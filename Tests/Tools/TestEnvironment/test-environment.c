@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+extern char **environ;
+
 // The variables that steer the tests themselves, without the prefix. All others with that prefix are removed.
 static const char prefix[] = "DMCHECK_";
 static const char *const kept[] = {

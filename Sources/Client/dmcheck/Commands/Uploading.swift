@@ -34,9 +34,8 @@ extension ClusterClient {
                 firstRefusal = since
                 let pause = max(1, problem.retryAfterSeconds ?? 0)
                 let isSafe = isIdempotent || problem.outcome == "notApplied"
-                guard isSafe, (.now - since) / .seconds(1) + pause <= patience else {
-                    throw ClientError.refused(problem)
-                }
+                let waited = since.duration(to: .now) / Duration.seconds(1)
+                guard isSafe, waited + pause <= patience else { throw ClientError.refused(problem) }
                 try await Task.sleep(for: .seconds(pause))
             }
         }

@@ -31,7 +31,7 @@ export const idInPath = id => encodeURIComponent(id).replaceAll("%3A", ":");
  * @returns {Promise<{ response: Response, json: any }>}
  */
 async function send(path, request) {
-  const deadline = performance.now() + patienceSeconds * 1000;
+  let deadline;
   while (true) {
     const response = await fetch(path, request).catch(() => {
       request.signal?.throwIfAborted();
@@ -39,6 +39,8 @@ async function send(path, request) {
     });
     const json = await response.json().catch(() => null);
     const isRepeatable = request.method !== "GET" && response.status === 503 && json?.outcome === "notApplied";
+    // It counts from the first refusal, because one upload may take longer.
+    deadline ??= performance.now() + patienceSeconds * 1000;
     if (!isRepeatable || performance.now() > deadline) return { response, json };
     await new Promise(resolve => setTimeout(resolve, retrySeconds * 1000));
   }

@@ -16,7 +16,7 @@ struct Fuzzer {
     let input: BadInput
     let calls: [Call]
     let operatorToken: String
-    /// The requests that were answered with a status of 500 or above.
+    /// The requests that were answered with a status of 500 or above, unless the machine had paused the node.
     private(set) var failures: [String] = []
     private(set) var sent = 0
     private(set) var answered = 0
@@ -80,7 +80,7 @@ struct Fuzzer {
         socket.finishSending()
         let answer = socket.receiveToEnd()
         if answer.starts(with: Array("HTTP/1.1 ".utf8)) { answered += 1 }
-        if answer.contains(Array("HTTP/1.1 5".utf8)) {
+        if answer.contains(Array("HTTP/1.1 5".utf8)), !answer.contains(Array("The node was paused".utf8)) {
             failures.append("\(Self.shown(answer)) to \(Self.shown(request))")
         }
     }

@@ -87,7 +87,8 @@ struct Office {
                     answer = try await volunteer.lease(count: 10, service: service)
                 }
                 // The shards grant in parallel, so the order in the answer depends on their threads.
-                for lease in answer.json["leases"].array.sorted(by: { $0.names.min() ?? "" < $1.names.min() ?? "" }) {
+                for lease in answer.json["leases"].array.sorted(by: { ($0.names.min() ?? "") < ($1.names.min() ?? "") })
+                {
                     guard leases < limit else { return lookUps }
                     node.clock.advance(by: .milliseconds(20))
                     sky.time = node.clock.now().wall.milliseconds

@@ -10,7 +10,7 @@ extension RealNodes {
             try await StrangerNode.run { node in
                 let volunteer = Volunteer(node.api, 1)
                 let first = try await volunteer.register()
-                #expect(first.status == 201)
+                #expect(first.status == 201 || first.mayBeReplay && first.status == 200)
                 #expect(first.json["state"] == "active")
                 #expect(!first.text.contains(volunteer.secret))
                 #expect(try await volunteer.call(.GET, "/v1/leases").status == 200)
