@@ -34,7 +34,7 @@ class RestartBehindProxy(unittest.TestCase):
             tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
             ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as proxy,
         ):
-            proxy.node, proxy.statuses = node, [502, 503] * 5
+            proxy.node, proxy.statuses = node, [502, 503, 521, 502, 503] * 2
             threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
             self.addCleanup(proxy.shutdown)
             node.call("POST", "/v1/users", {"users": [{"screenName": "ada"}], "mark": {}})
@@ -42,5 +42,5 @@ class RestartBehindProxy(unittest.TestCase):
             link = f"http://127.0.0.1:{proxy.server_port}/volunteer#invite={invite}"
 
             run = succeed("work", link, "--checker", "builtin:demo", "--limit", "1", "--speed", "1000")
-            self.assertIn("a proxy in front of the node answers 50", run.stdout + run.stderr)
+            self.assertIn("a proxy in front of the node answers 5", run.stdout + run.stderr)
             self.assertEqual(node.call("GET", "/v1/counts")["done"], 1)

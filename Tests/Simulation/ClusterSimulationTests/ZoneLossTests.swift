@@ -76,6 +76,13 @@ struct ZoneLossTests {
         #expect(view.members.filter { $0.shards == 0 }.map(\.name).sorted() == ["n1", "n3"])
     }
 
+    @Test("only the last node of a third zone is needed to survive the loss of a zone")
+    func I22_lastNodeOfZone() throws {
+        let registry = try #require(try cluster("aabc").nodes[0].registry)
+        let needed = registry.members.filter { !registry.allowsLossOfZone($0, isActive: false) }
+        #expect(needed.map(\.zone).sorted() == ["b", "c"])
+    }
+
     @Test("a lost zone is replaced, and gets its voters back when it returns")
     func I22_zoneReturns() throws {
         let cluster = try cluster("aaabbbccc")

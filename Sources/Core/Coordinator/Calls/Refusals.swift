@@ -53,6 +53,9 @@ package struct Loss: Error, Hashable, Sendable, PackedRecord {
     static let tooLarge = Loss(reason: .tooLarge, outcome: .notApplied)
     static let fault = Loss(reason: .fault, outcome: .unknown)
 
+    /// Whether nothing was done, and the group's leader is elsewhere.
+    var isMisdirected: Bool { reason == .noLeader && outcome == .notApplied }
+
     func at(_ group: GroupKey?) -> Loss {
         var loss = self
         loss.group = group

@@ -12,7 +12,11 @@ extension ClusterView {
             Shard($0, survey, voters[$0.index + 1], in: node, withDigest: digested.contains($0))
         }
         let leftOut = Self.membersLeftOut(survey, of: registry)
-        let bottlenecks = Bottleneck.find(in: survey.reports.mapValues(\.condition))
+        // Older programs do not report their strain, and a node without shards has none. Both would seem fast.
+        let comparable = survey.reports.filter { _, report in
+            registry.stateVersion >= StateVersion.votersByZone && report.replicas.contains { $0.group != .registry }
+        }
+        let bottlenecks = Bottleneck.find(in: comparable.mapValues(\.condition))
         let members = registry.members.map { member in
             let isStalled: Bool = survey.isDiskStalled(at: member.node)
             var shown = Member(

@@ -78,7 +78,10 @@ struct RebalancingPlan: Sendable {
     private func isPremature(changeTo wanted: [ReplicaID]) -> Bool {
         let present = configuration.voters.compactMap(node)
         guard present.allSatisfy(reachable.contains), zones.areSpread(present) else { return false }
-        return !zones.areSpread(wanted.compactMap(node)) && awaitsVoters(beside: wanted)
+        guard !zones.areSpread(wanted.compactMap(node)) else { return false }
+        // A dead node is waited for too, unless that would hold up a drain.
+        return awaitsVoters(beside: wanted)
+            || zones.areSpread(target.voters) && wanted.count < target.voterCount && leaving.isDisjoint(with: present)
     }
 
     /// Whether `voters` are a majority of the target count. A leaving node then need not replace a dead one, which

@@ -149,7 +149,7 @@ struct ServedCall: Duty {
             case .room(let users): .room(users)
             case .report(let report, _): .report(report)
             case .done: .drained
-            case .lost(let loss): loss.at(nil) == .noLeader ? node.notLeaderAnswer(of: body) : .lost(loss)
+            case .lost(let loss): loss.isMisdirected ? node.notLeaderAnswer(of: body) : .lost(loss)
             }
         node.answer(call, of: peer, with: answer)
     }

@@ -20,7 +20,7 @@ extension Endpoints {
                 let stateVersion = try await call.run(RegistryReadCall()).stateVersion
                 let datasets = try await stateVersion < StateVersion.datasets ? [:] : datasetNumbers(call)
                 guard let found = try environment.backups?.registry() else {
-                    throw Refusal.unavailable(.notApplied, retryAfterSeconds: 1)
+                    throw HTTPProblem.unavailable("This node has no registry yet.")
                 }
                 return .with {
                     $0.cluster = found.cluster
@@ -80,7 +80,9 @@ extension Endpoints {
         try await authorize(call, for: shard)
         do {
             guard let backups = environment.backups, let snapshot = try await backups.takeSnapshot(of: shard) else {
-                throw Refusal.because(of: .noLeader(.shard(shard)))
+                throw HTTPProblem.unavailable(
+                    "Shard \(shard) cannot be copied now: its leader has changed, holds too many snapshots, "
+                        + "or is still erasing deleted data.")
             }
             return (snapshot, backups)
         } catch StoreError.corrupt(let file, let detail) {

@@ -196,7 +196,7 @@ extension Registry {
                 remaining == 0
                 ? "survives no failure of a node" : "survives the failure of only \(remaining) of its nodes"
         } else if allowsLossOfZone(member, isActive: true), !allowsLossOfZone(member, isActive: false) {
-            effect = "does not survive the loss of every zone"
+            effect = "has a zone whose loss it would not survive"
         } else {
             return nil
         }
@@ -209,8 +209,8 @@ extension Registry {
         let underWay = members.count { $0.isLeaving && $0.node != member.node }
         guard finished + underWay >= Limits.successions else { return nil }
         return
-            "a ca.pem or an invite link from before the last \(Limits.successions) removals stops working with this one: "
-            + "give your programs the new certs/ca.pem from any node"
+            "a ca.pem from before the last \(Limits.successions) removals stops working with this one: "
+            + "give your programs the new certs/ca.pem from any node, and your volunteers a new link"
     }
 }
 

@@ -71,7 +71,7 @@ struct ForwardingAttempts {
     /// Returns the answer for the client, or `nil` if the call should be tried again.
     mutating func take(_ answer: ForwardedAnswer, to call: Call, of route: Route) throws(Refusal) -> Answer? {
         switch answer {
-        case .answered(status: 400..., _, _, _) where outcome == .unknown: throw refusal
+        case .answered(status: 400..., _, _, _) where outcome == .unknown: throw .because(of: .change, outcome)
         case .answered(let status, let headers, let contentType, let body):
             var answer = Answer(status: status, body: contentType.map { .bytes(contentType: $0, body) } ?? .none)
             answer.headers = headers

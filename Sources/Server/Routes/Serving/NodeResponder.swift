@@ -125,6 +125,8 @@ final class NodeResponder: RequestResponding, ForwardedCallResponding {
                     let forwarded = ForwardedCall(exchange, body: bytes)
                     let reply = await environment.forward(forwarded, shard, node, route.timeout)
                     if let answer = try attempts.take(reply, to: call, of: route) { return answer }
+                    // A leader also turns calls away when it has too many.
+                    if case .notExecuted = reply, environment.leaders().isAtCapacity { attempts.cause = .capacity }
                 case .refuse:
                     attempts.cause = environment.leaders().causeOfRefusal(for: owner)
                     throw attempts.refusal

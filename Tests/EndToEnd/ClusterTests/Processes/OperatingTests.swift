@@ -86,6 +86,9 @@ extension RealNodes {
                 let shards = try await api.operate(.GET, "/v1/cluster").json["shards"].array
                 let victims = try #require(shards.first)["replicas"].array.compactMap { $0["node"].string }
                     .filter { $0 != "n1" }.prefix(2)
+                try await eventually("a rollout could go on") {
+                    try await api.call(.GET, "/startupz?ready=true").status == 200
+                }
                 for name in victims { try cluster.process(name).kill() }
                 var shown: (name: String, missing: [JSON])?
                 try await eventually("a user of a living shard is shown") {
