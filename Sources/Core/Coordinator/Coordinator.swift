@@ -94,9 +94,9 @@ package struct Coordinator: Sendable {
 
     /// A violated invariant of a hosted group. Only the simulation asks. It is `mutating` so that no group is copied.
     package mutating func violation() -> String? {
-        for position in context.node.groups.indices {
-            guard let name = context.node.groups[position].violation() else { continue }
-            return "\(name) (group \(position))"
+        for key in context.node.groups.keys {
+            guard let name = context.node.groups[key].violation() else { continue }
+            return "\(name) (group \(key.number))"
         }
         return nil
     }
@@ -181,20 +181,20 @@ struct NodeContext: Sendable {
 
     /// Returns how many shards may have jobs. The operation resumes once for each, when its jobs have ended.
     mutating func awaitJobs(_ next: Continuation) -> Int {
-        let busy = shards.filter { !leads($0) || node.groups[$0.index + 1].summary?.jobs == true }
+        let busy = shards.filter { !leads($0) || node.groups[$0].summary?.jobs == true }
         for shard in busy { node.duties[shard.index].awaitJobs(ticket(next)) }
         return busy.count
     }
 
     /// Returns whether the shard lacks a reachable leader. The operation receives ``Notice/ready`` when it has one.
     mutating func awaitLeader(of shard: ShardID) -> Bool {
-        if node.reaches(shard.index + 1) { return false }
-        node.requests.awaitingLeader[shard.index + 1].insert(current)
+        if node.reaches(.shard(shard)) { return false }
+        node.requests.awaitingLeader[shard].insert(current)
         return true
     }
 
     mutating func stopAwaitingLeader(of shard: ShardID) {
-        node.requests.awaitingLeader[shard.index + 1].remove(current)
+        node.requests.awaitingLeader[shard].remove(current)
     }
 
     // MARK: Commands and queries
@@ -215,7 +215,7 @@ struct NodeContext: Sendable {
 
     /// Waits until `registry` includes everything committed so far. A stale read uses the local copy without waiting.
     mutating func refreshRegistry(_ next: Continuation) {
-        if readsStale, node.staleness(of: 0) != nil {
+        if readsStale, node.staleness(of: .registry) != nil {
             noteStaleness(of: [.registry])
             node.agenda.complete(ticket(next), with: .registry(.current))
         } else {
@@ -257,14 +257,14 @@ struct NodeContext: Sendable {
     /// Adds the staleness of these groups' local replicas to the operation's bound.
     mutating func noteStaleness(of groups: [GroupKey]) {
         for group in groups {
-            if let age = node.staleness(of: group.position) { node.requests.noteStaleness(age, of: current) }
+            if let age = node.staleness(of: group) { node.requests.noteStaleness(age, of: current) }
         }
     }
 
     // MARK: Duties
 
     func leads(_ group: GroupKey, in term: Term) -> Bool {
-        node.groups[group.position].leaderState.leadership?.term == term
+        node.groups[group].leaderState.leadership?.term == term
     }
     mutating func note(_ result: DutyResult) { node.handleResult(result) }
     mutating func end(with result: DutyResult) {

@@ -20,10 +20,9 @@ struct NodeState: ClusterFacts, Sendable {
     var agenda: Agenda
     var requests: Requests
     var readiness: Readiness
-    /// All groups, with or without a local replica. Group 0 is first, so a shard's position is its index + 1.
-    var groups: [HostedGroup]
-    /// By position, like `groups`.
-    var commits: [CommitHistory]
+    /// All groups, with or without a local replica.
+    var groups: GroupTable<HostedGroup>
+    var commits: GroupTable<CommitHistory>
     /// Whether all its replicas have caught up once since the start.
     var hasCaughtUp: Bool = false
     var registryReplica = RegistryReplica()
@@ -49,22 +48,22 @@ struct NodeState: ClusterFacts, Sendable {
         self.rules = rules
         shards = ShardID.all(count: identity.shardCount)
         agenda = Agenda(Clocks(now))
-        groups = ([.registry] + shards.map { .shard($0) }).map { HostedGroup($0) }
-        commits = groups.map { _ in CommitHistory() }
-        requests = Requests(groups: groups.count, applierThreads: identity.applierThreads)
+        groups = GroupTable(shards: shards) { HostedGroup($0) }
+        commits = GroupTable(shards: shards) { _ in CommitHistory() }
+        requests = Requests(shards: shards, applierThreads: identity.applierThreads)
         readiness = Readiness(shards: shards.count)
         peers = Peers(identity, seed: gossipSeed, now: now.monotonic)
-        router = Router(groups: groups.count)
+        router = Router(shards: shards)
         haveAppliersAdvanced = Array(repeating: false, count: identity.applierThreads)
         duties = shards.map(ShardDuties.init)
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count, placement: identity.placement)
-        for (found, seed) in zip(restored.groups, seeds) where found.key.position < groups.count {
-            groups[found.key.position] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
+        for (found, seed) in zip(restored.groups, seeds) where groups.has(found.key) {
+            groups[found.key] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
         }
-        for shard in shards { groups[shard.index + 1].summary = restored.summaries[shard] }
+        for shard in shards { groups[shard].summary = restored.summaries[shard] }
         if let image = restored.registry { restoreRegistry(from: image) }
-        if let detail = restored.replacedLog { noteFinding(detail, at: 0) }
+        if let detail = restored.replacedLog { noteFinding(detail, at: .registry) }
         for damage in restored.damage { handleDamage(damage) }
     }
 
@@ -80,26 +79,11 @@ struct NodeState: ClusterFacts, Sendable {
     var now: Moment { agenda.now }
     var operatorUses: OperatorUses { requests.operatorUses }
 
-    /// The index of the shard's group in `groups`; `nil` if there is no such shard.
-    func position(of shard: ShardID) -> Int? {
-        shard.index < shards.count ? shard.index + 1 : nil
-    }
-
-    func position(of key: GroupKey) -> Int? {
-        switch key {
-        case .registry: 0
-        case .shard(let shard): position(of: shard)
-        }
-    }
-
     /// Whether this node leads the shard, even if it is still recovering.
-    func leads(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard) else { return false }
-        return groups[position].leaderState.leadership != nil
-    }
+    func leads(_ shard: ShardID) -> Bool { has(shard) && groups[shard].isEstablishedLeader }
 
-    func staleness(of position: Int) -> Duration? {
-        groups[position].staleness(at: agenda.clocks.latest, registryTime: registry.time)
+    func staleness(of key: GroupKey) -> Duration? {
+        groups[key].staleness(at: agenda.clocks.latest, registryTime: registry.time)
     }
 
     // MARK: Inputs and timers
@@ -110,10 +94,10 @@ struct NodeState: ClusterFacts, Sendable {
             agenda.emit(.settingsChanged(registry.settings))
             followRegistry(since: Registry())
         }
-        for position in groups.indices where groups[position].raft != nil {
+        for key in groups.keys where groups[key].raft != nil {
             // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
-            if groups[position].isOnlyVoter { groups[position].raft?.campaign(now: agenda.now.monotonic) }
-            groups[position].touch(in: &agenda)
+            if groups[key].isOnlyVoter { groups[key].raft?.campaign(now: agenda.now.monotonic) }
+            groups[key].touch(in: &agenda)
         }
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         agenda.schedule(.memberWatch, after: Limits.memberWatchInterval)
@@ -125,17 +109,17 @@ struct NodeState: ClusterFacts, Sendable {
         switch input {
         case .tick: break
         case .request(let id, let submission): begin(id, submission.call, of: submission)
-        case .forwarding(let shard): groups[shard.index + 1].watchLeader(in: &agenda)
+        case .forwarding(let shard): groups[shard].watchLeader(in: &agenda)
         case .abandoned(let request): requests.abandon(request, in: &agenda)
         case .persisted(let ticket): handlePersisted(through: ticket)
         case .applied(let shard, let batch): handleApplied(batch, of: shard)
         case .answered(let id, let result): answer(id, result)
         case .checkpointed(let shard, let index):
-            if has(shard) { handleCheckpoint(at: index, of: shard.index + 1) }
+            if has(shard) { handleCheckpoint(at: index, of: .shard(shard)) }
         case .digesting(let shard, let index):
-            if has(shard) { groups[shard.index + 1].digests.begin(at: index) }
+            if has(shard) { groups[shard].digests.begin(at: index) }
         case .digested(let shard, let index, let bytes):
-            if has(shard) { groups[shard.index + 1].digests.end(at: index, with: bytes) }
+            if has(shard) { groups[shard].digests.end(at: index, with: bytes) }
         case .diskMeasured(let bytes, let load): (bytesOnDisk, databaseLoad) = (bytes, load)
         case .handOver: handOver(drainsThen: false)
         case .drain: handOver(drainsThen: true)
@@ -147,7 +131,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .found(let node, let address): peers.noteFound(node, at: address, registry: registry, in: &agenda)
         case .contacts(let contacts): peers.learn(contacts, from: identity.node, registry: registry, in: &agenda)
         case .opened(let shard, let summary):
-            if has(shard) { groups[shard.index + 1].handleOpened(summary, in: &agenda) }
+            if has(shard) { groups[shard].handleOpened(summary, in: &agenda) }
         case .damaged(let damage): handleDamage(damage)
         case .snapshotTaken(let transfer, let index):
             snapshots.handleSnapshotTaken(transfer, index: index, groups: &groups, peers: peers, in: &agenda)
@@ -161,10 +145,10 @@ struct NodeState: ClusterFacts, Sendable {
     private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
         guard let asked = agenda.takeQuery(id) else { return }
         noteProgress(ofApplierOf: asked.shard)
-        if result == nil, groups[asked.shard.index + 1].raft == nil {
+        if result == nil, groups[asked.shard].raft == nil {
             // The replica has stopped, so another one answers.
             let body: HostedGroup.PendingQuery.Body = asked.admitting.map { .admission(of: $0) } ?? .shard(asked.query)
-            return forward(HostedGroup.PendingQuery(body: body, ticket: asked.ticket), at: asked.shard.index + 1)
+            return forward(HostedGroup.PendingQuery(body: body, ticket: asked.ticket), at: .shard(asked.shard))
         }
         if result == nil { agenda.raise(.storeFault(asked.shard)) }
         if let command = asked.admitting { return handleAdmission(result, admitting: command, of: asked) }
@@ -173,8 +157,8 @@ struct NodeState: ClusterFacts, Sendable {
 
     mutating func handleTimer(_ work: TimedWork, operations: [OperationID: any Operation]) {
         switch work {
-        case .group(let key): groups[key.position].tick(in: &agenda)
-        case .proposals(let key): groups[key.position].proposeNow(in: &agenda)
+        case .group(let key): groups[key].tick(in: &agenda)
+        case .proposals(let key): groups[key].proposeNow(in: &agenda)
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)
@@ -188,24 +172,24 @@ struct NodeState: ClusterFacts, Sendable {
         case .sources: sendSources()
         case .touches(let home):
             if let command = batches.takeTouches(of: home, in: &agenda) { propose(command, to: home) }
-        case .expiry(let shard): duties[shard.index].expire(&groups[shard.index + 1], in: &agenda)
+        case .expiry(let shard): duties[shard.index].expire(&groups[shard], in: &agenda)
         case .purge(let shard):
-            duties[shard.index].purge(&groups[shard.index + 1], stateVersion: registry.stateVersion, in: &agenda)
+            duties[shard.index].purge(&groups[shard], stateVersion: registry.stateVersion, in: &agenda)
         case .job(let shard): scheduleUpkeep(shard)
         case .call(let id): giveUp(router.take(id))
         case .abandonedCall(let id, let place): giveUp(router.take(id, at: place))
         case .parkedCall(let id): giveUp(router.take(id, at: nil))
         case .awaitedVersion: registryReplica.giveUpAwaitedVersions(in: &agenda)
         case .announcement: announceAll()
-        case .succession(let key): groups[key.position].campaignIfLeaderless(in: &agenda)
+        case .succession(let key): groups[key].campaignIfLeaderless(in: &agenda)
         case .rebalancing(let key): rebalance(key)
         case .snapshotOffer: snapshots.offer(groups: &groups, peers: peers, in: &agenda)
         case .gossip: peers.tickGossip(registry: registry, in: &agenda)
         case .memberWatch:
-            MemberWatch(registry: registry, identity: identity).run(&groups[0], peers: &peers, in: &agenda)
+            MemberWatch(registry: registry, identity: identity).run(&groups[.registry], peers: &peers, in: &agenda)
         case .watch(let key): checkLeader(of: key)
         case .proposalOutcome(let key):
-            if groups[key.position].leaderState == .following { groups[key.position].loseProposed(in: &agenda) }
+            if groups[key].leaderState == .following { groups[key].loseProposed(in: &agenda) }
         case .handover: continueHandover()
         }
     }
@@ -215,10 +199,10 @@ struct NodeState: ClusterFacts, Sendable {
         case .registryRecovered: serve(.registry)
         case .shardRecovered(let shard, let work): resume(work, of: shard)
         case .jobsStepped(let shard, let hasFailed):
-            duties[shard.index].endStepping(hasFailed: hasFailed, of: groups[shard.index + 1], in: &agenda)
+            duties[shard.index].endStepping(hasFailed: hasFailed, of: groups[shard], in: &agenda)
         case .replicaRegistered(let key):
-            groups[key.position].rebalancing.isAsking = false
-            groups[key.position].scheduleRebalancing(soon: true, in: &agenda)
+            groups[key].rebalancing.isAsking = false
+            groups[key].scheduleRebalancing(soon: true, in: &agenda)
         case .successorReady(let key): transferToReadySuccessor(of: key)
         case .surveyed(let survey):
             noteProgress(in: survey)

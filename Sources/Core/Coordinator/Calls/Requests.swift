@@ -12,10 +12,10 @@ struct Requests: Sendable {
     /// Each operation's request. If it allows stale reads, `age` is the staleness bound of its reads so far.
     private var served: [OperationID: (request: RequestID, age: Duration?)] = [:]
     /// The ``LeaderWait`` operations, by group.
-    var awaitingLeader: [Set<OperationID>]
+    var awaitingLeader: GroupTable<Set<OperationID>>
 
-    init(groups: Int, applierThreads: Int) {
-        awaitingLeader = Array(repeating: [], count: groups)
+    init(shards: [ShardID], applierThreads: Int) {
+        awaitingLeader = GroupTable(shards: shards) { _ in [] }
         load = ClientLoad(threads: applierThreads)
     }
 

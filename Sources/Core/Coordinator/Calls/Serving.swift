@@ -12,7 +12,7 @@ extension NodeState {
             case .operation(let operation): requests.start(operation, for: id, isStale: submission.isStale, in: &agenda)
             case .result(let result):
                 // Only the registry was read, so its staleness is that of the answer.
-                let age: Duration? = submission.isStale ? staleness(of: 0) : nil
+                let age: Duration? = submission.isStale ? staleness(of: .registry) : nil
                 agenda.emit(.reply(id, result.map { AnyServed($0, age: age) }))
             }
         } catch {
@@ -46,7 +46,7 @@ extension NodeState {
     }
 
     /// Whether the registry's leader and at least half of the members are out of reach.
-    var isMinority: Bool { registry.version > 0 && !reaches(0) && 2 * reachedMembers <= registry.members.count }
+    var isMinority: Bool { registry.version > 0 && !reaches(.registry) && 2 * reachedMembers <= registry.members.count }
 
     private var reachedMembers: Int {
         registry.members.count { $0.node == identity.node || peers.isConnected($0.node) }
@@ -75,12 +75,12 @@ extension NodeState {
         if registry.members.count > 1, peers.nodes.isEmpty, !groups.allSatisfy(\.isOnlyVoter) {
             reasons.append(Coordinator.cutOff)
         }
-        if !reaches(0) { reasons.append("no leader reached for the registry") }
+        if !reaches(.registry) { reasons.append("no leader reached for the registry") }
         let missing = shards.filter { !serves($0) }
         if !missing.isEmpty {
             reasons.append("no leader reached for shards " + missing.map(\.description).joined(separator: ", "))
         }
-        let silent = unreachableNodes(of: (reaches(0) ? [] : [.registry]) + missing.map { .shard($0) })
+        let silent = unreachableNodes(of: (reaches(.registry) ? [] : [.registry]) + missing.map { .shard($0) })
         if !silent.isEmpty { reasons.append("these nodes do not answer: " + silent.joined(separator: ", ")) }
         return reasons
     }
@@ -119,7 +119,7 @@ extension NodeState {
         } else if drainsThen {
             agenda.emit(.handedOver)
             for home in shards { sendSettlements(of: home) }
-            for position in groups.indices { groups[position].proposeNow(in: &agenda) }
+            for key in groups.keys { groups[key].proposeNow(in: &agenda) }
             requests.drain(in: &agenda)
         } else {
             requests.ending = .handedOver

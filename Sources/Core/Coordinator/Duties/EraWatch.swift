@@ -18,7 +18,7 @@ extension NodeState {
     mutating func watchEra() {
         guard isClockSetBack else {
             checksWithClockSetBack = 0
-            if groups[0].isEstablishedLeader, let confirmed = registry.clocks.confirmation(at: now.wall) {
+            if groups[.registry].isEstablishedLeader, let confirmed = registry.clocks.confirmation(at: now.wall) {
                 propose(.noteEra(confirmed), ticket: nil)
             }
             return

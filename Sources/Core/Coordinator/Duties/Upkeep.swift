@@ -6,7 +6,7 @@ import Values
 
 extension NodeState {
     mutating func scheduleUpkeep(_ shard: ShardID) {
-        duties[shard.index].schedule(groups[shard.index + 1].summary, in: &agenda)
+        duties[shard.index].schedule(groups[shard].summary, in: &agenda)
     }
 
     /// Timers run on the monotonic clock. So after the wall clock was set forward, an idle shard would start its purges
@@ -14,7 +14,7 @@ extension NodeState {
     mutating func catchUpWithClock() {
         let overdue: Timestamp = now.wall.adding(seconds: -Limits.clockSetBackSeconds)
         for shard in shards where servesHere(shard) {
-            if let due = groups[shard.index + 1].summary?.nextPurge, due < overdue { scheduleUpkeep(shard) }
+            if let due = groups[shard].summary?.nextPurge, due < overdue { scheduleUpkeep(shard) }
         }
     }
 
@@ -59,7 +59,7 @@ extension NodeState {
         let open = drainLocal(toward: target, for: ticket.operation)
         var leaders: Set<NodeID> = []
         for shard in shards {
-            if case .remote(let node) = route(to: shard.index + 1) { leaders.insert(node) }
+            if case .remote(let node) = route(to: .shard(shard)) { leaders.insert(node) }
         }
         for node in leaders.sorted() {
             call(.drain(toward: target), at: node, ticket: ticket, within: Limits.drainTimeout)
@@ -76,7 +76,7 @@ extension NodeState {
     private mutating func drainLocal(toward target: ShardID, for operation: OperationID) -> Int {
         let open = outboxes.drain(toward: target, for: operation, in: &agenda)
         sendSettlements(of: target)
-        guard let position = position(of: target), groups[position].inFlight > 0 else { return open }
+        guard has(target), groups[target].inFlight > 0 else { return open }
         // Also wait for the home shard's own proposals, especially `granted` commands. The barrier ends their wait.
         agenda.start(HomeBarrier(home: target, waiter: operation))
         return open + 1

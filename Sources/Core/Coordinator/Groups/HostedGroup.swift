@@ -169,7 +169,7 @@ struct HostedGroup: Sendable {
 
     /// Schedules a flush of the group in this turn of the coordinator.
     mutating func touch(in agenda: inout Agenda) {
-        if !isTouched { agenda.requestFlush(of: key.position) }
+        if !isTouched { agenda.requestFlush(of: key) }
         isTouched = true
     }
 
@@ -457,9 +457,4 @@ struct HostedGroup: Sendable {
 
     /// Whether the group's leader, or for a leader its quorum, has been silent for too long.
     func isSilent(at now: Duration) -> Bool { raft?.silence(now: now).map { $0 > Limits.silence } ?? false }
-}
-
-extension GroupKey {
-    /// The index of the group in `NodeState.groups`.
-    var position: Int { Int(number) }
 }

@@ -36,11 +36,11 @@ struct LogRetention: Sendable {
 
 extension NodeState {
     /// Compacts a shard's log after its file has become durable up to `index`.
-    mutating func handleCheckpoint(at index: LogIndex, of position: Int) {
-        guard let configuration = groups[position].raft?.configuration, groups[position].opening == 0 else { return }
-        groups[position].retention.checkpoint = index
-        groups[position].retention.configuration = configuration
-        compactLog(at: position)
+    mutating func handleCheckpoint(at index: LogIndex, of key: GroupKey) {
+        guard let configuration = groups[key].raft?.configuration, groups[key].opening == 0 else { return }
+        groups[key].retention.checkpoint = index
+        groups[key].retention.configuration = configuration
+        compactLog(at: key)
     }
 
     /// Ends the claims that exceed a bound, and compacts what nobody needs. An idle shard has no more checkpoints, so
@@ -48,14 +48,14 @@ extension NodeState {
     ///
     /// - Returns: whether the reports of other nodes could free more.
     mutating func watchLogs() -> Bool {
-        let keeping = groups.indices.filter { groups[$0].keepsCheckpointedEntries }
+        let keeping = groups.keys.filter { groups[$0].keepsCheckpointedEntries }
         limitKeptBytes(of: keeping)
         limitAllBytes(of: keeping)
         var needsReports = false
-        for position in keeping {
-            compactLog(at: position)
-            guard groups[position].keepsCheckpointedEntries else { continue }
-            if claims(at: position).contains(where: { peers.isConnected($0.node) }) { needsReports = true }
+        for key in keeping {
+            compactLog(at: key)
+            guard groups[key].keepsCheckpointedEntries else { continue }
+            if claims(at: key).contains(where: { peers.isConnected($0.node) }) { needsReports = true }
         }
         renewLapsedClaims()
         return needsReports
@@ -64,41 +64,40 @@ extension NodeState {
     /// A replica whose claim the log has passed may have caught up since, and nobody would ask. So if its node is
     /// connected, it claims what is written from now on.
     private mutating func renewLapsedClaims() {
-        for position in groups.indices {
-            guard let base = groups[position].raft?.log.base.index else { continue }
-            for (replica, claim) in groups[position].retention.claims where claim.position < base {
-                guard registry.node(of: replica, in: groups[position].key).map(peers.isConnected) == true else {
+        for key in groups.keys {
+            guard let base = groups[key].raft?.log.base.index else { continue }
+            for (replica, claim) in groups[key].retention.claims where claim.position < base {
+                guard registry.node(of: replica, in: key).map(peers.isConnected) == true else {
                     continue
                 }
-                groups[position].retention.claims[replica] = LogRetention.Claim(position: base)
+                groups[key].retention.claims[replica] = LogRetention.Claim(position: base)
             }
         }
     }
 
     /// Takes the other replicas' positions from their nodes' reports. An entry is applied only when it is on the disk.
     mutating func noteProgress(in survey: ReportSurvey) {
-        for position in groups.indices where groups[position].keepsCheckpointedEntries {
-            let key = groups[position].key
+        for key in groups.keys where groups[key].keepsCheckpointedEntries {
             for holder in registry.replicas(of: key) where holder.node != identity.node {
                 guard let replica = survey.replica(of: key, on: holder.node), replica.id == holder.id else { continue }
-                groups[position].retention.note(holder.id, has: LogIndex(replica.applied))
+                groups[key].retention.note(holder.id, has: LogIndex(replica.applied))
             }
-            compactLog(at: position)
+            compactLog(at: key)
         }
     }
 
-    private mutating func compactLog(at position: Int) {
-        let needed = claims(at: position).map(\.claim.position).min()
-        groups[position].compactShardLog(keepingAfter: needed, rules: rules, in: &agenda)
+    private mutating func compactLog(at key: GroupKey) {
+        let needed = claims(at: key).map(\.claim.position).min()
+        groups[key].compactShardLog(keepingAfter: needed, rules: rules, in: &agenda)
     }
 
     /// The claims that keep checkpointed entries in the shard's log, and are within their bounds.
-    private mutating func claims(at position: Int) -> [(node: NodeID, claim: LogRetention.Claim)] {
-        guard let status = groups[position].raft?.status else { return [] }
-        let holders = registry.replicas(of: groups[position].key)
+    private mutating func claims(at key: GroupKey) -> [(node: NodeID, claim: LogRetention.Claim)] {
+        guard let status = groups[key].raft?.status else { return [] }
+        let holders = registry.replicas(of: key)
         let patience = Duration.seconds(registry.settings.replaceAfterSeconds) + Limits.returnGrace
-        var retention = groups[position].retention
-        defer { groups[position].retention = retention }
+        var retention = groups[key].retention
+        defer { groups[key].retention = retention }
         retention.claims = retention.claims.filter { known in holders.contains { $0.id == known.key } }
         var valid: [(node: NodeID, claim: LogRetention.Claim)] = []
         for holder in holders where holder.node != identity.node {
@@ -123,13 +122,13 @@ extension NodeState {
 
     /// If the logs keep more than the node's memory allows, ends the claims of the node that has missed most.
     /// A follower that is being fed does not count: a snapshot would need the same entries, and the shard's file too.
-    private mutating func limitKeptBytes(of keeping: [Int]) {
+    private mutating func limitKeptBytes(of keeping: [GroupKey]) {
         var kept = 0
         var missed: [NodeID: Int] = [:]
-        for position in keeping {
+        for key in keeping {
             var most = 0
-            for (node, claim) in claims(at: position) where !claim.isBeingFed {
-                let bytes = groups[position].raft?.log.cost(after: claim.position) ?? 0
+            for (node, claim) in claims(at: key) where !claim.isBeingFed {
+                let bytes = groups[key].raft?.log.cost(after: claim.position) ?? 0
                 missed[node, default: 0] += bytes
                 most = max(most, bytes)
             }
@@ -137,35 +136,35 @@ extension NodeState {
         }
         guard kept > identity.keptLogBytes, let node = missed.max(by: { ($0.value, $0.key) < ($1.value, $1.key) })?.key
         else { return }
-        for position in groups.indices.dropFirst() {
-            guard let replica = registry.replica(of: groups[position].key, on: node),
-                let claim = groups[position].retention.claims[replica], !claim.isBeingFed,
-                let last = groups[position].raft?.log.last, claim.position < last
+        for key in groups.keys.dropFirst() {
+            guard let replica = registry.replica(of: key, on: node),
+                let claim = groups[key].retention.claims[replica], !claim.isBeingFed,
+                let last = groups[key].raft?.log.last, claim.position < last
             else { continue }
-            groups[position].retention.claims[replica]?.isOverBudget = true
+            groups[key].retention.claims[replica]?.isOverBudget = true
         }
     }
 
     /// The nodes for which the clients must wait, because the log that is held for their copies would soon exceed its
     /// bound. Those copies would have to begin again, and might never end (I13).
     var receiversOfSlowCopies: [NodeID] {
-        let copied = groups.indices.filter {
+        let copied = groups.keys.filter {
             !groups[$0].catchUps.promisingCopies.isEmpty && groups[$0].keepsCheckpointedEntries
         }
         guard copied.reduce(0, { $0 + groups[$1].checkpointedBytes }) > identity.mostLogBytes / 2 else { return [] }
-        return copied.flatMap { position in
-            groups[position].catchUps.promisingCopies.compactMap { registry.node(of: $0, in: groups[position].key) }
+        return copied.flatMap { key in
+            groups[key].catchUps.promisingCopies.compactMap { registry.node(of: $0, in: key) }
         }
     }
 
     /// Bounds the memory that slow replicas and copies can take. The largest logs drop all that their files hold.
-    private mutating func limitAllBytes(of keeping: [Int]) {
-        var logs = keeping.map { (bytes: groups[$0].checkpointedBytes, position: $0) }.sorted { $0 < $1 }
+    private mutating func limitAllBytes(of keeping: [GroupKey]) {
+        var logs = keeping.map { (bytes: groups[$0].checkpointedBytes, key: $0) }.sorted { $0 < $1 }
         var total = logs.reduce(0) { $0 + $1.bytes }
         while total > identity.mostLogBytes, let largest = logs.popLast() {
             total -= largest.bytes
-            groups[largest.position].catchUps.releaseLog()
-            groups[largest.position].compactShardLog(keepingAfter: nil, rules: rules, in: &agenda)
+            groups[largest.key].catchUps.releaseLog()
+            groups[largest.key].compactShardLog(keepingAfter: nil, rules: rules, in: &agenda)
         }
     }
 }

@@ -14,41 +14,41 @@ extension NodeState {
             agenda.complete(ticket, with: .outcome(outcome))
             return propose(command, to: shard, ticket: nil, admits: admits)
         }
-        guard let position = position(of: shard) else { return agenda.fail(ticket, .noLeader) }
-        guard groups[position].isEstablishedLeader else {
+        guard has(shard) else { return agenda.fail(ticket, .noLeader) }
+        guard groups[shard].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
         }
-        groups[position].propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda)
+        groups[shard].propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda)
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
-        guard let position = position(of: shard) else { return agenda.fail(ticket, .noLeader) }
-        if requests.readsStale(ticket.operation), let age = staleness(of: position) {
+        guard has(shard) else { return agenda.fail(ticket, .noLeader) }
+        if requests.readsStale(ticket.operation), let age = staleness(of: .shard(shard)) {
             requests.noteStaleness(age, of: ticket.operation)
             return agenda.query(query, to: shard, ticket: ticket)
         }
-        guard groups[position].isEstablishedLeader else {
+        guard groups[shard].isEstablishedLeader else {
             return call(.query(shard, query), ticket: ticket)
         }
-        groups[position].ask(.shard(query), ticket: ticket, in: &agenda)
+        groups[shard].ask(.shard(query), ticket: ticket, in: &agenda)
     }
 
     mutating func propose(_ command: RegistryCommand, ticket: Ticket?) {
-        guard groups[0].isEstablishedLeader else { return call(command, ticket: ticket) }
-        groups[0].propose(.registry(command), ticket: ticket, in: &agenda)
+        guard groups[.registry].isEstablishedLeader else { return call(command, ticket: ticket) }
+        groups[.registry].propose(.registry(command), ticket: ticket, in: &agenda)
     }
 
     mutating func refreshRegistry(ticket: Ticket) {
-        guard groups[0].isEstablishedLeader else { return call(.registry(entry: nil), ticket: ticket) }
-        groups[0].ask(.registry, ticket: ticket, in: &agenda)
+        guard groups[.registry].isEstablishedLeader else { return call(.registry(entry: nil), ticket: ticket) }
+        groups[.registry].ask(.registry, ticket: ticket, in: &agenda)
     }
 
     /// Forwards an unproposed command to the current leader. A command without a ticket is dropped, because a new
     /// leader does the background work itself.
-    mutating func forward(_ proposal: HostedGroup.Proposal, at position: Int) {
+    mutating func forward(_ proposal: HostedGroup.Proposal, at key: GroupKey) {
         guard let ticket = proposal.ticket else { return }
         guard !ticket.isForwarded else { return agenda.fail(ticket, .noLeader) }
-        switch (proposal.body, groups[position].key) {
+        switch (proposal.body, key) {
         case (.shard(let command), .shard(let shard)):
             call(.command(shard, command, admits: false), ticket: ticket)
         case (.registry(let command), _): call(command, ticket: ticket)
@@ -57,9 +57,9 @@ extension NodeState {
     }
 
     /// Forwards an unanswered query to the current leader.
-    mutating func forward(_ question: HostedGroup.PendingQuery, at position: Int) {
+    mutating func forward(_ question: HostedGroup.PendingQuery, at key: GroupKey) {
         guard !question.ticket.isForwarded else { return agenda.fail(question.ticket, .noLeader) }
-        switch (question.body, groups[position].key) {
+        switch (question.body, key) {
         case (.shard(let query), .shard(let shard)):
             call(.query(shard, query), ticket: question.ticket)
         case (.admission(let command), .shard(let shard)):
@@ -76,11 +76,11 @@ extension NodeState {
     // MARK: Admission
 
     mutating func admit(_ command: Command, to shard: ShardID, ticket: Ticket) {
-        guard let position = position(of: shard), groups[position].isEstablishedLeader else {
+        guard has(shard), groups[shard].isEstablishedLeader else {
             return propose(command, to: shard, ticket: ticket, admits: true)
         }
         if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
-            groups[position].ask(.admission(of: command), ticket: ticket, in: &agenda)
+            groups[shard].ask(.admission(of: command), ticket: ticket, in: &agenda)
         } else {
             duties[shard.index].callers.noteWritten(command)
             propose(command, to: shard, ticket: ticket)
@@ -118,8 +118,8 @@ extension NodeState {
         switch call {
         case .command, .query, .registry:
             // At a newly elected leader, the call waits.
-            guard let position = call.group.flatMap(position(of:)),
-                groups[position].isEstablishedLeader || groups[position].leads
+            guard let key = call.group, groups.has(key),
+                groups[key].isEstablishedLeader || groups[key].leads
             else { return notLeaderAnswer(of: call) }
             if case .registry(let entry?) = call,
                 (try? RegistryEntry(encoded: entry))?.command.isAllowed(from: peer) != true
@@ -138,7 +138,7 @@ extension NodeState {
 
     /// The answer of a node that does not lead: a leader hint. A call is never forwarded twice.
     func notLeaderAnswer(of call: CallBody) -> CallAnswer {
-        let leader = call.group.flatMap(position(of:)).flatMap(router.leader)
+        let leader = call.group.flatMap { groups.has($0) ? router.leader(of: $0) : nil }
         return .notLeader(leader == identity.node ? nil : leader)
     }
 

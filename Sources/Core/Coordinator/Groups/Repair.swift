@@ -38,27 +38,28 @@ package struct FoundDamage: Hashable, Sendable {
 
 extension NodeState {
     mutating func handleDamage(_ damage: FoundDamage) {
-        guard let position = position(of: damage.group), let replica = groups[position].raft?.id,
-            damage.group == .registry || damage.generation == groups[position].generation
+        let key = damage.group
+        guard groups.has(key), let replica = groups[key].raft?.id,
+            damage.group == .registry || damage.generation == groups[key].generation
         else { return }
-        if groups[position].damagedReplica == nil { noteFinding(damage.detail, at: position) }
-        groups[position].damagedReplica = replica
+        if groups[key].damagedReplica == nil { noteFinding(damage.detail, at: key) }
+        groups[key].damagedReplica = replica
         switch damage.severity {
         case .latent: break
-        case .failedRead where !hasConnectedMajority(besides: replica, at: position):
+        case .failedRead where !hasConnectedMajority(besides: replica, at: key):
             // Keep the replica: the group needs its vote, and most calls still work. Hand over the leadership, because
             // another replica may be able to read the page.
-            if let next = successor(at: position) { groups[position].transferLeadership(to: next, in: &agenda) }
+            if let next = successor(at: key) { groups[key].transferLeadership(to: next, in: &agenda) }
         case .unusable where registry.replicas(of: damage.group).count <= 1:
-            groups[position].loseAwaited(as: .fault, in: &agenda)
+            groups[key].loseAwaited(as: .fault, in: &agenda)
             agenda.raise(.cannotContinue(damage.group))
-        case .failedRead, .unusable: stopReplica(at: position)
+        case .failedRead, .unusable: stopReplica(at: key)
         }
     }
 
-    mutating func noteFinding(_ detail: String, at position: Int) {
-        groups[position].finding = (detail, now.monotonic)
-        agenda.raise(.damaged(groups[position].key, detail: detail))
+    mutating func noteFinding(_ detail: String, at key: GroupKey) {
+        groups[key].finding = (detail, now.monotonic)
+        agenda.raise(.damaged(key, detail: detail))
     }
 
     var findings: [NodeReport.Finding] {
@@ -70,27 +71,27 @@ extension NodeState {
         }
     }
 
-    private func hasConnectedMajority(besides own: ReplicaID, at position: Int) -> Bool {
-        guard let status = groups[position].raft?.status else { return false }
+    private func hasConnectedMajority(besides own: ReplicaID, at key: GroupKey) -> Bool {
+        guard let status = groups[key].raft?.status else { return false }
         // Only the leader can notice that a replica has stopped while its node is still connected.
         let silent: [ReplicaID] = status.followers.filter { !$0.isActive }.map(\.id) + [own]
         return status.configuration.hasQuorum { replica in
             !silent.contains(replica)
-                && registry.node(of: replica, in: groups[position].key).map(peers.isConnected) == true
+                && registry.node(of: replica, in: key).map(peers.isConnected) == true
         }
     }
 
     /// To the other replicas this is like a crash. The log and the file stay on the disk.
-    private mutating func stopReplica(at position: Int) {
-        if let next = successor(at: position), let raft = groups[position].raft {
+    private mutating func stopReplica(at key: GroupKey) {
+        if let next = successor(at: key), let raft = groups[key].raft {
             // Tell the successor to campaign now, so that the group need not wait for the election timeout.
             let order = Consensus.Message(from: raft.id, to: next, term: raft.term, body: .campaignNow)
-            peers.post([order], of: groups[position].key, registry: registry)
+            peers.post([order], of: key, registry: registry)
         }
-        groups[position].raft = nil
-        groups[position].disk = DiskWatch()
-        updateLeaderState(of: position)
-        groups[position].loseAwaited(in: &agenda)
+        groups[key].raft = nil
+        groups[key].disk = DiskWatch()
+        updateLeaderState(of: key)
+        groups[key].loseAwaited(in: &agenda)
     }
 
     // MARK: Periodic work
@@ -102,66 +103,65 @@ extension NodeState {
     mutating func watchIntegrity() -> Bool {
         guard requests.ending == .none, registry.members.count > 1 else { return false }
         var needsReports: Bool = false
-        for position in groups.indices {
-            requestDigestIfDue(at: position)
-            noteDivergence(at: position)
-            if isComparisonDue(at: position) || groups[position].damagedReplica != nil { needsReports = true }
+        for key in groups.keys {
+            requestDigestIfDue(at: key)
+            noteDivergence(at: key)
+            if isComparisonDue(at: key) || groups[key].damagedReplica != nil { needsReports = true }
         }
         return needsReports
     }
 
     /// A node cannot replace its replica of the registry alone. It keeps running until all its replicas can be spared.
-    private mutating func noteDivergence(at position: Int) {
-        guard let index = groups[position].raft?.diverged else { return }
-        let key = groups[position].key
+    private mutating func noteDivergence(at key: GroupKey) {
+        guard let index = groups[key].raft?.diverged else { return }
         let detail = "its entry \(index) differs from the leader's, as after a rollback of several machines"
         handleDamage(
             FoundDamage(
-                key, generation: groups[position].generation, key == .registry ? .latent : .unusable, detail: detail))
+                key, generation: groups[key].generation, key == .registry ? .latent : .unusable, detail: detail))
     }
 
     /// Stops this node if the cluster knows it by a later replica of the registry. Its folder is then a copy from before
     /// a ``RejoinCall``, and no group would ever send its replicas anything.
     mutating func checkFolder(against contacts: Contacts) {
-        guard let own = groups[0].raft?.id,
+        guard let own = groups[.registry].raft?.id,
             let known = contacts.members.first(where: { $0.node == identity.node })?.replica, known > own
         else { return }
         agenda.raise(.outdatedFolder)
     }
 
-    private mutating func isComparisonDue(at position: Int) -> Bool {
-        groups[position].digests.isComparisonDue(at: agenda.now.monotonic) && groups[position].raft != nil
+    private mutating func isComparisonDue(at key: GroupKey) -> Bool {
+        groups[key].digests.isComparisonDue(at: agenda.now.monotonic) && groups[key].raft != nil
     }
 
     /// No digest is begun while this node computes another one, which bounds the load.
-    private mutating func requestDigestIfDue(at position: Int) {
+    private mutating func requestDigestIfDue(at key: GroupKey) {
         let due: Duration =
-            groups[position].digests.nextDigest
-            ?? now.monotonic + Limits.firstDigest.delay + Limits.firstDigest.spacing * position
-        groups[position].digests.nextDigest = due
-        guard due <= now.monotonic, case .shard(let shard) = groups[position].key, servesHere(shard),
+            groups[key].digests.nextDigest
+            ?? now.monotonic + Limits.firstDigest.delay + Limits.firstDigest.spacing * key.number
+        groups[key].digests.nextDigest = due
+        guard due <= now.monotonic, case .shard(let shard) = key, servesHere(shard),
             registry.replicas(of: .shard(shard)).count > 1, groups.allSatisfy({ $0.digests.running == nil })
         else { return }
-        groups[position].digests.nextDigest = now.monotonic + Limits.digestInterval.retry
+        groups[key].digests.nextDigest = now.monotonic + Limits.digestInterval.retry
         propose(.digest, to: shard)
     }
 
     mutating func handleSurvey(_ survey: ReportSurvey) {
-        for position in groups.indices {
-            if isComparisonDue(at: position) { compareDigest(at: position, with: survey) }
-            guard let replica = groups[position].damagedReplica else { continue }
-            switch groups[position].key {
+        for key in groups.keys {
+            if isComparisonDue(at: key) { compareDigest(at: key, with: survey) }
+            guard let replica = groups[key].damagedReplica else { continue }
+            switch key {
             case .registry:
-                guard groups.indices.allSatisfy({ maySpareReplica(at: $0, survey) }), !handLeadershipOver() else {
+                guard groups.keys.allSatisfy({ maySpareReplica(at: $0, survey) }), !handLeadershipOver() else {
                     continue
                 }
                 agenda.raise(.cannotContinue(.registry))
             case .shard(let shard):
-                guard maySpareReplica(at: position, survey) else { continue }
-                if let next = successor(at: position) {
-                    groups[position].transferLeadership(to: next, in: &agenda)
+                guard maySpareReplica(at: key, survey) else { continue }
+                if let next = successor(at: key) {
+                    groups[key].transferLeadership(to: next, in: &agenda)
                 } else {
-                    stopReplica(at: position)
+                    stopReplica(at: key)
                     agenda.start(ReplicaRemoval(shard: shard, replica: replica))
                 }
             }
@@ -170,8 +170,7 @@ extension NodeState {
 
     /// Whether this replica can be discarded: the other voters are a working majority and have an intact copy. If two damaged
     /// replicas still run, the one with the lower node id is replaced first.
-    private func maySpareReplica(at position: Int, _ survey: ReportSurvey) -> Bool {
-        let key: GroupKey = groups[position].key
+    private func maySpareReplica(at key: GroupKey, _ survey: ReportSurvey) -> Bool {
         guard let configuration = survey.leadership(of: key)?.configuration else { return false }
         let voters = WorkingVoters(key, survey, in: self)
         let running: [Registry.Replica] = registry.replicas(of: key).filter {
@@ -179,13 +178,12 @@ extension NodeState {
                 && survey.replica(of: key, on: $0.node)?.id == $0.id
         }
         let staying: [ReplicaID] = running.filter {
-            !survey.isDamaged(key, at: $0.node) || $0.node > identity.node || groups[position].raft == nil
+            !survey.isDamaged(key, at: $0.node) || $0.node > identity.node || groups[key].raft == nil
         }.map(\.id)
         return configuration.hasQuorum(staying.contains) && running.contains { !survey.isDamaged(key, at: $0.node) }
     }
 
-    private mutating func compareDigest(at position: Int, with survey: ReportSurvey) {
-        let key: GroupKey = groups[position].key
+    private mutating func compareDigest(at key: GroupKey, with survey: ReportSurvey) {
         let holders: ArraySlice<Registry.Replica> = registry.replicas(of: key)
         let own: NodeReport.Digest? = survey.replica(of: key, on: identity.node)?.digest
         let digests: [NodeReport.Digest] = holders.compactMap { survey.replica(of: key, on: $0.node)?.digest }
@@ -193,18 +191,18 @@ extension NodeState {
         let majority: NodeReport.Digest? = digests.first { digest in digests.count { $0 == digest } > holders.count / 2
         }
         let isComplete: Bool = majority != nil || digests.count == holders.count
-        groups[position].digests.noteComparison(isComplete: isComplete, at: agenda.now.monotonic)
+        groups[key].digests.noteComparison(isComplete: isComplete, at: agenda.now.monotonic)
         guard isComplete, let own else { return }
-        if groups[position].digests.isDisputed, groups[position].damagedReplica == nil {
-            groups[position].finding = nil
+        if groups[key].digests.isDisputed, groups[key].damagedReplica == nil {
+            groups[key].finding = nil
         }
-        groups[position].digests.isDisputed = majority == nil
+        groups[key].digests.isDisputed = majority == nil
         guard own != majority else { return }
         let others: String = majority == nil ? "the other replicas, and no majority agrees" : "the majority"
         let detail: String = "the digest of shard \(key.number) at entry \(own.index) differs from that of \(others)"
         // Without a majority nobody knows which copy is right, so all of them are kept.
-        guard majority != nil else { return noteFinding(detail, at: position) }
-        handleDamage(FoundDamage(key, generation: groups[position].generation, .unusable, detail: detail))
+        guard majority != nil else { return noteFinding(detail, at: key) }
+        handleDamage(FoundDamage(key, generation: groups[key].generation, .unusable, detail: detail))
     }
 }
 

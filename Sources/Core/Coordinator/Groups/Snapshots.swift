@@ -7,7 +7,7 @@ import ShardMessages
 struct Snapshots: Sendable {
     private struct Transfer: Sendable {
         let id: TransferID
-        let position: Int
+        let key: GroupKey
         let replica: ReplicaID
         let node: NodeID
         /// The snapshot's index, once it is taken.
@@ -28,46 +28,46 @@ struct Snapshots: Sendable {
     /// Whether an applier is copying a shard's file.
     var isTaking: Bool { current != nil && current?.index == nil }
 
-    /// Where the snapshot for a replica of the group at `position` is.
-    func copy(of position: Int, to replica: ReplicaID) -> CatchUps.Copy {
-        if let current, current.position == position, current.replica == replica { return .running }
-        return waiting.contains { $0.position == position && $0.replica == replica } ? .queued : .none
+    /// Where the snapshot for a replica of the group is.
+    func copy(of key: GroupKey, to replica: ReplicaID) -> CatchUps.Copy {
+        if let current, current.key == key, current.replica == replica { return .running }
+        return waiting.contains { $0.key == key && $0.replica == replica } ? .queued : .none
     }
 
     // MARK: Sending
 
-    /// Queues a snapshot of the shard at `position` for a follower that needs compacted entries.
+    /// Queues a snapshot of the shard for a follower that needs compacted entries.
     mutating func send(
-        _ position: Int, to replica: ReplicaID, at node: NodeID, groups: inout [HostedGroup], peers: Peers,
+        _ key: GroupKey, to replica: ReplicaID, at node: NodeID, groups: inout GroupTable<HostedGroup>, peers: Peers,
         in agenda: inout Agenda
     ) {
-        if copy(of: position, to: replica) == .none {
+        if copy(of: key, to: replica) == .none {
             lastID += 1
-            waiting.append(Transfer(id: TransferID(rawValue: lastID), position: position, replica: replica, node: node))
+            waiting.append(Transfer(id: TransferID(rawValue: lastID), key: key, replica: replica, node: node))
         }
         beginNext(groups: &groups, peers: peers, in: &agenda)
     }
 
     /// Starts the next transfer if none is in progress.
-    private mutating func beginNext(groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda) {
+    private mutating func beginNext(groups: inout GroupTable<HostedGroup>, peers: Peers, in agenda: inout Agenda) {
         while current == nil, !waiting.isEmpty {
             let transfer = waiting.removeFirst()
-            guard groups[transfer.position].leads, peers.isConnected(transfer.node),
-                groups[transfer.position].catchUps.mayCopy(to: transfer.replica),
-                let applied = groups[transfer.position].raft?.applied,
-                case .shard(let shard) = groups[transfer.position].key
+            guard groups[transfer.key].leads, peers.isConnected(transfer.node),
+                groups[transfer.key].catchUps.mayCopy(to: transfer.replica),
+                let applied = groups[transfer.key].raft?.applied,
+                case .shard(let shard) = transfer.key
             else {
-                groups[transfer.position].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
+                groups[transfer.key].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
                 continue
             }
             current = transfer
-            groups[transfer.position].catchUps.beginCopy(to: transfer.replica, through: applied)
+            groups[transfer.key].catchUps.beginCopy(to: transfer.replica, through: applied)
             agenda.emit(.takeSnapshot(transfer.id, shard))
         }
     }
 
     mutating func handleSnapshotTaken(
-        _ id: TransferID, index: LogIndex?, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
+        _ id: TransferID, index: LogIndex?, groups: inout GroupTable<HostedGroup>, peers: Peers, in agenda: inout Agenda
     ) {
         guard current?.id == id else { return }
         current?.index = index
@@ -75,16 +75,17 @@ struct Snapshots: Sendable {
     }
 
     /// Sends the finished snapshot file with its Raft metadata, if the follower still needs it.
-    mutating func offer(groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda) {
+    mutating func offer(groups: inout GroupTable<HostedGroup>, peers: Peers, in agenda: inout Agenda) {
         guard let transfer = current else { return }
         guard let index = transfer.index,
-            let header = groups[transfer.position].snapshotHeader(at: index, for: transfer.replica)
+            let header = groups[transfer.key].snapshotHeader(at: index, for: transfer.replica)
         else { return end(transfer, through: nil, groups: &groups, peers: peers, in: &agenda) }
         agenda.emit(.sendSnapshot(transfer.id, to: transfer.node, header))
     }
 
     mutating func handleSent(
-        _ id: TransferID, _ result: TransferResult, groups: inout [HostedGroup], peers: Peers, in agenda: inout Agenda
+        _ id: TransferID, _ result: TransferResult, groups: inout GroupTable<HostedGroup>, peers: Peers,
+        in agenda: inout Agenda
     ) {
         guard let transfer = current, transfer.id == id else { return }
         switch result {
@@ -97,20 +98,20 @@ struct Snapshots: Sendable {
 
     /// Deletes the file and starts the next transfer. `index` is `nil` unless the follower has the snapshot.
     private mutating func end(
-        _ transfer: Transfer, through index: LogIndex?, groups: inout [HostedGroup], peers: Peers,
+        _ transfer: Transfer, through index: LogIndex?, groups: inout GroupTable<HostedGroup>, peers: Peers,
         in agenda: inout Agenda
     ) {
         current = nil
         agenda.emit(.dropSnapshot(transfer.id))
-        groups[transfer.position].catchUps.endCopy(to: transfer.replica, through: index)
-        groups[transfer.position].snapshotEnded(to: transfer.replica, through: index, in: &agenda)
+        groups[transfer.key].catchUps.endCopy(to: transfer.replica, through: index)
+        groups[transfer.key].snapshotEnded(to: transfer.replica, through: index, in: &agenda)
         beginNext(groups: &groups, peers: peers, in: &agenda)
     }
 
     /// Drops the queued transfers to an unreachable node.
-    mutating func abandon(to node: NodeID, groups: inout [HostedGroup], in agenda: inout Agenda) {
+    mutating func abandon(to node: NodeID, groups: inout GroupTable<HostedGroup>, in agenda: inout Agenda) {
         for transfer in waiting where transfer.node == node {
-            groups[transfer.position].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
+            groups[transfer.key].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
         }
         waiting.removeAll { $0.node == node }
     }

@@ -33,7 +33,7 @@ extension HostedGroup {
         let voters = raft.status.configuration.voters
         guard let rank = voters.firstIndex(of: raft.id) else { return }
         // Shards begin with different voters, so that one node does not inherit all of them.
-        let turn = (rank + key.position) % voters.count
+        let turn = (rank + Int(key.number)) % voters.count
         agenda.schedule(
             .succession(key),
             after: Limits.successionDelay + Limits.successionStep * turn)

@@ -7,9 +7,9 @@ extension ClusterView {
     /// Combines the members' reports. Includes the digests of the shards in `digested`.
     init(_ survey: ReportSurvey, in node: NodeState, digested: Set<ShardID>) {
         let registry = node.registry
-        let voters = node.groups.map { WorkingVoters($0.key, survey, in: node) }
+        let voters = GroupTable(shards: node.shards) { WorkingVoters($0, survey, in: node) }
         let shards = node.shards.map {
-            Shard($0, survey, voters[$0.index + 1], in: node, withDigest: digested.contains($0))
+            Shard($0, survey, voters[$0], in: node, withDigest: digested.contains($0))
         }
         let leftOut = Self.membersLeftOut(survey, of: registry)
         // Older programs do not report their strain, and a node without shards has none. Both would seem fast.
@@ -57,15 +57,15 @@ extension ClusterView {
             healthy: shards.allSatisfy { $0.leader != nil } && survey.leadership(of: .registry) != nil
                 && members.allSatisfy { $0.findings.allSatisfy(\.isReplaced) },
             underReplicated: shards.count(where: \.isUnderReplicated))
-        registryReplicas = Self.replicas(of: .registry, survey, voters[0], in: registry, withDigest: false)
-        isRegistryUnderReplicated = voters[0].isShort(of: node.ring.fewestRegistryVoters)
+        registryReplicas = Self.replicas(of: .registry, survey, voters[.registry], in: registry, withDigest: false)
+        isRegistryUnderReplicated = voters[.registry].isShort(of: node.ring.fewestRegistryVoters)
         survivesFailures = voters.map(\.spare).min() ?? 0
         zones = Self.zones(of: registry, voters)
         replicationFactor = registry.replicationFactor
         isMinority = node.isMinority
     }
 
-    private static func zones(of registry: Registry, _ groups: [WorkingVoters]) -> [Zone] {
+    private static func zones(of registry: Registry, _ groups: GroupTable<WorkingVoters>) -> [Zone] {
         guard registry.members.contains(where: { !$0.zone.isEmpty }) else { return [] }
         return Dictionary(grouping: registry.members, by: \.zone).map { name, members in
             let nodes = Set(members.map(\.node))

@@ -37,10 +37,10 @@ extension NodeState {
     private mutating func receive(_ message: GroupMessage, from node: NodeID) {
         // A snapshot message is valid only together with its data.
         if case .snapshot = message.message.body { return }
-        guard let position = position(of: message.group),
+        guard groups.has(message.group),
             peers.maySend(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
-        groups[position].receive(message.message, in: &agenda)
+        groups[message.group].receive(message.message, in: &agenda)
     }
 
     // MARK: Links
@@ -48,17 +48,17 @@ extension NodeState {
     mutating func connected(to node: NodeID) {
         peers.connect(node, at: now.monotonic)
         peers.sendContacts(to: node, registry: registry)
-        announce(groups.indices.compactMap(lead), to: [node])
+        announce(groups.keys.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)
-        for position in groups.indices where sharesLeaderless(position, with: node) {
-            groups[position].planSuccession(in: &agenda)
+        for key in groups.keys where sharesLeaderless(key, with: node) {
+            groups[key].planSuccession(in: &agenda)
         }
-        for position in groups.indices { releaseParked(at: position) }
+        for key in groups.keys { releaseParked(at: key) }
     }
 
-    private func sharesLeaderless(_ position: Int, with node: NodeID) -> Bool {
-        guard let raft = groups[position].raft, raft.leaderID == nil else { return false }
-        return registry.replica(of: groups[position].key, on: node) != nil
+    private func sharesLeaderless(_ key: GroupKey, with node: NodeID) -> Bool {
+        guard let raft = groups[key].raft, raft.leaderID == nil else { return false }
+        return registry.replica(of: key, on: node) != nil
     }
 
     /// Handles a broken link. Routes to the node are dropped, and its followers campaign without waiting for the
@@ -68,11 +68,11 @@ extension NodeState {
         agenda.clocks.forget(node)
         abandonCalls(at: node)
         snapshots.abandon(to: node, groups: &groups, in: &agenda)
-        for position in groups.indices {
-            guard let replica = registry.replica(of: groups[position].key, on: node),
-                groups[position].raft?.lostContact(with: replica) == true
+        for key in groups.keys {
+            guard let replica = registry.replica(of: key, on: node),
+                groups[key].raft?.lostContact(with: replica) == true
             else { continue }
-            groups[position].planSuccession(in: &agenda)
+            groups[key].planSuccession(in: &agenda)
         }
     }
 
@@ -91,7 +91,7 @@ extension NodeState {
         router.forgetUnconfirmedLeaders(except: identity.node)
         let needsReports = [watchIntegrity(), watchLogs()]
         if needsReports.contains(true) { agenda.start(UpkeepSurvey()) }
-        announce(groups.indices.compactMap(lead), to: peers.nodes)
+        announce(groups.keys.compactMap(lead), to: peers.nodes)
     }
 
     private mutating func watchLoad() {
@@ -108,34 +108,34 @@ extension NodeState {
     }
 
     /// Announces one group to all peers immediately.
-    mutating func announce(_ position: Int) {
-        if let lead = lead(position) { announce([lead], to: peers.nodes) }
+    mutating func announce(_ key: GroupKey) {
+        if let lead = lead(key) { announce([lead], to: peers.nodes) }
     }
 
     private mutating func announce(_ leads: [Announcement.LedGroup], to nodes: [NodeID]) {
         for node in nodes { peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: leads)), to: node) }
     }
 
-    private func lead(_ position: Int) -> Announcement.LedGroup? {
-        guard case .serving(let leadership) = groups[position].leaderState else { return nil }
-        let summary = groups[position].summary
+    private func lead(_ key: GroupKey) -> Announcement.LedGroup? {
+        guard case .serving(let leadership) = groups[key].leaderState else { return nil }
+        let summary = groups[key].summary
         return Announcement.LedGroup(
-            group: groups[position].key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
-            jobs: summary?.jobs ?? false, confirmed: groups[position].confirmed.map { isClockSkewed ? $0.undated : $0 })
+            group: key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
+            jobs: summary?.jobs ?? false, confirmed: groups[key].confirmed.map { isClockSkewed ? $0.undated : $0 })
     }
 
     private mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
         agenda.clocks.note(node, wall: announcement.wall)
         peers.noteSignOfLife(from: node, at: agenda.now.monotonic)
         for lead in announcement.leads {
-            guard let position = position(of: lead.group) else { continue }
+            guard groups.has(lead.group) else { continue }
             if let confirmed = lead.confirmed {
-                groups[position].learn(confirmed, told: announcement.wall, in: &agenda)
-                commits[position].note(confirmed.index, at: agenda.now.monotonic)
+                groups[lead.group].learn(confirmed, told: announcement.wall, in: &agenda)
+                commits[lead.group].note(confirmed.index, at: agenda.now.monotonic)
             }
-            guard !groups[position].isEstablishedLeader else { continue }
-            noteLeader(node, term: lead.term, of: position)
-            guard router.leader(of: position) == node, case .shard(let shard) = lead.group else { continue }
+            guard !groups[lead.group].isEstablishedLeader else { continue }
+            noteLeader(node, term: lead.term, of: lead.group)
+            guard router.leader(of: lead.group) == node, case .shard(let shard) = lead.group else { continue }
             readiness.note(lead.ready, of: shard, in: &agenda)
             if !lead.jobs { duties[shard.index].finishJobs(in: &agenda) }
         }

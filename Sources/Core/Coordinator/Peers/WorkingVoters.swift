@@ -46,7 +46,7 @@ struct WorkingVoters {
     init(_ key: GroupKey, _ survey: ReportSurvey, in node: NodeState) {
         self.key = key
         self.survey = survey
-        history = node.commits[key.position]
+        history = node.commits[key]
         let leader = survey.leader(of: key)
         self.leader = leader
         configuration =
@@ -118,11 +118,11 @@ struct WorkingVoters {
 extension NodeState {
     /// What this node knows about the other voters of the groups that it leads.
     var followerReports: [NodeReport.Follower] {
-        groups.indices.flatMap { position -> [NodeReport.Follower] in
-            guard groups[position].isEstablishedLeader, let status = groups[position].raft?.status else { return [] }
+        groups.keys.flatMap { key -> [NodeReport.Follower] in
+            guard groups[key].isEstablishedLeader, let status = groups[key].raft?.status else { return [] }
             return status.followers.filter { $0.id != status.leader && status.configuration.isVoter($0.id) }.map {
                 NodeReport.Follower(
-                    group: groups[position].key, replica: $0.id, match: $0.match.rawValue,
+                    group: key, replica: $0.id, match: $0.match.rawValue,
                     isSilent: $0.silence > Limits.voterLag.log, needsSnapshot: $0.needsSnapshot)
             }
         }
@@ -131,9 +131,9 @@ extension NodeState {
     /// Notes what the groups that are led here have committed, and whether this node has caught up since its start.
     /// Runs once in each ``Limits/announcementInterval``.
     mutating func watchCommits() {
-        for position in groups.indices where groups[position].isEstablishedLeader {
-            guard let commit = groups[position].raft?.commit else { continue }
-            commits[position].note(commit.rawValue, at: agenda.now.monotonic)
+        for key in groups.keys where groups[key].isEstablishedLeader {
+            guard let commit = groups[key].raft?.commit else { continue }
+            commits[key].note(commit.rawValue, at: agenda.now.monotonic)
         }
         hasCaughtUp = startupObstacles.isEmpty
     }
@@ -143,7 +143,7 @@ extension NodeState {
         guard let state = registry.member(identity.node)?.state, state != .joining, state != .lost else {
             return ["this node is not an active member yet"]
         }
-        let behind = groups.indices.filter(isCatchingUp).map { groups[$0].key }
+        let behind = groups.keys.filter(isCatchingUp)
         var reasons: [String] = behind.contains(.registry) ? ["this node has not caught up with the registry"] : []
         let shards = behind.filter { $0 != .registry }.map { "\($0.number)" }
         if !shards.isEmpty {
@@ -153,13 +153,13 @@ extension NodeState {
     }
 
     /// Whether the group counts on this node, or soon will, and its replica lacks what was committed a moment ago.
-    private func isCatchingUp(at position: Int) -> Bool {
-        let status = groups[position].raft?.status
-        let votes = groups[position].raft.map { $0.configuration.isVoter($0.id) } ?? false
-        guard votes || ring.target(of: groups[position].key).nodes.contains(identity.node) else { return false }
-        if groups[position].isEstablishedLeader { return false }
+    private func isCatchingUp(at key: GroupKey) -> Bool {
+        let status = groups[key].raft?.status
+        let votes = groups[key].raft.map { $0.configuration.isVoter($0.id) } ?? false
+        guard votes || ring.target(of: key).nodes.contains(identity.node) else { return false }
+        if groups[key].isEstablishedLeader { return false }
         guard let status, status.leader != nil,
-            let due = commits[position].committed(Limits.voterLag.log, before: now.monotonic)
+            let due = commits[key].committed(Limits.voterLag.log, before: now.monotonic)
         else { return true }
         return status.applied.rawValue < due
     }

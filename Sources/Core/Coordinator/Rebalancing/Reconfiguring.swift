@@ -44,25 +44,24 @@ extension NodeState {
         peers.forgetContacts(registry: registry, in: &agenda)
         agenda.emit(.registryChanged(registry))
         registryReplica.serveAwaitedVersions(upTo: registry.version, in: &agenda)
-        for position in groups.indices where groups[position].isEstablishedLeader {
-            groups[position].scheduleRebalancing(soon: true, in: &agenda)
+        for key in groups.keys where groups[key].isEstablishedLeader {
+            groups[key].scheduleRebalancing(soon: true, in: &agenda)
         }
     }
 
     /// Creates and drops local replicas to match the registry.
     private mutating func reconcileReplicas() {
-        for position in groups.indices {
-            let key = groups[position].key
+        for key in groups.keys {
             let wanted = registry.replica(of: key, on: identity.node)
-            let held: ReplicaID? = groups[position].raft?.id ?? groups[position].damagedReplica
+            let held: ReplicaID? = groups[key].raft?.id ?? groups[key].damagedReplica
             guard wanted != held else { continue }
             if held != nil {
                 // A newly founded registry lists no replicas until its layout is applied.
                 guard !registry.replicas(of: key).isEmpty else { continue }
-                if groups[position].leaderState != .following { stepDown(at: position) }
-                groups[position].dropReplica(in: &agenda)
+                if groups[key].leaderState != .following { stepDown(at: key) }
+                groups[key].dropReplica(in: &agenda)
             }
-            if let wanted { groups[position].createReplica(wanted, on: identity.node, rules: rules, in: &agenda) }
+            if let wanted { groups[key].createReplica(wanted, on: identity.node, rules: rules, in: &agenda) }
         }
     }
 
@@ -70,41 +69,39 @@ extension NodeState {
 
     /// Compares the group's replicas with the ring's placement and makes one change.
     mutating func rebalance(_ key: GroupKey) {
-        guard let position = position(of: key), groups[position].rebalancing.timer.fire(at: now.monotonic) else {
+        guard groups[key].rebalancing.timer.fire(at: now.monotonic) else {
             return
         }
-        guard case .serving = groups[position].leaderState, requests.ending == .none else { return }
-        let step = nextStep(at: position)
-        groups[position].take(step, registry: registry, commits: commits[position], in: &agenda)
-        groups[position].scheduleRebalancing(soon: step != .rest, in: &agenda)
+        guard case .serving = groups[key].leaderState, requests.ending == .none else { return }
+        let step = nextStep(at: key)
+        groups[key].take(step, registry: registry, commits: commits[key], in: &agenda)
+        groups[key].scheduleRebalancing(soon: step != .rest, in: &agenda)
     }
 
     /// Hands the leadership to the preferred node, which has applied enough, unless the plan has changed meanwhile.
     mutating func transferToReadySuccessor(of key: GroupKey) {
-        let position = key.position
-        guard case .serving = groups[position].leaderState, requests.ending == .none else { return }
-        groups[position].rebalancing.lastTransfer = nil
-        guard case .transfer(let successor) = nextStep(at: position) else { return }
-        groups[position].rebalancing.lastTransfer = agenda.now.monotonic
-        groups[position].rebalancing.commitAtTransfer = groups[position].raft?.commit
-        groups[position].transferLeadership(to: successor, in: &agenda)
+        guard case .serving = groups[key].leaderState, requests.ending == .none else { return }
+        groups[key].rebalancing.lastTransfer = nil
+        guard case .transfer(let successor) = nextStep(at: key) else { return }
+        groups[key].rebalancing.lastTransfer = agenda.now.monotonic
+        groups[key].rebalancing.commitAtTransfer = groups[key].raft?.commit
+        groups[key].transferLeadership(to: successor, in: &agenda)
     }
 
     /// The next step for a group that this node leads.
-    private func nextStep(at position: Int) -> RebalancingStep {
-        guard let status = groups[position].raft?.status, status.isEstablished, registry.shardCount > 0,
-            !status.isChanging, status.transferee == nil, !groups[position].rebalancing.isAsking
+    private func nextStep(at key: GroupKey) -> RebalancingStep {
+        guard let status = groups[key].raft?.status, status.isEstablished, registry.shardCount > 0,
+            !status.isChanging, status.transferee == nil, !groups[key].rebalancing.isAsking
         else { return .wait }
-        return plan(for: position, status).next
+        return plan(for: key, status).next
     }
 
-    private func plan(for position: Int, _ status: Status) -> RebalancingPlan {
-        let key = groups[position].key
+    private func plan(for key: GroupKey, _ status: Status) -> RebalancingPlan {
         let target = ring.target(of: key)
         var reachable = Set(peers.nodes.filter { !peers.gossip.hasLeft($0) })
         reachable.insert(identity.node)
-        let lastTransfer = groups[position].rebalancing.lastTransfer
-        let leaderSince = groups[position].leaderState.leadership?.since
+        let lastTransfer = groups[key].rebalancing.lastTransfer
+        let leaderSince = groups[key].leaderState.leadership?.since
         return RebalancingPlan(
             target: target, zones: ring.zones, holders: registry.replicas(of: key).map { ($0.id, $0.node) },
             configuration: status.configuration, followers: status.followers, committed: status.commit,
@@ -122,15 +119,15 @@ extension NodeState {
 
     /// The number of shards led here in which a future voter is catching up.
     private var copiesUnderWay: Int {
-        groups.indices.dropFirst().count { position in
+        groups.keys.dropFirst().count { key in
             // Every group calls this once a second, so the common case avoids building Raft's status.
-            guard groups[position].isEstablishedLeader, groups[position].raft?.configuration.learners.isEmpty == false,
-                let status = groups[position].raft?.status
+            guard groups[key].isEstablishedLeader, groups[key].raft?.configuration.learners.isEmpty == false,
+                let status = groups[key].raft?.status
             else { return false }
-            let voters = ring.target(of: groups[position].key).voters
+            let voters = ring.target(of: key).voters
             return status.followers.contains { follower in
                 guard follower.isLearner, !follower.isCaughtUp,
-                    let node = registry.node(of: follower.id, in: groups[position].key)
+                    let node = registry.node(of: follower.id, in: key)
                 else { return false }
                 return voters.contains(node) && peers.isConnected(node)
             }

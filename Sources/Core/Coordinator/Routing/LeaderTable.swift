@@ -89,19 +89,19 @@ extension LeaderTable {
         isAtCapacity = node.requests.load.leases.isPacing
         fullShards =
             isAtCapacity
-            ? ShardID.all(count: node.groups.count - 1).filter { node.requests.load.isFull($0, at: node.now.monotonic) }
+            ? node.shards.filter { node.requests.load.isFull($0, at: node.now.monotonic) }
             : []
         var hasChanged = before != (obstacle, isAtCapacity, fullShards)
-        for index in leaders.indices {
+        for shard in node.shards {
             // After a flush the leader states are current. Asking Raft would copy each group.
             let leader: Leader =
-                switch node.groups[index + 1].leaderState {
-                case .following: node.remoteRoute(to: index + 1)
+                switch node.groups[shard].leaderState {
+                case .following: node.remoteRoute(to: .shard(shard))
                 case .elected: .soon
                 case .recovering, .serving: .here
                 }
-            guard leaders[index] != leader else { continue }
-            leaders[index] = leader
+            guard leaders[shard.index] != leader else { continue }
+            leaders[shard.index] = leader
             hasChanged = true
         }
         return hasChanged

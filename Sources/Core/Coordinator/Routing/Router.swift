@@ -14,38 +14,38 @@ struct Router: Sendable {
         var unconfirmedChecks: Int = 0
     }
 
-    private var hints: [Hint?]
+    private var hints: GroupTable<Hint?>
 
-    init(groups: Int) { hints = Array(repeating: nil, count: groups) }
+    init(shards: [ShardID]) { hints = GroupTable(shards: shards) { _ in nil } }
 
-    /// The last known leader of the group at this position.
-    func leader(of position: Int) -> NodeID? { hints[position]?.node }
+    /// The last known leader of the group.
+    func leader(of key: GroupKey) -> NodeID? { hints[key]?.node }
 
     /// Stores a hint unless a newer one is known. Returns whether the route changed.
-    mutating func note(_ node: NodeID, term: UInt64, of position: Int) -> Bool {
-        let known = hints[position]
+    mutating func note(_ node: NodeID, term: UInt64, of key: GroupKey) -> Bool {
+        let known = hints[key]
         if let known, known.term > term { return false }
-        hints[position] = Hint(node: node, term: term)
+        hints[key] = Hint(node: node, term: term)
         return known?.node != node || known?.term != term
     }
 
     /// A leader that has lost its majority steps down without a word, and has no successor that would replace the hint.
     /// Runs once in each ``Limits/announcementInterval``.
     mutating func forgetUnconfirmedLeaders(except own: NodeID) {
-        for position in hints.indices where hints[position]?.node != own {
-            hints[position]?.unconfirmedChecks += 1
-            if hints[position]?.unconfirmedChecks == Limits.unconfirmedChecks { hints[position] = nil }
+        for key in hints.keys where hints[key]?.node != own {
+            hints[key]?.unconfirmedChecks += 1
+            if hints[key]?.unconfirmedChecks == Limits.unconfirmedChecks { hints[key] = nil }
         }
     }
 
     /// Drops the group's hint if it names `node`.
-    mutating func forget(_ node: NodeID, of position: Int) {
-        if hints[position]?.node == node { hints[position] = nil }
+    mutating func forget(_ node: NodeID, of key: GroupKey) {
+        if hints[key]?.node == node { hints[key] = nil }
     }
 
     /// Drops all hints that name `node`.
     mutating func forget(_ node: NodeID) {
-        for position in hints.indices { forget(node, of: position) }
+        for key in hints.keys { forget(node, of: key) }
     }
 
     // MARK: Calls
@@ -61,7 +61,6 @@ struct Router: Sendable {
         /// The node that it was sent to; `nil` while it waits for a leader.
         var node: NodeID?
 
-        var position: Int? { body.group?.position }
         /// The failure to report if no answer arrives.
         var loss: Loss { body.isRead || attempts == 0 ? .noLeader : .deposed }
     }
@@ -105,8 +104,8 @@ struct Router: Sendable {
     mutating func take(_ id: CallID, at node: NodeID?) -> Call? { open[id]?.node == node ? take(id) : nil }
 
     /// Removes and returns the calls that wait for a leader of the group, in order.
-    mutating func takeParked(at position: Int) -> [Call] {
-        take { $0.node == nil && $0.position == position }
+    mutating func takeParked(at key: GroupKey) -> [Call] {
+        take { $0.node == nil && $0.body.group == key }
     }
 
     /// Removes and returns the calls sent to `node`, in order.
@@ -114,12 +113,12 @@ struct Router: Sendable {
 
     /// Removes and returns the calls sent to `node` as a group's leader, in order.
     mutating func takeForGroups(at node: NodeID) -> [Call] {
-        take { $0.node == node && $0.position != nil }
+        take { $0.node == node && $0.body.group != nil }
     }
 
     /// Removes and returns the group's calls that were sent to other nodes than `node`, in order.
-    mutating func take(for position: Int, butNotAt node: NodeID) -> [Call] {
-        take { $0.position == position && $0.node != nil && $0.node != node }
+    mutating func take(for key: GroupKey, butNotAt node: NodeID) -> [Call] {
+        take { $0.body.group == key && $0.node != nil && $0.node != node }
     }
 
     private mutating func take(where belongs: (Call) -> Bool) -> [Call] {

@@ -6,22 +6,22 @@ import ShardMessages
 
 extension NodeState {
     /// The current destination of a group's commands and queries.
-    func route(to position: Int) -> LeaderTable.Leader {
-        if groups[position].isEstablishedLeader { return .here }
-        return groups[position].leads ? .soon : remoteRoute(to: position)
+    func route(to key: GroupKey) -> LeaderTable.Leader {
+        if groups[key].isEstablishedLeader { return .here }
+        return groups[key].leads ? .soon : remoteRoute(to: key)
     }
 
     /// The route to a group that this node does not lead.
-    func remoteRoute(to position: Int) -> LeaderTable.Leader {
-        if let node = router.leader(of: position), node != identity.node, peers.isConnected(node) {
+    func remoteRoute(to key: GroupKey) -> LeaderTable.Leader {
+        if let node = router.leader(of: key), node != identity.node, peers.isConnected(node) {
             return .remote(node)
         }
         return .unknown
     }
 
     /// Whether the group's leader is this node or a connected peer.
-    func reaches(_ position: Int) -> Bool {
-        switch route(to: position) {
+    func reaches(_ key: GroupKey) -> Bool {
+        switch route(to: key) {
         case .here, .remote: true
         case .soon, .unknown: false
         }
@@ -29,58 +29,57 @@ extension NodeState {
 
     /// Whether the shard has a reachable leader that is not known to be recovering.
     func serves(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard) else { return false }
-        if case .recovering = groups[position].leaderState { return false }
-        return reaches(position)
+        guard has(shard) else { return false }
+        if case .recovering = groups[shard].leaderState { return false }
+        return reaches(.shard(shard))
     }
 
     /// Whether this node leads the shard and has finished recovery.
     func servesHere(_ shard: ShardID) -> Bool {
-        guard let position = position(of: shard), case .serving = groups[position].leaderState else { return false }
+        guard has(shard), case .serving = groups[shard].leaderState else { return false }
         return true
     }
 
     /// Updates the route from the leader that the local replica follows.
-    mutating func followLeader(of position: Int) {
-        guard let leader = groups[position].activeLeader(at: agenda.now.monotonic),
-            let node = registry.node(of: leader.id, in: groups[position].key), node != identity.node
+    mutating func followLeader(of key: GroupKey) {
+        guard let leader = groups[key].activeLeader(at: agenda.now.monotonic),
+            let node = registry.node(of: leader.id, in: key), node != identity.node
         else { return }
-        noteLeader(node, term: leader.term.rawValue, of: position)
+        noteLeader(node, term: leader.term.rawValue, of: key)
     }
 
     /// Records a leader hint. If it is new, handles the calls to the old leader and resumes parked work.
-    mutating func noteLeader(_ node: NodeID, term: UInt64, of position: Int) {
-        guard router.note(node, term: term, of: position) else { return }
-        abandonCalls(to: position, butNotAt: node)
-        releaseParked(at: position)
+    mutating func noteLeader(_ node: NodeID, term: UInt64, of key: GroupKey) {
+        guard router.note(node, term: term, of: key) else { return }
+        abandonCalls(to: key, butNotAt: node)
+        releaseParked(at: key)
     }
 
     /// Resumes the group's waiting requests and parked calls if its leader is reachable.
-    mutating func releaseParked(at position: Int) {
-        guard reaches(position) else { return }
-        for waiting in requests.awaitingLeader[position].sorted() { agenda.send(.ready, to: waiting) }
-        for call in router.takeParked(at: position) { dispatch(call) }
+    mutating func releaseParked(at key: GroupKey) {
+        guard reaches(key) else { return }
+        for waiting in requests.awaitingLeader[key].sorted() { agenda.send(.ready, to: waiting) }
+        for call in router.takeParked(at: key) { dispatch(call) }
     }
 
     /// Updates the routes after this node has become the group's leader.
-    mutating func didBecomeLeader(at position: Int, term: Term) {
-        _ = router.note(identity.node, term: term.rawValue, of: position)
-        abandonCalls(to: position, butNotAt: identity.node)
-        groups[position].rebalancing.commitAtTransfer = nil
-        groups[position].scheduleRebalancing(in: &agenda)
+    mutating func didBecomeLeader(at key: GroupKey, term: Term) {
+        _ = router.note(identity.node, term: term.rawValue, of: key)
+        abandonCalls(to: key, butNotAt: identity.node)
+        groups[key].rebalancing.commitAtTransfer = nil
+        groups[key].scheduleRebalancing(in: &agenda)
     }
 
     /// Checks the monitored leader. If it is silent, the calls sent to it fail, long before its link times out.
     mutating func checkLeader(of key: GroupKey) {
-        guard let position = position(of: key) else { return }
-        groups[position].isWatched = false
-        guard let node = router.leader(of: position), node != identity.node, !groups[position].leads else { return }
-        if groups[position].isSilent(at: now.monotonic) {
-            router.forget(node, of: position)
+        groups[key].isWatched = false
+        guard let node = router.leader(of: key), node != identity.node, !groups[key].leads else { return }
+        if groups[key].isSilent(at: now.monotonic) {
+            router.forget(node, of: key)
             for call in router.takeForGroups(at: node) { lose(call, call.loss) }
             agenda.emit(.silent(node))
-        } else if now.monotonic - groups[position].asked < Limits.callTimeout {
-            groups[position].isWatched = true
+        } else if now.monotonic - groups[key].asked < Limits.callTimeout {
+            groups[key].isWatched = true
             agenda.schedule(.watch(key), after: Limits.silenceGrain)
         }
     }
@@ -101,16 +100,16 @@ extension NodeState {
 
     /// Sends a call to the group's current leader, or parks it until there is one.
     private mutating func dispatch(_ call: Router.Call) {
-        guard let position = call.position else { return lose(call, .noLeader) }
+        guard let key = call.body.group else { return lose(call, .noLeader) }
         guard router.hasRoom, call.attempts < Limits.callAttempts else {
             return lose(call, call.attempts == 0 ? .overloaded : .noLeader)
         }
-        switch route(to: position) {
+        switch route(to: key) {
         case .here: serveHere(call.body, ticket: call.ticket)
         case .remote where call.ticket?.isForwarded == true: lose(call, .noLeader)
         case .remote(let node):
             router.send(call, to: node, over: &peers, in: &agenda)
-            groups[position].watchLeader(in: &agenda)
+            groups[key].watchLeader(in: &agenda)
         case .soon, .unknown: router.park(call, in: &agenda)
         }
     }
@@ -121,11 +120,11 @@ extension NodeState {
         guard let call = router.take(id, at: node) else { return }
         switch answer {
         case .notLeader(let hint):
-            guard let position = call.position else { return lose(call, .noLeader) }
-            router.forget(node, of: position)
+            guard let key = call.body.group else { return lose(call, .noLeader) }
+            router.forget(node, of: key)
             if let hint, hint != node, peers.isConnected(hint) || hint == identity.node {
                 // The hint has no term, so any other hint replaces it.
-                _ = router.note(hint, term: 0, of: position)
+                _ = router.note(hint, term: 0, of: key)
             }
             dispatch(call)
         case .lost(let loss): lose(call, loss)
@@ -153,14 +152,14 @@ extension NodeState {
 
     /// Handles a change of leader. Reads are retried at the new leader. Commands keep waiting briefly, because the old
     /// leader can still report their outcome or that they were not proposed.
-    private mutating func abandonCalls(to position: Int, butNotAt node: NodeID) {
-        for call in router.take(for: position, butNotAt: node) {
+    private mutating func abandonCalls(to key: GroupKey, butNotAt node: NodeID) {
+        for call in router.take(for: key, butNotAt: node) {
             if call.body.isRead { retryOrLose(call) } else { router.keep(call, in: &agenda) }
         }
     }
 
     private mutating func retryOrLose(_ call: Router.Call) {
-        if call.body.isRead, call.position != nil { dispatch(call) } else { lose(call, call.loss) }
+        if call.body.isRead, call.body.group != nil { dispatch(call) } else { lose(call, call.loss) }
     }
 
     private mutating func lose(_ call: Router.Call, _ loss: Loss) {

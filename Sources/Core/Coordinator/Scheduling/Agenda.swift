@@ -49,7 +49,7 @@ struct Agenda: Sendable {
     private var timers = DeadlineQueue<TimedWork>()
     private var events = Deque<(OperationID, Event)>()
     private var started: [(OperationID, any Operation)] = []
-    private var touched: [Int] = []
+    private var touched: [GroupKey] = []
     private var last: (operation: UInt64, query: UInt64, read: UInt64, write: UInt64) = (0, 0, 0, 0)
 
     init(_ clocks: Clocks) {
@@ -137,8 +137,8 @@ struct Agenda: Sendable {
 
     // MARK: Groups
 
-    mutating func requestFlush(of position: Int) { touched.append(position) }
-    mutating func takeGroupsToFlush() -> [Int]? { touched.isEmpty ? nil : touched.takeAll() }
+    mutating func requestFlush(of key: GroupKey) { touched.append(key) }
+    mutating func takeGroupsToFlush() -> [GroupKey]? { touched.isEmpty ? nil : touched.takeAll() }
 
     mutating func nextRead() -> ReadID {
         last.read += 1
