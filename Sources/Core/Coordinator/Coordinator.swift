@@ -87,10 +87,7 @@ package struct Coordinator: Sendable {
     }
 
     /// The total number of entries that this node's groups have applied; `nil` while an entry is being written.
-    package var appliedEntries: UInt64? {
-        context.node.groups.contains(where: \.isWriting)
-            ? nil : context.node.groups.reduce(0) { $0 + $1.handedOut.rawValue }
-    }
+    package var appliedEntries: UInt64? { context.node.groups.appliedEntries }
 
     /// A violated invariant of a hosted group. Only the simulation asks. It is `mutating` so that no group is copied.
     package mutating func violation() -> String? {

@@ -59,9 +59,10 @@ struct NodeState: ClusterFacts, Sendable {
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count, placement: identity.placement)
         for (found, seed) in zip(restored.groups, seeds) where groups.has(found.key) {
-            groups[found.key] = HostedGroup(found, seed: seed, now: now.monotonic, rules: rules)
+            let summary: ShardSummary? =
+                if case .shard(let shard) = found.key { restored.summaries[shard] } else { nil }
+            groups[found.key] = HostedGroup(found, summary: summary, seed: seed, now: now.monotonic, rules: rules)
         }
-        for shard in shards { groups[shard].summary = restored.summaries[shard] }
         if let image = restored.registry { restoreRegistry(from: image) }
         if let detail = restored.replacedLog { noteFinding(detail, at: .registry) }
         for damage in restored.damage { handleDamage(damage) }
@@ -94,10 +95,12 @@ struct NodeState: ClusterFacts, Sendable {
             agenda.emit(.settingsChanged(registry.settings))
             followRegistry(since: Registry())
         }
-        for key in groups.keys where groups[key].raft != nil {
-            // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
-            if groups[key].isOnlyVoter { groups[key].raft?.campaign(now: agenda.now.monotonic) }
-            groups[key].touch(in: &agenda)
+        for key in groups.keys {
+            groups[key].withReplica { replica in
+                // Other groups wait for their election timeout, so a restarted node does not disturb a leader.
+                if replica.isOnlyVoter { replica.raft.campaign(now: agenda.now.monotonic) }
+                replica.touch(in: &agenda)
+            }
         }
         agenda.schedule(.announcement, after: Limits.announcementInterval)
         agenda.schedule(.memberWatch, after: Limits.memberWatchInterval)
@@ -109,7 +112,7 @@ struct NodeState: ClusterFacts, Sendable {
         switch input {
         case .tick: break
         case .request(let id, let submission): begin(id, submission.call, of: submission)
-        case .forwarding(let shard): groups[shard].watchLeader(in: &agenda)
+        case .forwarding(let shard): groups[shard].withReplica { $0.watchLeader(in: &agenda) }
         case .abandoned(let request): requests.abandon(request, in: &agenda)
         case .persisted(let ticket): handlePersisted(through: ticket)
         case .applied(let shard, let batch): handleApplied(batch, of: shard)
@@ -145,10 +148,10 @@ struct NodeState: ClusterFacts, Sendable {
     private mutating func answer(_ id: QueryID, _ result: QueryResult?) {
         guard let asked = agenda.takeQuery(id) else { return }
         noteProgress(ofApplierOf: asked.shard)
-        if result == nil, groups[asked.shard].raft == nil {
+        if result == nil, !groups[asked.shard].isActive {
             // The replica has stopped, so another one answers.
-            let body: HostedGroup.PendingQuery.Body = asked.admitting.map { .admission(of: $0) } ?? .shard(asked.query)
-            return forward(HostedGroup.PendingQuery(body: body, ticket: asked.ticket), at: .shard(asked.shard))
+            let body: Replica.PendingQuery.Body = asked.admitting.map { .admission(of: $0) } ?? .shard(asked.query)
+            return forward(Replica.PendingQuery(body: body, ticket: asked.ticket), at: .shard(asked.shard))
         }
         if result == nil { agenda.raise(.storeFault(asked.shard)) }
         if let command = asked.admitting { return handleAdmission(result, admitting: command, of: asked) }
@@ -157,8 +160,10 @@ struct NodeState: ClusterFacts, Sendable {
 
     mutating func handleTimer(_ work: TimedWork, operations: [OperationID: any Operation]) {
         switch work {
-        case .group(let key): groups[key].tick(in: &agenda)
-        case .proposals(let key): groups[key].proposeNow(in: &agenda)
+        case .group(let key):
+            let leads = groups[key].isEstablishedLeader
+            groups[key].withReplica { $0.tick(isEstablishedLeader: leads, in: &agenda) }
+        case .proposals(let key): groups[key].withReplica { $0.proposeNow(in: &agenda) }
         case .request(let request):
             guard let id = requests.operation(of: request) else { return }
             requests.reply(.failure(.timeout(operations[id]?.delivery ?? .unknown)), from: id, in: &agenda)
@@ -181,7 +186,7 @@ struct NodeState: ClusterFacts, Sendable {
         case .parkedCall(let id): giveUp(router.take(id, at: nil))
         case .awaitedVersion: registryReplica.giveUpAwaitedVersions(in: &agenda)
         case .announcement: announceAll()
-        case .succession(let key): groups[key].campaignIfLeaderless(in: &agenda)
+        case .succession(let key): groups[key].withReplica { $0.campaignIfLeaderless(in: &agenda) }
         case .rebalancing(let key): rebalance(key)
         case .snapshotOffer: snapshots.offer(groups: &groups, peers: peers, in: &agenda)
         case .gossip: peers.tickGossip(registry: registry, in: &agenda)
@@ -189,7 +194,7 @@ struct NodeState: ClusterFacts, Sendable {
             MemberWatch(registry: registry, identity: identity).run(&groups[.registry], peers: &peers, in: &agenda)
         case .watch(let key): checkLeader(of: key)
         case .proposalOutcome(let key):
-            if groups[key].leaderState == .following { groups[key].loseProposed(in: &agenda) }
+            if groups[key].leaderState == .following { groups[key].withReplica { $0.loseProposed(in: &agenda) } }
         case .handover: continueHandover()
         }
     }

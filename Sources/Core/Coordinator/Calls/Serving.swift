@@ -59,7 +59,7 @@ extension NodeState {
         let reachesEnough = isPartial && 2 * shards.count(where: serves) > shards.count
         if !reachesEnough { reasons += missingLeaders }
         if isClockSetBack, mayBeginEra { reasons.append("the clock was set back, and this node is adjusting to it") }
-        if isDiskStalled { reasons.append("this node's disk does not answer") }
+        if groups.isDiskStalled { reasons.append("this node's disk does not answer") }
         if requests.ending != .none { reasons.append("the node is shutting down") }
         return reasons
     }
@@ -72,7 +72,7 @@ extension NodeState {
                 "this node is in a minority: it reaches \(reachedMembers) of \(registry.members.count) members")
         }
         // The only voter needs no other member, as after a recovery or in a cluster of two.
-        if registry.members.count > 1, peers.nodes.isEmpty, !groups.allSatisfy(\.isOnlyVoter) {
+        if registry.members.count > 1, peers.nodes.isEmpty, !groups.allSatisfy({ $0.replica?.isOnlyVoter == true }) {
             reasons.append(Coordinator.cutOff)
         }
         if !reaches(.registry) { reasons.append("no leader reached for the registry") }
@@ -119,7 +119,7 @@ extension NodeState {
         } else if drainsThen {
             agenda.emit(.handedOver)
             for home in shards { sendSettlements(of: home) }
-            for key in groups.keys { groups[key].proposeNow(in: &agenda) }
+            for key in groups.keys { groups[key].withReplica { $0.proposeNow(in: &agenda) } }
             requests.drain(in: &agenda)
         } else {
             requests.ending = .handedOver

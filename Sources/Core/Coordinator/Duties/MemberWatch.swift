@@ -30,7 +30,7 @@ struct MemberWatch {
         // Members that are down count too, because they must apply the new commands when they return.
         let common = registry.commonStateVersion
         if common > registry.stateVersion { commands.append(.raiseStateVersion(common)) }
-        for command in commands { group.propose(.registry(command), ticket: nil, in: &agenda) }
+        for command in commands { group.withReplica { $0.propose(.registry(command), ticket: nil, in: &agenda) } }
     }
 
     private func dueState(of member: Registry.Member, _ group: HostedGroup, _ peers: Peers, at now: Duration)
@@ -52,7 +52,9 @@ struct MemberWatch {
 
     /// Whether the node's replica of the registry has caught up.
     private func isCaughtUp(_ node: NodeID, in group: HostedGroup) -> Bool {
-        guard let replica = registry.replica(of: .registry, on: node), let raft = group.raft else { return false }
+        guard let replica = registry.replica(of: .registry, on: node), let raft = group.replica?.raft else {
+            return false
+        }
         return raft.status.followers.first { $0.id == replica }?.isCaughtUp ?? false
     }
 

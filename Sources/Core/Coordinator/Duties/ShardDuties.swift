@@ -28,8 +28,12 @@ struct ShardDuties: Sendable {
     mutating func expire(_ group: inout HostedGroup, in agenda: inout Agenda) {
         guard expiryTimer.fire(at: agenda.now.monotonic), group.isEstablishedLeader else { return }
         let due = leases.takeDue(now: agenda.now.monotonic)
-        if !due.lapsed.isEmpty { group.propose(.shard(.lapse(due.lapsed)), ticket: nil, in: &agenda) }
-        if !due.released.isEmpty { group.propose(.shard(.release(due.released)), ticket: nil, in: &agenda) }
+        if !due.lapsed.isEmpty {
+            group.withReplica { $0.propose(.shard(.lapse(due.lapsed)), ticket: nil, in: &agenda) }
+        }
+        if !due.released.isEmpty {
+            group.withReplica { $0.propose(.shard(.release(due.released)), ticket: nil, in: &agenda) }
+        }
         if let next = leases.next { expiryTimer.set(.expiry(shard), at: next, in: &agenda) }
     }
 
@@ -78,7 +82,7 @@ struct ShardDuties: Sendable {
         if stateVersion < StateVersion.downtime, agenda.now.monotonic < first + Limits.raisingTime {
             return schedulePurge(due: due, in: &agenda)
         }
-        group.propose(.shard(.purge), ticket: nil, in: &agenda)
+        group.withReplica { $0.propose(.shard(.purge), ticket: nil, in: &agenda) }
     }
 }
 

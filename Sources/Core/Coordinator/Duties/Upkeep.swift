@@ -76,7 +76,7 @@ extension NodeState {
     private mutating func drainLocal(toward target: ShardID, for operation: OperationID) -> Int {
         let open = outboxes.drain(toward: target, for: operation, in: &agenda)
         sendSettlements(of: target)
-        guard has(target), groups[target].inFlight > 0 else { return open }
+        guard has(target), let count = groups[target].replica?.proposals.count, count > 0 else { return open }
         // Also wait for the home shard's own proposals, especially `granted` commands. The barrier ends their wait.
         agenda.start(HomeBarrier(home: target, waiter: operation))
         return open + 1

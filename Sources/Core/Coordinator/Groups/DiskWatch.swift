@@ -49,10 +49,10 @@ struct DiskWatch: Sendable {
     }
 }
 
-extension HostedGroup {
+extension Replica {
     /// Whether the replica ignores a message because of its disk.
     func isTooBusy(for message: Consensus.Message.Body) -> Bool {
-        guard disk.isBusy, let raft else { return false }
+        guard disk.isBusy else { return false }
         if case .append = message { return raft.commit.rawValue > raft.applied.rawValue + Limits.stalledEntries }
         return message == .campaignNow
     }
@@ -61,7 +61,7 @@ extension HostedGroup {
     mutating func checkDisk(write: PersistTicket?, query: QueryID?, isTakingSnapshot: Bool, in agenda: inout Agenda)
         -> Bool
     {
-        guard let status = raft?.status else { return false }
+        let status = raft.status
         let entry = status.applied < handedOut ? status.applied.next : nil
         if disk.check(write: write, entry: entry, query: query, isTakingSnapshot: isTakingSnapshot) {
             agenda.raise(.diskStalled(key))

@@ -1,63 +1,61 @@
-import Coding
 import Consensus
-import DequeModule
 import HashRing
+import Invariants
 import ShardMessages
 import Values
 
-/// A Raft group, this node's replica of it if there is one, and its pending proposals and reads. Only ``isOnlyVoter``
-/// depends on the number of voters.
+/// A Raft group as this node hosts it: the life of its replica, and what outlasts one.
+///
+/// Only the transitions below change that life. The registry decides when a replica is created or dropped
+/// (`Reconfiguring.swift`), and `Repair.swift` decides when a damaged one stops.
+///
+///               createReplica           noteDamage            stopReplica
+///     absent ----------------> running ------------> damaged -------------> stopped
+///        ^                        |                     |                      |
+///        +------------------------+---------------------+----------------------+
+///                                         dropReplica
+///
+/// A replica that is on the disk at the node's start begins as running. A damaged one works like a running one, and a group's
+/// only replica never stops. Independently of damage, the shard's file goes through these steps:
+///
+///     createReplica ---------------------------------+
+///                                                    +--> opening --handleOpened--> open
+///     beginInstallation --> finishInstallation ------+
+///
+/// A leader steps down before its replica stops or is dropped. Its queries and unproposed commands can then safely go to the
+/// next leader (`Proposing.swift`). Those in the log fail with an unknown outcome, because the other replicas may apply them.
 struct HostedGroup: Sendable {
-    let key: GroupKey
-    /// This node's replica; `nil` where it holds none.
-    var raft: RaftGroup?
-    /// The generation of the shard's file.
-    var generation: UInt64 = 0
-    /// The number of pending `openShard` effects. While it is positive, inputs about the shard refer to an older file.
-    var opening = 0
-    /// A snapshot that is being written to disk.
-    var installing: Installing?
-    var digests = ReplicaDigests()
-    /// The replica that is damaged and not yet replaced. If ``raft`` is `nil`, it has stopped and must not be created again.
-    var damagedReplica: ReplicaID?
-    /// The latest damage that was found here, and when on the monotonic clock.
-    var finding: (detail: String, time: Duration)?
-    /// The shard's state after the last applied batch.
-    var summary: ShardSummary?
-    var rebalancing = Rebalancing()
-    var disk = DiskWatch()
-    var catchUps: CatchUps = CatchUps()
-    var retention: LogRetention = LogRetention()
-    var leaderState = LeaderState.following
+    enum Life: Hashable, Sendable {
+        case absent
+        case running(ReplicaID)
+        case damaged(ReplicaID)
+        /// Its log and its file stay on the disk, but it must not run again.
+        case stopped(ReplicaID)
 
-    /// Commands that ``NodeState/flush(using:)`` stamps and proposes, all with one persist effect.
-    private var unproposed: [Proposal] = []
-    /// Whether the queued commands are proposed at the next flush.
-    private var isProposalDue = false
-    /// The timer that ends the batching delay of background commands.
-    private var proposalTimer = EarliestTimer()
-    /// Proposed and not committed, in order of the log.
-    private var proposed = Deque<Awaited>()
-    /// Committed and handed to the applier, in order of the log.
-    private var applying = Deque<Awaited>()
-    /// Queries for which the next flush requests a read index.
-    private var unread: [PendingQuery] = []
-    /// Batches of queries that wait for their read index, or for the entries up to it to reach the applier.
-    private var reading: [Reading] = []
-    /// The last index passed to the applier.
-    var handedOut: LogIndex
-    /// Whether the group waits for a flush.
-    private var isTouched = false
-    /// When a request was last sent to the group's remote leader, and whether a timer monitors that leader.
-    var asked = Duration.zero
-    var isWatched = false
-    private var timer = EarliestTimer()
-    /// The pending ReadIndex request that was sent with this leader's last heartbeat, and its start time.
-    private var confirming: (id: ReadID, asked: Moment)?
-    /// The result of the last such request.
-    private(set) var confirmed: Announcement.Confirmation?
-    /// The time up to which this replica is known to have all committed entries.
-    private var safeTime = SafeTime()
+        /// The replica whose files this node has.
+        var heldID: ReplicaID? {
+            switch self {
+            case .absent: nil
+            case .running(let id), .damaged(let id), .stopped(let id): id
+            }
+        }
+
+        /// The replica, if it takes part in its group.
+        var activeID: ReplicaID? {
+            switch self {
+            case .running(let id), .damaged(let id): id
+            case .absent, .stopped: nil
+            }
+        }
+
+        /// The replica, if it is to be replaced.
+        var damagedID: ReplicaID? {
+            switch self {
+            case .damaged(let id), .stopped(let id): id
+            case .absent, .running: nil
+            }
+        }
+    }
 
     /// The stages of this node's leadership of the group.
     enum LeaderState: Hashable, Sendable {
@@ -83,181 +81,122 @@ struct HostedGroup: Sendable {
         var since: Duration
     }
 
-    struct Proposal: Sendable {
-        enum Body: Sendable {
-            case shard(Command)
-            case registry(RegistryCommand)
-        }
-        var body: Body
-        var ticket: Ticket?
+    let key: GroupKey
+    private(set) var life: Life = .absent
+    /// All that ends with an active replica. It is kept outside ``life``, because an enum's payload cannot be changed in
+    /// place. After a copy, the next append would copy the whole log.
+    private(set) var replica: Replica?
+    var leaderState: LeaderState = .following
+    var rebalancing: Rebalancing = Rebalancing()
 
-        func encoded(at stamp: Timestamp, using random: inout some RandomNumberGenerator) -> [UInt8] {
-            switch body {
-            case .shard(let command):
-                let seed = RandomSeed(
-                    rawValue: UInt128(random.next() as UInt64) << 64 | UInt128(random.next() as UInt64))
-                return CommandEnvelope(stamp: stamp, seed: seed, command: command).encoded()
-            case .registry(let command): return RegistryEntry(stamp: stamp, command: command).encoded()
-            }
-        }
-    }
-
-    private struct Awaited: Sendable {
-        var index: LogIndex
-        var term: Term
-        var ticket: Ticket?
-        var committedAt: Duration?
-    }
-
-    struct PendingQuery: Sendable {
-        enum Body: Sendable {
-            case shard(Query)
-            /// An admission check. The command is proposed if it passes.
-            case admission(of: Command)
-            case registry
-        }
-        var body: Body
-        var ticket: Ticket
-    }
-
-    private struct Reading: Sendable {
-        var id: ReadID
-        /// The read index; `nil` until Raft has confirmed it.
-        var index: LogIndex?
-        var questions: [PendingQuery]
-    }
-
-    /// A snapshot that Raft has accepted and that is not durable yet.
-    struct Installing: Sendable {
-        var persist: PersistID
-        var generation: UInt64
-        /// The registry's image, for group 0.
-        var image: Registry?
-        var through: LogIndex
-    }
+    /// The generation of the shard's file. Each replica and each snapshot gets a new one.
+    private(set) var generation: UInt64 = 0
+    /// The `openShard` effects that are not answered. While there are any, inputs about the shard refer to an older file.
+    private var pendingOpens: Int = 0
+    /// The shard's state after the last applied batch. Like the digests, it describes the file, which a stopped replica keeps.
+    private(set) var summary: ShardSummary?
+    var digests: ReplicaDigests = ReplicaDigests()
+    /// The latest damage that was found here, and when on the monotonic clock.
+    var finding: (detail: String, time: Duration)?
 
     /// A group without a replica on this node.
-    init(_ key: GroupKey) {
-        self.key = key
-        handedOut = .zero
+    init(_ key: GroupKey) { self.key = key }
+
+    init(_ stored: RestoredNode.Group, summary: ShardSummary?, seed: UInt64, now: Duration, rules: any RaftRules) {
+        key = stored.key
+        life = .running(stored.replica)
+        replica = Replica(stored.replica, of: key, restored: stored.restored, seed: seed, now: now, rules: rules)
+        generation = stored.generation
+        self.summary = summary
     }
 
-    init(_ restored: RestoredNode.Group, seed: UInt64, now: Duration, rules: any RaftRules) {
-        key = restored.key
-        handedOut = restored.restored.applied
-        generation = restored.generation
-        raft = RaftGroup(
-            id: restored.replica, settings: Limits.raftSettings(for: restored.key),
-            restored: restored.restored, seed: seed, now: now, rules: rules)
-    }
-
-    /// Proposals whose outcome is not known yet.
-    var inFlight: Int { unproposed.count + proposed.count + applying.count }
-    /// When the oldest proposal that waits for the applier was committed.
-    var oldestCommit: Duration? { applying.first?.committedAt }
-    /// Whether a command waits for the disk or the applier.
-    var isWriting: Bool { !proposed.isEmpty || !applying.isEmpty }
-    var leads: Bool { raft?.isLeader ?? false }
-    /// Whether this node is the only voter.
-    var isOnlyVoter: Bool {
-        guard let raft else { return false }
-        let configuration = raft.status.configuration
-        return !configuration.isJoint && configuration.voters == [raft.id]
-    }
+    var isActive: Bool { life.activeID != nil }
+    /// Whether the replica is active, and inputs about the shard refer to its present file.
+    var isOpen: Bool { isActive && pendingOpens == 0 }
+    var leads: Bool { replica?.raft.isLeader ?? false }
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }
 
-    /// Schedules a flush of the group in this turn of the coordinator.
-    mutating func touch(in agenda: inout Agenda) {
-        if !isTouched { agenda.requestFlush(of: key) }
-        isTouched = true
+    /// Changes the active replica in place. Returns `nil` if there is none. Frequent reads use it too, because
+    /// unwrapping ``replica`` may copy it.
+    @discardableResult @inline(__always)
+    mutating func withReplica<Value>(_ change: (inout Replica) -> Value) -> Value? { replica?.update(change) }
+
+    // MARK: A replica's life
+
+    mutating func createReplica(_ id: ReplicaID, on node: NodeID, rules: any RaftRules, in agenda: inout Agenda) {
+        Invariant.check(life == .absent, "a node holds one replica of a group")
+        // The randomized timeouts differ for each replica.
+        let seed = id.rawValue &* 0x9E37_79B9_7F4A_7C15 ^ UInt64(truncatingIfNeeded: node.rawValue)
+        life = .running(id)
+        replica = Replica(id, of: key, restored: .joining, seed: seed, now: agenda.now.monotonic, rules: rules)
+
+        generation += 1
+        agenda.persist(GroupWrite(group: key, create: id, generation: generation), as: .other)
+        openFile(in: &agenda)
+        replica?.touch(in: &agenda)
     }
 
-    mutating func beginFlush() { isTouched = false }
-
-    // MARK: Invariants
-
-    /// The first invariant that does not hold. They all hold whenever the coordinator has handled its inputs.
-    mutating func violation() -> String? {
-        guard opening >= 0 else { return "a file opens only when it was asked to" }
-        guard damagedReplica == nil || finding != nil else { return "a damaged replica has a finding" }
-        guard leads == (leaderState != .following) else { return "the node leads exactly if its replica does" }
-        guard isEstablishedLeader || unproposed.isEmpty && unread.isEmpty && reading.isEmpty else {
-            return "only an established leader queues commands and queries"
-        }
-        guard !isTouched else { return "a replica that has changed is flushed" }
-        guard let raft else { return inFlight == 0 ? nil : "a stopped replica awaits no proposal" }
-
-        guard damagedReplica ?? raft.id == raft.id else { return "damage ends with its replica" }
-        guard leaderState.leadership?.term ?? raft.term == raft.term else { return "a leadership ends with its term" }
-        guard raft.applied <= handedOut, handedOut <= raft.commit else {
-            return "entries are committed, handed out and applied, in this order"
-        }
-        guard applying.last?.index ?? .zero <= handedOut, proposed.first?.index ?? handedOut.next > handedOut else {
-            return "a proposal waits for the applier exactly if its entry was handed out"
-        }
-        return raft.broken
+    mutating func noteDamage() {
+        if case .running(let id) = life { life = .damaged(id) }
     }
 
-    // MARK: Proposals
-
-    /// - Parameter mayWait: whether the command may wait a moment for another one, with which it then shares a write, a
-    ///   message and a turn of the applier. The order of commands is kept.
-    mutating func propose(_ body: Proposal.Body, ticket: Ticket?, mayWait: Bool = false, in agenda: inout Agenda) {
-        unproposed.append(Proposal(body: body, ticket: ticket))
-        guard mayWait else { return proposeNow(in: &agenda) }
-        proposalTimer.set(.proposals(key), at: agenda.now.monotonic.rounded(upTo: Limits.proposalGrid), in: &agenda)
+    /// To the other replicas this is like a crash.
+    mutating func stopReplica(in agenda: inout Agenda) {
+        Invariant.check(life.damagedID != nil, "only a damaged replica stops")
+        if case .damaged(let id) = life { endReplica(as: .stopped(id), in: &agenda) }
     }
 
-    /// Proposes the queued commands at the next flush, without waiting for the batching delay.
-    mutating func proposeNow(in agenda: inout Agenda) {
-        _ = proposalTimer.fire(at: agenda.now.monotonic)
-        guard !unproposed.isEmpty else { return }
-        isProposalDue = true
-        touch(in: &agenda)
+    /// Forgets the replica and deletes its log.
+    mutating func dropReplica(in agenda: inout Agenda) {
+        endReplica(as: .absent, in: &agenda)
+        summary = nil
+        digests = ReplicaDigests()
+        agenda.persist(GroupWrite(group: key, remove: true), as: .removal(key))
     }
 
-    /// Stamps the queued commands and gives them to Raft. Returns those that must go to another leader.
-    mutating func proposeGathered(using random: inout some RandomNumberGenerator, in agenda: inout Agenda) -> [Proposal]
-    {
-        guard isProposalDue, let status = raft?.status,
-            // During a leadership transfer, proposals wait for the next leader.
-            status.transferee == nil
-        else { return [] }
-        isProposalDue = false
-        var rejected: [Proposal] = []
-        for proposal in unproposed.takeAll() {
-            let bytes = proposal.encoded(at: agenda.now.wall, using: &random)
-            do throws(ProposalError) {
-                guard let index = try raft?.propose(bytes, now: agenda.now.monotonic) else {
-                    throw ProposalError.notLeader(hint: nil)
-                }
-                proposed.append(Awaited(index: index, term: status.term, ticket: proposal.ticket))
-            } catch {
-                switch error {
-                case .notLeader, .transferring: rejected.append(proposal)
-                case .overloaded: agenda.fail(proposal.ticket, .overloaded)
-                case .tooLarge: agenda.fail(proposal.ticket, .tooLarge)
-                }
-            }
-        }
-        return rejected
+    private mutating func endReplica(as next: Life, in agenda: inout Agenda) {
+        Invariant.check(leaderState == .following, "a leader steps down before its replica ends")
+        replica?.loseAwaited(in: &agenda)
+        Invariant.check(replica?.hasWaiters != true, "a stopped replica awaits no proposal and no read")
+        replica = nil
+        life = next
     }
 
-    /// Matches committed entries to proposals. If another term's entry took a proposal's index, that proposal has
-    /// failed.
-    mutating func settleProposals(with committed: [Entry], in agenda: inout Agenda) {
-        for entry in committed {
-            while var first = proposed.first, first.index <= entry.index {
-                proposed.removeFirst()
-                if first.index == entry.index, first.term == entry.term {
-                    first.committedAt = agenda.now.monotonic
-                    applying.append(first)
-                } else {
-                    agenda.fail(first.ticket, .noLeader.at(key))
-                }
-            }
-        }
+    // MARK: Its file
+
+    /// Deletes the shard's file after the deletion of its log is durable. A log must never exist without its file. If a
+    /// new replica was created meanwhile, the old file is already closed and is deleted at the next start.
+    func finishDrop(in agenda: inout Agenda) {
+        if case .shard(let shard) = key, !isActive { agenda.emit(.dropShard(shard)) }
+    }
+
+    /// Replaces the replica's log and state by a snapshot, which a shard stores under the next ``generation``.
+    mutating func beginInstallation(_ installation: Replica.Installation, in agenda: inout Agenda) {
+        if case .shard = key { generation += 1 }
+        replica?.restart(from: installation, in: &agenda)
+    }
+
+    /// Completes an installation if its snapshot has become durable. Returns the image if it is of the registry.
+    mutating func finishInstallation(through id: PersistID, in agenda: inout Agenda) -> Registry? {
+        guard let installed = replica?.takeInstallation(durableThrough: id) else { return nil }
+        openFile(in: &agenda)
+        return installed.image
+    }
+
+    private mutating func openFile(in agenda: inout Agenda) {
+        guard case .shard(let shard) = key else { return }
+        pendingOpens += 1
+        agenda.emit(.openShard(shard, generation: generation))
+    }
+
+    /// Handles an opened shard file, either empty or from a snapshot.
+    mutating func handleOpened(_ found: ShardSummary?, in agenda: inout Agenda) {
+        pendingOpens -= 1
+        guard isOpen, let found else { return }
+        summary = found
+        replica?.raft.applied(through: LogIndex(found.applied), now: agenda.now.monotonic)
+        replica?.touch(in: &agenda)
     }
 
     /// Delivers the outcomes of a shard's applied batch to their operations.
@@ -265,129 +204,9 @@ struct HostedGroup: Sendable {
         summary = batch.summary
         for applied in batch.outcomes {
             if case .digest(let bytes) = applied.outcome { digests.take(bytes, at: LogIndex(applied.index)) }
-            let ticket = takeTicket(at: LogIndex(applied.index), in: &agenda)
-            agenda.complete(ticket, with: .outcome(applied.outcome))
+            replica?.deliver(.outcome(applied.outcome), ofEntry: LogIndex(applied.index), in: &agenda)
         }
-        noteApplied(through: LogIndex(batch.summary.applied), in: &agenda)
-    }
-
-    /// The recipient of the outcome of the entry at `index`. Earlier proposals that got no outcome fail.
-    mutating func takeTicket(at index: LogIndex, in agenda: inout Agenda) -> Ticket? {
-        while let first = applying.first, first.index <= index {
-            applying.removeFirst()
-            if first.index == index { return first.ticket }
-            agenda.fail(first.ticket, .fault)
-        }
-        return nil
-    }
-
-    /// Tells Raft what has been applied. Proposals up to `index` that got no outcome fail.
-    mutating func noteApplied(through index: LogIndex, in agenda: inout Agenda) {
-        let unanswered = takeTicket(at: index, in: &agenda)
-        agenda.fail(unanswered, .fault)
-        raft?.applied(through: index, now: agenda.now.monotonic)
-        touch(in: &agenda)
-    }
-
-    /// Limits the wait for proposed commands. A leader that stepped down for lack of a quorum will not learn their
-    /// outcome soon, so it fails them at once.
-    mutating func noteEndOfLeadership(of term: Term?, in agenda: inout Agenda) {
-        guard !proposed.isEmpty else { return }
-        if let raft, raft.status.term == term {
-            loseProposed(in: &agenda)
-        } else {
-            agenda.schedule(.proposalOutcome(key), after: Limits.proposalOutcomeTimeout)
-        }
-    }
-
-    /// Fails all uncommitted proposals with an unknown outcome.
-    mutating func loseProposed(as loss: Loss = .deposed, in agenda: inout Agenda) {
-        for awaited in proposed { agenda.fail(awaited.ticket, loss.at(key)) }
-        proposed = []
-    }
-
-    /// Fails all proposed and committed commands with an unknown outcome, because the replica or its file was replaced.
-    mutating func loseAwaited(as loss: Loss = .deposed, in agenda: inout Agenda) {
-        for awaited in applying { agenda.fail(awaited.ticket, loss.at(key)) }
-        applying = []
-        loseProposed(as: loss, in: &agenda)
-    }
-
-    /// Removes and returns the work that is not in the log, which another leader can safely do.
-    mutating func takeUnsent() -> ([Proposal], [PendingQuery]) {
-        (unproposed.takeAll(), unread.takeAll() + reading.takeAll().flatMap(\.questions))
-    }
-
-    // MARK: Reads
-
-    mutating func ask(_ body: PendingQuery.Body, ticket: Ticket, in agenda: inout Agenda) {
-        unread.append(PendingQuery(body: body, ticket: ticket))
-        touch(in: &agenda)
-    }
-
-    /// Requests one read index for the queued questions. Returns those that must go to another leader.
-    mutating func requestReadIndex(in agenda: inout Agenda) -> [PendingQuery] {
-        guard !unread.isEmpty else { return [] }
-        let gathered = unread.takeAll()
-        let id = agenda.nextRead()
-        do throws(ReadError) {
-            try raft?.read(id, now: agenda.now.monotonic)
-            reading.append(Reading(id: id, index: nil, questions: gathered))
-        } catch {
-            guard error == .overloaded else { return gathered }
-            for question in gathered { agenda.fail(question.ticket, .overloaded) }
-        }
-        return []
-    }
-
-    /// Handles the result of a ReadIndex request. Returns the questions that must go to another leader.
-    mutating func handleRead(_ read: ReadState) -> [PendingQuery] {
-        if let (id, asked) = confirming, id == read.id {
-            confirming = nil
-            guard let index = read.index else { return [] }
-            confirmed = Announcement.Confirmation(index: index.rawValue, at: asked.wall.onCalendar)
-            safeTime.learn(SafeTime.Confirmation(index: index, moment: asked.monotonic), handedOut: handedOut)
-        } else if let waiting = reading.firstIndex(where: { $0.id == read.id }) {
-            guard let index = read.index else { return reading.remove(at: waiting).questions }
-            reading[waiting].index = index
-        }
-        return []
-    }
-
-    /// Removes and returns the questions whose read index has reached the applier.
-    mutating func takeReadable() -> [PendingQuery] {
-        var readable: [PendingQuery] = []
-        for batch in reading.takeAll() {
-            if let index = batch.index, index <= handedOut {
-                readable += batch.questions
-            } else {
-                reading.append(batch)
-            }
-        }
-        return readable
-    }
-
-    /// Attaches a ReadIndex request to the leader's heartbeat, if one is due.
-    private mutating func confirmLeadership(in agenda: inout Agenda) {
-        guard isEstablishedLeader, confirming == nil,
-            let raft,
-            let due = raft.nextDeadline, due <= agenda.now.monotonic
-        else { return }
-        let id = agenda.nextRead()
-        guard (try? self.raft?.read(id, now: agenda.now.monotonic)) != nil else { return }
-        confirming = (id, agenda.now)
-    }
-
-    /// Handles a leader's confirmation. `told` is the leader's wall time in the announcement.
-    mutating func learn(_ confirmed: Announcement.Confirmation, told: Timestamp, in agenda: inout Agenda) {
-        guard raft != nil, confirmed.isDated else { return }
-        // This node's clock may be slow.
-        let present = max(told, agenda.clocks.latest.wall.onCalendar)
-        let age = Duration.milliseconds(max(0, present.milliseconds - confirmed.at.milliseconds))
-        safeTime.learn(
-            SafeTime.Confirmation(
-                index: LogIndex(confirmed.index), moment: agenda.now.monotonic - age - Limits.clockDistance),
-            handedOut: handedOut)
+        replica?.noteApplied(through: LogIndex(batch.summary.applied), in: &agenda)
     }
 
     /// The maximum staleness of the local replica. Returns `nil` if the replica is missing, being opened or empty. Also
@@ -395,10 +214,8 @@ struct HostedGroup: Sendable {
     ///
     /// Without a confirmation since startup, the time of the last applied entry is used. No later entry is older.
     func staleness(at now: Moment, registryTime: Timestamp) -> Duration? {
-        guard raft != nil, opening == 0, installing == nil,
-            !isOnlyVoter
-        else { return nil }
-        if let moment = safeTime.moment(handedOut: handedOut) {
+        guard isOpen, let replica, replica.installation == nil, !replica.isOnlyVoter else { return nil }
+        if let moment = replica.reads.safeTime(handedOut: replica.handedOut) {
             return max(.zero, now.monotonic - moment)
         }
         let time = key == .registry ? registryTime : summary?.time
@@ -408,53 +225,29 @@ struct HostedGroup: Sendable {
         return .milliseconds(max(0, now.wall.milliseconds - time.milliseconds)) + Limits.clockDistance
     }
 
-    // MARK: Time
+    // MARK: Invariants
 
-    /// Sets the group's timer unless an earlier one is set. A follower's deadline moves with every heartbeat, so it is
-    /// cheaper to let the timer fire early and set it again.
-    mutating func setTimer(in agenda: inout Agenda) {
-        guard var due = nextTick(in: agenda) else { return }
-        // Align the timers of all leaders on this node, so that their heartbeats share a message.
-        if leads { due = due.rounded(upTo: Limits.heartbeatGrid) }
-        timer.set(.group(key), at: due, in: &agenda)
+    /// The first invariant that does not hold. They all hold whenever the coordinator has handled its inputs.
+    mutating func violation() -> String? {
+        guard pendingOpens >= 0 else { return "a file opens only when it was asked to" }
+        guard life.damagedID == nil || finding != nil else { return "a damaged replica has a finding" }
+        guard life.activeID == withReplica({ $0.raft.id }) else { return "a replica runs exactly while it is active" }
+        guard isActive || leaderState == .following else { return "a leader has a replica" }
+        return replica?.violation(in: leaderState)
     }
+}
 
-    mutating func receive(_ message: Consensus.Message, in agenda: inout Agenda) {
-        // No `let raft` here: while that copy lives, each append would copy the whole log.
-        guard raft?.id == message.to, raft?.forgotten == nil, !isTooBusy(for: message.body) else { return }
-        raft?.receive(message, now: agenda.now.monotonic)
-        if let index = raft?.forgotten { agenda.raise(.forgotten(key, through: index)) }
-        touch(in: &agenda)
+extension Replica {
+    @inline(__always)
+    fileprivate mutating func update<Value>(_ change: (inout Replica) -> Value) -> Value { change(&self) }
+}
+
+extension GroupTable where Value == HostedGroup {
+    var isDiskStalled: Bool { contains { $0.replica?.disk.isStalled == true } }
+
+    /// The total number of entries that the replicas have applied; `nil` while an entry is being written.
+    var appliedEntries: UInt64? {
+        guard !contains(where: { $0.replica?.proposals.isWriting == true }) else { return nil }
+        return reduce(0) { $0 + ($1.replica?.handedOut.rawValue ?? 0) }
     }
-
-    /// A replica with a skewed clock or a stalled disk lets the others campaign first. It must campaign in the end, because
-    /// they may all be like it, or lack entries that it has (I18). It is `mutating` only so that the group is not copied.
-    private mutating func nextTick(in agenda: borrowing Agenda) -> Duration? {
-        guard let deadline = raft?.nextDeadline else { return nil }
-        let isPoorLeader = agenda.isClockSkewed || disk.isStalled
-        return isPoorLeader && !leads && !isOnlyVoter ? deadline + Limits.lateCampaign : deadline
-    }
-
-    mutating func tick(in agenda: inout Agenda) {
-        guard timer.fire(at: agenda.now.monotonic), raft != nil else { return }
-        if let due = nextTick(in: agenda), due <= agenda.now.monotonic {
-            confirmLeadership(in: &agenda)
-            raft?.tick(now: agenda.now.monotonic)
-        }
-        noteSilence(in: &agenda)
-        touch(in: &agenda)
-    }
-
-    /// Fails the pending work of a leader that has lost contact with its quorum. It stays leader until Raft decides
-    /// otherwise, because contact may return soon.
-    private mutating func noteSilence(in agenda: inout Agenda) {
-        guard isSilent(at: agenda.now.monotonic), leads else { return }
-        loseProposed(in: &agenda)
-        let (proposals, questions) = takeUnsent()
-        for proposal in proposals { agenda.fail(proposal.ticket, .noLeader.at(key)) }
-        for question in questions { agenda.fail(question.ticket, .noLeader.at(key)) }
-    }
-
-    /// Whether the group's leader, or for a leader its quorum, has been silent for too long.
-    func isSilent(at now: Duration) -> Bool { raft?.silence(now: now).map { $0 > Limits.silence } ?? false }
 }

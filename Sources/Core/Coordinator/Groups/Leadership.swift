@@ -7,13 +7,13 @@ import ShardMessages
 extension NodeState {
     /// Updates the group's leader state from its Raft role.
     mutating func updateLeaderState(of key: GroupKey) {
-        if groups[key].keepsLeadership() { return }
-        if groups[key].keepsFollowing() { return followLeader(of: key) }
-        guard let status = groups[key].raft?.status else {
-            if groups[key].leaderState != .following { stepDown(at: key) }
-            groups[key].loseProposed(in: &agenda)
+        let state = groups[key].leaderState
+        if groups[key].withReplica({ $0.keeps(state) }) == true {
+            if state == .following { followLeader(of: key) }
             return
         }
+
+        guard let status = groups[key].replica?.raft.status else { return }
         let leads = status.role == .leader
         if !leads { followLeader(of: key) }
         if groups[key].leaderState != .following, !leads || isStale(groups[key].leaderState, in: status.term) {
@@ -22,7 +22,7 @@ extension NodeState {
         guard leads else { return }
         if groups[key].leaderState == .following {
             // Proposals from an earlier term would conflict with the indexes of new ones.
-            groups[key].loseProposed(in: &agenda)
+            groups[key].withReplica { $0.loseProposed(in: &agenda) }
             groups[key].leaderState = .elected
         }
         if groups[key].leaderState == .elected, status.isEstablished {
@@ -51,9 +51,7 @@ extension NodeState {
     mutating func stepDown(at key: GroupKey) {
         let term = groups[key].leaderState.leadership?.term
         groups[key].leaderState = .following
-        groups[key].catchUps = CatchUps()
-        groups[key].noteEndOfLeadership(of: term, in: &agenda)
-        let (proposals, questions) = groups[key].takeUnsent()
+        let (proposals, questions) = groups[key].withReplica { $0.endLeadership(of: term, in: &agenda) } ?? ([], [])
         for proposal in proposals { forward(proposal, at: key) }
         for question in questions { forward(question, at: key) }
         if case .shard(let shard) = key { clearLeaderState(of: shard) }
@@ -95,7 +93,7 @@ extension NodeState {
         for key in groups.keys where groups[key].leads {
             guard let successor = successor(at: key) else { continue }
             waits = true
-            groups[key].transferLeadership(to: successor, in: &agenda)
+            groups[key].withReplica { $0.transferLeadership(to: successor, in: &agenda) }
         }
         return waits
     }
@@ -105,11 +103,14 @@ extension NodeState {
         // Shards share threads, so the snapshot of one can hold up any other.
         let (write, queries, isTaking) = (agenda.oldestWrite, agenda.oldestQueries, snapshots.isTaking)
         for key in groups.keys {
-            let query = queries[key]
-            if haveAppliersAdvanced[applierThread(of: key)] { groups[key].disk.noteProgressOfThread() }
-            if groups[key].checkDisk(write: write, query: query, isTakingSnapshot: isTaking, in: &agenda) {
-                groups[key].offerLeadership(to: possibleSuccessors(at: key), in: &agenda)
+            let hasAdvanced = haveAppliersAdvanced[applierThread(of: key)]
+            let mustGo = groups[key].withReplica { replica in
+                if hasAdvanced { replica.disk.noteProgressOfThread() }
+                return replica.checkDisk(write: write, query: queries[key], isTakingSnapshot: isTaking, in: &agenda)
             }
+            guard mustGo == true else { continue }
+            let successors = possibleSuccessors(at: key)
+            groups[key].withReplica { $0.offerLeadership(to: successors, in: &agenda) }
         }
         haveAppliersAdvanced = haveAppliersAdvanced.map { _ in false }
     }
@@ -129,8 +130,8 @@ extension NodeState {
     /// The reachable voters with a working disk and a correct clock; none unless this node leads. A leader that stops or
     /// is stalled also takes a voter with a skewed clock, since that is better than no leader.
     private func possibleSuccessors(at key: GroupKey) -> [FollowerStatus] {
-        guard let status = groups[key].raft?.status else { return [] }
-        let mustGo = requests.ending != .none || groups[key].disk.isStalled
+        guard let status = groups[key].replica?.raft.status else { return [] }
+        let mustGo = requests.ending != .none || groups[key].replica?.disk.isStalled == true
         return status.followers.filter { follower in
             guard follower.isActive, status.configuration.voters.contains(follower.id),
                 let node = registry.node(of: follower.id, in: key)

@@ -37,9 +37,11 @@ struct LogRetention: Sendable {
 extension NodeState {
     /// Compacts a shard's log after its file has become durable up to `index`.
     mutating func handleCheckpoint(at index: LogIndex, of key: GroupKey) {
-        guard let configuration = groups[key].raft?.configuration, groups[key].opening == 0 else { return }
-        groups[key].retention.checkpoint = index
-        groups[key].retention.configuration = configuration
+        guard groups[key].isOpen else { return }
+        groups[key].withReplica { replica in
+            replica.retention.checkpoint = index
+            replica.retention.configuration = replica.raft.configuration
+        }
         compactLog(at: key)
     }
 
@@ -65,12 +67,12 @@ extension NodeState {
     /// connected, it claims what is written from now on.
     private mutating func renewLapsedClaims() {
         for key in groups.keys {
-            guard let base = groups[key].raft?.log.base.index else { continue }
-            for (replica, claim) in groups[key].retention.claims where claim.position < base {
-                guard registry.node(of: replica, in: key).map(peers.isConnected) == true else {
-                    continue
+            groups[key].withReplica { own in
+                let base = own.raft.log.base.index
+                for (replica, claim) in own.retention.claims where claim.position < base {
+                    guard registry.node(of: replica, in: key).map(peers.isConnected) == true else { continue }
+                    own.retention.claims[replica] = LogRetention.Claim(position: base)
                 }
-                groups[key].retention.claims[replica] = LogRetention.Claim(position: base)
             }
         }
     }
@@ -80,7 +82,7 @@ extension NodeState {
         for key in groups.keys where groups[key].keepsCheckpointedEntries {
             for holder in registry.replicas(of: key) where holder.node != identity.node {
                 guard let replica = survey.replica(of: key, on: holder.node), replica.id == holder.id else { continue }
-                groups[key].retention.note(holder.id, has: LogIndex(replica.applied))
+                groups[key].withReplica { $0.retention.note(holder.id, has: LogIndex(replica.applied)) }
             }
             compactLog(at: key)
         }
@@ -88,16 +90,17 @@ extension NodeState {
 
     private mutating func compactLog(at key: GroupKey) {
         let needed = claims(at: key).map(\.claim.position).min()
-        groups[key].compactShardLog(keepingAfter: needed, rules: rules, in: &agenda)
+        groups[key].withReplica { [rules] in $0.compactShardLog(keepingAfter: needed, rules: rules, in: &agenda) }
     }
 
     /// The claims that keep checkpointed entries in the shard's log, and are within their bounds.
     private mutating func claims(at key: GroupKey) -> [(node: NodeID, claim: LogRetention.Claim)] {
-        guard let status = groups[key].raft?.status else { return [] }
+        guard let status = groups[key].replica?.raft.status, var retention = groups[key].replica?.retention else {
+            return []
+        }
         let holders = registry.replicas(of: key)
         let patience = Duration.seconds(registry.settings.replaceAfterSeconds) + Limits.returnGrace
-        var retention = groups[key].retention
-        defer { groups[key].retention = retention }
+        defer { groups[key].withReplica { $0.retention = retention } }
         retention.claims = retention.claims.filter { known in holders.contains { $0.id == known.key } }
         var valid: [(node: NodeID, claim: LogRetention.Claim)] = []
         for holder in holders where holder.node != identity.node {
@@ -128,7 +131,7 @@ extension NodeState {
         for key in keeping {
             var most = 0
             for (node, claim) in claims(at: key) where !claim.isBeingFed {
-                let bytes = groups[key].raft?.log.cost(after: claim.position) ?? 0
+                let bytes = groups[key].replica?.raft.log.cost(after: claim.position) ?? 0
                 missed[node, default: 0] += bytes
                 most = max(most, bytes)
             }
@@ -138,67 +141,72 @@ extension NodeState {
         else { return }
         for key in groups.keys.dropFirst() {
             guard let replica = registry.replica(of: key, on: node),
-                let claim = groups[key].retention.claims[replica], !claim.isBeingFed,
-                let last = groups[key].raft?.log.last, claim.position < last
+                let claim = groups[key].replica?.retention.claims[replica], !claim.isBeingFed,
+                let last = groups[key].replica?.raft.log.last, claim.position < last
             else { continue }
-            groups[key].retention.claims[replica]?.isOverBudget = true
+            groups[key].withReplica { $0.retention.claims[replica]?.isOverBudget = true }
         }
     }
 
     /// The nodes for which the clients must wait, because the log that is held for their copies would soon exceed its
     /// bound. Those copies would have to begin again, and might never end (I13).
     var receiversOfSlowCopies: [NodeID] {
-        let copied = groups.keys.filter {
-            !groups[$0].catchUps.promisingCopies.isEmpty && groups[$0].keepsCheckpointedEntries
-        }
-        guard copied.reduce(0, { $0 + groups[$1].checkpointedBytes }) > identity.mostLogBytes / 2 else { return [] }
-        return copied.flatMap { key in
-            groups[key].catchUps.promisingCopies.compactMap { registry.node(of: $0, in: key) }
+        let copied = groups.keys
+            .filter {
+                groups[$0].keepsCheckpointedEntries && groups[$0].replica?.catchUps.promisingCopies.isEmpty == false
+            }
+            .compactMap { groups[$0].replica }
+        guard copied.reduce(0, { $0 + $1.checkpointedBytes }) > identity.mostLogBytes / 2 else { return [] }
+        return copied.flatMap { replica in
+            replica.catchUps.promisingCopies.compactMap { registry.node(of: $0, in: replica.key) }
         }
     }
 
     /// Bounds the memory that slow replicas and copies can take. The largest logs drop all that their files hold.
     private mutating func limitAllBytes(of keeping: [GroupKey]) {
-        var logs = keeping.map { (bytes: groups[$0].checkpointedBytes, key: $0) }.sorted { $0 < $1 }
+        var logs = keeping.map { (bytes: groups[$0].replica?.checkpointedBytes ?? 0, key: $0) }.sorted { $0 < $1 }
         var total = logs.reduce(0) { $0 + $1.bytes }
         while total > identity.mostLogBytes, let largest = logs.popLast() {
             total -= largest.bytes
-            groups[largest.key].catchUps.releaseLog()
-            groups[largest.key].compactShardLog(keepingAfter: nil, rules: rules, in: &agenda)
+            groups[largest.key].withReplica { [rules] replica in
+                replica.catchUps.releaseLog()
+                replica.compactShardLog(keepingAfter: nil, rules: rules, in: &agenda)
+            }
         }
     }
 }
 
 extension HostedGroup {
     fileprivate var keepsCheckpointedEntries: Bool {
-        guard let base = raft?.log.base.index else { return false }
-        return base < retention.checkpoint && opening == 0
+        guard isOpen, let replica else { return false }
+        return replica.raft.log.base.index < replica.retention.checkpoint
     }
+}
 
+extension Replica {
     /// The size of the entries that the log keeps only for other replicas.
     fileprivate var checkpointedBytes: Int {
-        guard let log = raft?.log else { return 0 }
-        return (log.cost(after: log.base.index) ?? 0) - (log.cost(after: retention.checkpoint) ?? 0)
+        (raft.log.cost(after: raft.log.base.index) ?? 0) - (raft.log.cost(after: retention.checkpoint) ?? 0)
     }
 
     fileprivate mutating func compactShardLog(
         keepingAfter needed: LogIndex?, rules: any NodeRules, in agenda: inout Agenda
     ) {
-        guard let status = raft?.status else { return }
-        let held = (raft?.log).flatMap { rules.holdsLogForCopy ? catchUps.held(in: $0, for: status.followers) : nil }
+        let status = raft.status
+        let held = rules.holdsLogForCopy ? catchUps.held(in: raft.log, for: status.followers) : nil
         let durable = min(retention.checkpoint, status.applied)
         compact(through: min(durable, needed ?? durable, held ?? durable), retention.configuration, in: &agenda)
     }
 
     /// Compacts the registry's log after its image has become durable. A few entries are kept for lagging followers.
     mutating func handleImage(at index: LogIndex, in agenda: inout Agenda) {
-        guard index.rawValue > Limits.registryEntriesKept, let configuration = raft?.configuration else { return }
-        compact(through: LogIndex(index.rawValue - Limits.registryEntriesKept), configuration, in: &agenda)
+        guard index.rawValue > Limits.registryEntriesKept else { return }
+        compact(through: LogIndex(index.rawValue - Limits.registryEntriesKept), raft.configuration, in: &agenda)
     }
 
     private mutating func compact(through index: LogIndex, _ configuration: Configuration, in agenda: inout Agenda) {
-        guard let base = raft?.log.base.index, installing == nil, index > base else { return }
-        raft?.compact(through: index)
+        guard installation == nil, index > raft.log.base.index else { return }
+        raft.compact(through: index)
         agenda.emit(.compact(key, through: index, configuration))
     }
 }

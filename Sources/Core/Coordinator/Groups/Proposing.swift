@@ -18,7 +18,7 @@ extension NodeState {
         guard groups[shard].isEstablishedLeader else {
             return call(.command(shard, command, admits: admits), ticket: ticket)
         }
-        groups[shard].propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda)
+        groups[shard].withReplica { $0.propose(.shard(command), ticket: ticket, mayWait: mayWait, in: &agenda) }
     }
 
     mutating func ask(_ query: Query, of shard: ShardID, ticket: Ticket) {
@@ -30,22 +30,22 @@ extension NodeState {
         guard groups[shard].isEstablishedLeader else {
             return call(.query(shard, query), ticket: ticket)
         }
-        groups[shard].ask(.shard(query), ticket: ticket, in: &agenda)
+        groups[shard].withReplica { $0.ask(.shard(query), ticket: ticket, in: &agenda) }
     }
 
     mutating func propose(_ command: RegistryCommand, ticket: Ticket?) {
         guard groups[.registry].isEstablishedLeader else { return call(command, ticket: ticket) }
-        groups[.registry].propose(.registry(command), ticket: ticket, in: &agenda)
+        groups[.registry].withReplica { $0.propose(.registry(command), ticket: ticket, in: &agenda) }
     }
 
     mutating func refreshRegistry(ticket: Ticket) {
         guard groups[.registry].isEstablishedLeader else { return call(.registry(entry: nil), ticket: ticket) }
-        groups[.registry].ask(.registry, ticket: ticket, in: &agenda)
+        groups[.registry].withReplica { $0.ask(.registry, ticket: ticket, in: &agenda) }
     }
 
     /// Forwards an unproposed command to the current leader. A command without a ticket is dropped, because a new
     /// leader does the background work itself.
-    mutating func forward(_ proposal: HostedGroup.Proposal, at key: GroupKey) {
+    mutating func forward(_ proposal: Replica.Proposal, at key: GroupKey) {
         guard let ticket = proposal.ticket else { return }
         guard !ticket.isForwarded else { return agenda.fail(ticket, .noLeader) }
         switch (proposal.body, key) {
@@ -57,7 +57,7 @@ extension NodeState {
     }
 
     /// Forwards an unanswered query to the current leader.
-    mutating func forward(_ question: HostedGroup.PendingQuery, at key: GroupKey) {
+    mutating func forward(_ question: Replica.PendingQuery, at key: GroupKey) {
         guard !question.ticket.isForwarded else { return agenda.fail(question.ticket, .noLeader) }
         switch (question.body, key) {
         case (.shard(let query), .shard(let shard)):
@@ -80,7 +80,7 @@ extension NodeState {
             return propose(command, to: shard, ticket: ticket, admits: true)
         }
         if let check = command.admissionQuery, !duties[shard.index].callers.covers(check) {
-            groups[shard].ask(.admission(of: command), ticket: ticket, in: &agenda)
+            groups[shard].withReplica { $0.ask(.admission(of: command), ticket: ticket, in: &agenda) }
         } else {
             duties[shard.index].callers.noteWritten(command)
             propose(command, to: shard, ticket: ticket)

@@ -39,19 +39,21 @@ package struct FoundDamage: Hashable, Sendable {
 extension NodeState {
     mutating func handleDamage(_ damage: FoundDamage) {
         let key = damage.group
-        guard groups.has(key), let replica = groups[key].raft?.id,
+        guard groups.has(key), let replica = groups[key].life.activeID,
             damage.group == .registry || damage.generation == groups[key].generation
         else { return }
-        if groups[key].damagedReplica == nil { noteFinding(damage.detail, at: key) }
-        groups[key].damagedReplica = replica
+        if groups[key].life.damagedID == nil { noteFinding(damage.detail, at: key) }
+        groups[key].noteDamage()
         switch damage.severity {
         case .latent: break
         case .failedRead where !hasConnectedMajority(besides: replica, at: key):
             // Keep the replica: the group needs its vote, and most calls still work. Hand over the leadership, because
             // another replica may be able to read the page.
-            if let next = successor(at: key) { groups[key].transferLeadership(to: next, in: &agenda) }
+            if let next = successor(at: key) {
+                groups[key].withReplica { $0.transferLeadership(to: next, in: &agenda) }
+            }
         case .unusable where registry.replicas(of: damage.group).count <= 1:
-            groups[key].loseAwaited(as: .fault, in: &agenda)
+            groups[key].withReplica { $0.loseAwaited(as: .fault, in: &agenda) }
             agenda.raise(.cannotContinue(damage.group))
         case .failedRead, .unusable: stopReplica(at: key)
         }
@@ -64,7 +66,7 @@ extension NodeState {
 
     var findings: [NodeReport.Finding] {
         groups.compactMap { group in
-            let isReplaced: Bool = group.damagedReplica == nil && !group.digests.isDisputed
+            let isReplaced: Bool = group.life.damagedID == nil && !group.digests.isDisputed
             guard let finding = group.finding, !isReplaced || now.monotonic - finding.time < Limits.findingLifetime
             else { return nil }
             return NodeReport.Finding(group: group.key, detail: finding.detail, isReplaced: isReplaced)
@@ -72,7 +74,7 @@ extension NodeState {
     }
 
     private func hasConnectedMajority(besides own: ReplicaID, at key: GroupKey) -> Bool {
-        guard let status = groups[key].raft?.status else { return false }
+        guard let status = groups[key].replica?.raft.status else { return false }
         // Only the leader can notice that a replica has stopped while its node is still connected.
         let silent: [ReplicaID] = status.followers.filter { !$0.isActive }.map(\.id) + [own]
         return status.configuration.hasQuorum { replica in
@@ -81,17 +83,14 @@ extension NodeState {
         }
     }
 
-    /// To the other replicas this is like a crash. The log and the file stay on the disk.
     private mutating func stopReplica(at key: GroupKey) {
-        if let next = successor(at: key), let raft = groups[key].raft {
+        if let next = successor(at: key), let raft = groups[key].replica?.raft {
             // Tell the successor to campaign now, so that the group need not wait for the election timeout.
             let order = Consensus.Message(from: raft.id, to: next, term: raft.term, body: .campaignNow)
             peers.post([order], of: key, registry: registry)
         }
-        groups[key].raft = nil
-        groups[key].disk = DiskWatch()
-        updateLeaderState(of: key)
-        groups[key].loseAwaited(in: &agenda)
+        if groups[key].leaderState != .following { stepDown(at: key) }
+        groups[key].stopReplica(in: &agenda)
     }
 
     // MARK: Periodic work
@@ -106,14 +105,14 @@ extension NodeState {
         for key in groups.keys {
             requestDigestIfDue(at: key)
             noteDivergence(at: key)
-            if isComparisonDue(at: key) || groups[key].damagedReplica != nil { needsReports = true }
+            if isComparisonDue(at: key) || groups[key].life.damagedID != nil { needsReports = true }
         }
         return needsReports
     }
 
     /// A node cannot replace its replica of the registry alone. It keeps running until all its replicas can be spared.
     private mutating func noteDivergence(at key: GroupKey) {
-        guard let index = groups[key].raft?.diverged else { return }
+        guard let index = groups[key].replica?.raft.diverged else { return }
         let detail = "its entry \(index) differs from the leader's, as after a rollback of several machines"
         handleDamage(
             FoundDamage(
@@ -123,14 +122,14 @@ extension NodeState {
     /// Stops this node if the cluster knows it by a later replica of the registry. Its folder is then a copy from before
     /// a ``RejoinCall``, and no group would ever send its replicas anything.
     mutating func checkFolder(against contacts: Contacts) {
-        guard let own = groups[.registry].raft?.id,
+        guard let own = groups[.registry].life.activeID,
             let known = contacts.members.first(where: { $0.node == identity.node })?.replica, known > own
         else { return }
         agenda.raise(.outdatedFolder)
     }
 
     private mutating func isComparisonDue(at key: GroupKey) -> Bool {
-        groups[key].digests.isComparisonDue(at: agenda.now.monotonic) && groups[key].raft != nil
+        groups[key].digests.isComparisonDue(at: agenda.now.monotonic) && groups[key].isActive
     }
 
     /// No digest is begun while this node computes another one, which bounds the load.
@@ -149,7 +148,7 @@ extension NodeState {
     mutating func handleSurvey(_ survey: ReportSurvey) {
         for key in groups.keys {
             if isComparisonDue(at: key) { compareDigest(at: key, with: survey) }
-            guard let replica = groups[key].damagedReplica else { continue }
+            guard let replica = groups[key].life.damagedID else { continue }
             switch key {
             case .registry:
                 guard groups.keys.allSatisfy({ maySpareReplica(at: $0, survey) }), !handLeadershipOver() else {
@@ -159,7 +158,7 @@ extension NodeState {
             case .shard(let shard):
                 guard maySpareReplica(at: key, survey) else { continue }
                 if let next = successor(at: key) {
-                    groups[key].transferLeadership(to: next, in: &agenda)
+                    groups[key].withReplica { $0.transferLeadership(to: next, in: &agenda) }
                 } else {
                     stopReplica(at: key)
                     agenda.start(ReplicaRemoval(shard: shard, replica: replica))
@@ -178,7 +177,7 @@ extension NodeState {
                 && survey.replica(of: key, on: $0.node)?.id == $0.id
         }
         let staying: [ReplicaID] = running.filter {
-            !survey.isDamaged(key, at: $0.node) || $0.node > identity.node || groups[key].raft == nil
+            !survey.isDamaged(key, at: $0.node) || $0.node > identity.node || !groups[key].isActive
         }.map(\.id)
         return configuration.hasQuorum(staying.contains) && running.contains { !survey.isDamaged(key, at: $0.node) }
     }
@@ -193,7 +192,7 @@ extension NodeState {
         let isComplete: Bool = majority != nil || digests.count == holders.count
         groups[key].digests.noteComparison(isComplete: isComplete, at: agenda.now.monotonic)
         guard isComplete, let own else { return }
-        if groups[key].digests.isDisputed, groups[key].damagedReplica == nil {
+        if groups[key].digests.isDisputed, groups[key].life.damagedID == nil {
             groups[key].finding = nil
         }
         groups[key].digests.isDisputed = majority == nil

@@ -10,28 +10,29 @@ extension NodeState {
     mutating func flush(using random: inout some RandomNumberGenerator) {
         while let keys = agenda.takeGroupsToFlush() {
             for key in keys {
-                groups[key].beginFlush()
+                groups[key].withReplica { $0.beginFlush() }
                 updateLeaderState(of: key)
-                guard groups[key].raft != nil else { continue }
-                for proposal in groups[key].proposeGathered(using: &random, in: &agenda) {
-                    forward(proposal, at: key)
-                }
-                for question in groups[key].requestReadIndex(in: &agenda) { forward(question, at: key) }
+                guard groups[key].isActive else { continue }
+                let rejected = groups[key].withReplica { $0.proposeGathered(using: &random, in: &agenda) }
+                for proposal in rejected ?? [] { forward(proposal, at: key) }
+                let unasked = groups[key].withReplica { $0.requestReadIndex(in: &agenda) }
+                for question in unasked ?? [] { forward(question, at: key) }
+
                 processReady(of: key)
                 serveReads(at: key)
                 updateLeaderState(of: key)
-                groups[key].setTimer(in: &agenda)
+                groups[key].withReplica { $0.setTimer(in: &agenda) }
             }
         }
     }
 
     /// Processes all pending Raft output of a group.
     private mutating func processReady(of key: GroupKey) {
-        while let ready = groups[key].raft?.takeReady() { handleReady(ready, of: key) }
+        while case let ready?? = groups[key].withReplica({ $0.raft.takeReady() }) { handleReady(ready, of: key) }
     }
 
     private mutating func handleReady(_ ready: Ready, of key: GroupKey) {
-        if let persist = ready.persist, let replica = groups[key].raft?.id {
+        if let persist = ready.persist, let replica = groups[key].life.activeID {
             var write = GroupWrite(
                 group: key, hardState: persist.hardState, truncateFrom: persist.truncateFrom, entries: persist.entries)
             if let snapshot = persist.snapshot {
@@ -41,9 +42,8 @@ extension NodeState {
         }
         peers.post(ready.messages, of: key, registry: registry)
         for request in ready.snapshots { startSnapshot(request, at: key) }
-        if let last = ready.committed.last {
-            groups[key].handedOut = last.index
-            groups[key].settleProposals(with: ready.committed, in: &agenda)
+        if !ready.committed.isEmpty {
+            groups[key].withReplica { $0.handOut(ready.committed, in: &agenda) }
             switch key {
             case .registry:
                 if registryReplica.apply(
@@ -55,12 +55,12 @@ extension NodeState {
             }
         }
         for read in ready.reads {
-            for question in groups[key].handleRead(read) { forward(question, at: key) }
+            for question in groups[key].withReplica({ $0.handleRead(read) }) ?? [] { forward(question, at: key) }
         }
     }
 
     private mutating func serveReads(at key: GroupKey) {
-        for question in groups[key].takeReadable() {
+        for question in groups[key].withReplica({ $0.takeReadable() }) ?? [] {
             switch (question.body, key) {
             case (.shard(let query), .shard(let shard)):
                 agenda.query(query, to: shard, ticket: question.ticket)
@@ -73,11 +73,9 @@ extension NodeState {
 
     /// Handles an applied batch: delivers outcomes to their operations and updates the leader's state.
     mutating func handleApplied(_ batch: AppliedBatch, of shard: ShardID) {
-        guard has(shard), groups[shard].raft != nil, groups[shard].opening == 0 else {
-            return
-        }
+        guard has(shard), groups[shard].isOpen else { return }
         noteProgress(ofApplierOf: shard)
-        if let committed = groups[shard].oldestCommit {
+        if case let committed?? = groups[shard].withReplica({ $0.proposals.oldestCommit }) {
             requests.load.noteApplied(in: shard, after: agenda.now.monotonic - committed)
         }
         let before = groups[shard].summary
@@ -106,14 +104,16 @@ extension NodeState {
     mutating func handlePersisted(through ticket: PersistTicket) {
         while let write = agenda.takeDurable(through: ticket) {
             switch write {
-            case .log(let key, let replica, let id):
-                guard groups[key].raft?.id == replica else { continue }
-                groups[key].raft?.persisted(id, now: agenda.now.monotonic)
-                groups[key].touch(in: &agenda)
+            case .log(let key, let writer, let id):
+                guard groups[key].life.activeID == writer else { continue }
+                groups[key].withReplica { replica in
+                    replica.raft.persisted(id, now: agenda.now.monotonic)
+                    replica.touch(in: &agenda)
+                }
                 guard let image = groups[key].finishInstallation(through: id, in: &agenda) else { continue }
                 registryReplica.install(image)
                 adoptReplicated()
-            case .image(let index): groups[.registry].handleImage(at: index, in: &agenda)
+            case .image(let index): groups[.registry].withReplica { $0.handleImage(at: index, in: &agenda) }
             case .removal(let key): groups[key].finishDrop(in: &agenda)
             case .other: break
             }
@@ -137,18 +137,20 @@ extension NodeState {
     /// Checks the replicas that are behind in the groups led here. Runs once in each ``Limits/announcementInterval``.
     mutating func watchCatchUps() {
         for key in groups.keys where groups[key].leads {
-            guard let status = groups[key].raft?.status else { continue }
-            groups[key].catchUps.keep(only: status.configuration)
-            for follower in status.followers {
-                let copy = snapshots.copy(of: key, to: follower.id)
-                guard copy != .none || !follower.isCaughtUp || groups[key].catchUps.follows(follower.id) else {
-                    continue
+            groups[key].withReplica { [rules] replica in
+                let status = replica.raft.status
+                replica.catchUps.keep(only: status.configuration)
+                for follower in status.followers {
+                    let copy = snapshots.copy(of: key, to: follower.id)
+                    guard copy != .none || !follower.isCaughtUp || replica.catchUps.follows(follower.id) else {
+                        continue
+                    }
+                    let node = registry.node(of: follower.id, in: key)
+                    let seconds = replica.catchUps.check(
+                        follower, in: status, copy: copy, isReachable: node.map(peers.isConnected) ?? false,
+                        kept: rules.entriesKeptForFollowers)
+                    if let node, let seconds { agenda.raise(.catchUpStalled(key, node, seconds: seconds)) }
                 }
-                let node = registry.node(of: follower.id, in: key)
-                let seconds = groups[key].catchUps.check(
-                    follower, in: status, copy: copy, isReachable: node.map(peers.isConnected) ?? false,
-                    kept: rules.entriesKeptForFollowers)
-                if let node, let seconds { agenda.raise(.catchUpStalled(key, node, seconds: seconds)) }
             }
         }
     }
@@ -169,7 +171,7 @@ extension NodeState {
     }
 
     private func takesSnapshot(_ message: Consensus.Message, from node: NodeID, at key: GroupKey) -> Bool {
-        groups[key].raft?.id == message.to && groups[key].installing == nil
+        groups[key].life.activeID == message.to && groups[key].replica?.installation == nil
             && peers.maySend(node, for: message.from, in: key, registry: registry)
     }
 

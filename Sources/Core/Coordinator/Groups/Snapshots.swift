@@ -53,15 +53,15 @@ struct Snapshots: Sendable {
         while current == nil, !waiting.isEmpty {
             let transfer = waiting.removeFirst()
             guard groups[transfer.key].leads, peers.isConnected(transfer.node),
-                groups[transfer.key].catchUps.mayCopy(to: transfer.replica),
-                let applied = groups[transfer.key].raft?.applied,
+                groups[transfer.key].replica?.catchUps.mayCopy(to: transfer.replica) == true,
+                let applied = groups[transfer.key].replica?.raft.applied,
                 case .shard(let shard) = transfer.key
             else {
                 groups[transfer.key].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
                 continue
             }
             current = transfer
-            groups[transfer.key].catchUps.beginCopy(to: transfer.replica, through: applied)
+            groups[transfer.key].withReplica { $0.catchUps.beginCopy(to: transfer.replica, through: applied) }
             agenda.emit(.takeSnapshot(transfer.id, shard))
         }
     }
@@ -103,7 +103,7 @@ struct Snapshots: Sendable {
     ) {
         current = nil
         agenda.emit(.dropSnapshot(transfer.id))
-        groups[transfer.key].catchUps.endCopy(to: transfer.replica, through: index)
+        groups[transfer.key].withReplica { $0.catchUps.endCopy(to: transfer.replica, through: index) }
         groups[transfer.key].snapshotEnded(to: transfer.replica, through: index, in: &agenda)
         beginNext(groups: &groups, peers: peers, in: &agenda)
     }
@@ -123,8 +123,10 @@ struct Snapshots: Sendable {
         _ payload: Payload, with message: Consensus.Message, by group: inout HostedGroup, in agenda: inout Agenda
     ) {
         received = payload
-        group.raft?.receive(message, now: agenda.now.monotonic)
-        group.touch(in: &agenda)
+        group.withReplica { replica in
+            replica.raft.receive(message, now: agenda.now.monotonic)
+            replica.touch(in: &agenda)
+        }
     }
 
     /// Discards the received snapshot, unless it was installed.
@@ -138,38 +140,34 @@ struct Snapshots: Sendable {
         _ snapshot: Snapshot, _ id: PersistID, into write: inout GroupWrite, of group: inout HostedGroup,
         in agenda: inout Agenda
     ) {
-        // Entries covered by the snapshot are never applied here, so their outcomes are unknown.
-        group.loseAwaited(in: &agenda)
-        var installation = GroupWrite.Installation(snapshot: snapshot, generation: 0, path: nil)
-        var image: Registry?
-        switch exchange(&received, with: nil) {
+        let index = snapshot.mark.index
+        switch received.take() {
         case .image(let registry) where group.key == .registry:
-            image = registry
-            write.registry = RegistryImage(applied: snapshot.mark.index, bytes: registry.encoded())
+            group.beginInstallation(Replica.Installation(persist: id, through: index, image: registry), in: &agenda)
+            write.registry = RegistryImage(applied: index, bytes: registry.encoded())
+            write.install = GroupWrite.Installation(snapshot: snapshot, generation: 0, path: nil)
         case .file(let path, let shard) where group.key == .shard(shard):
-            group.generation += 1
-            installation.generation = group.generation
-            installation.path = path
+            group.beginInstallation(Replica.Installation(persist: id, through: index, image: nil), in: &agenda)
+            write.install = GroupWrite.Installation(snapshot: snapshot, generation: group.generation, path: path)
         case .image, .file, nil: preconditionFailure("a snapshot comes with its image or file")
         }
-        write.install = installation
-        group.installing = HostedGroup.Installing(
-            persist: id, generation: installation.generation, image: image, through: snapshot.mark.index)
-        group.handedOut = snapshot.mark.index
     }
 }
 
 extension HostedGroup {
     /// The header of a shard's snapshot; `nil` unless this node leads and the follower waits for a snapshot.
-    fileprivate func snapshotHeader(at index: LogIndex, for replica: ReplicaID) -> SnapshotHeader? {
-        guard let raft, raft.status.followers.contains(where: { $0.id == replica && $0.needsSnapshot }),
+    fileprivate func snapshotHeader(at index: LogIndex, for follower: ReplicaID) -> SnapshotHeader? {
+        guard let raft = replica?.raft,
+            raft.status.followers.contains(where: { $0.id == follower && $0.needsSnapshot }),
             let snapshot = raft.snapshot(at: index), case .shard(let shard) = key
         else { return nil }
-        return SnapshotHeader(shard: shard, message: raft.snapshotMessage(snapshot, to: replica))
+        return SnapshotHeader(shard: shard, message: raft.snapshotMessage(snapshot, to: follower))
     }
 
-    mutating func snapshotEnded(to replica: ReplicaID, through index: LogIndex?, in agenda: inout Agenda) {
-        raft?.snapshotSent(to: replica, through: index, now: agenda.now.monotonic)
-        touch(in: &agenda)
+    mutating func snapshotEnded(to follower: ReplicaID, through index: LogIndex?, in agenda: inout Agenda) {
+        withReplica { replica in
+            replica.raft.snapshotSent(to: follower, through: index, now: agenda.now.monotonic)
+            replica.touch(in: &agenda)
+        }
     }
 }

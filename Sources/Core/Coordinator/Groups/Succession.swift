@@ -3,33 +3,33 @@ import HashRing
 
 // How a leadership lasts, is passed on, and is taken up when the leader is gone.
 
-extension HostedGroup {
-    // These three run at every flush. They are `mutating` only so that the group is not copied.
+extension Replica {
+    // These two run at every flush. They are `mutating` only so that the replica is not copied.
 
-    /// Whether an established leader still leads in its term.
-    mutating func keepsLeadership() -> Bool {
-        guard let term = leaderState.leadership?.term else { return false }
-        return raft?.term == term && raft?.isLeader == true
+    /// Whether Raft's role still fits this state, so that it need not change.
+    mutating func keeps(_ state: HostedGroup.LeaderState) -> Bool {
+        switch state {
+        case .following: !raft.isLeader
+        case .elected: false
+        case .recovering(let leadership), .serving(let leadership): raft.isLeader && raft.term == leadership.term
+        }
     }
-
-    /// Whether a replica that did not lead still does not.
-    mutating func keepsFollowing() -> Bool { leaderState == .following && raft?.isLeader == false }
 
     /// The leader that this replica knows, unless it has been silent for too long.
     mutating func activeLeader(at now: Duration) -> (id: ReplicaID, term: Term)? {
-        guard let leader = raft?.leaderID, let term = raft?.term, !isSilent(at: now) else { return nil }
-        return (leader, term)
+        guard let leader = raft.leaderID, !isSilent(at: now) else { return nil }
+        return (leader, raft.term)
     }
 
     /// Starts a transfer, unless Raft refuses it. The caller tries again later.
     mutating func transferLeadership(to successor: ReplicaID, in agenda: inout Agenda) {
-        try? raft?.transferLeadership(to: successor, now: agenda.now.monotonic)
+        try? raft.transferLeadership(to: successor, now: agenda.now.monotonic)
         touch(in: &agenda)
     }
 
     /// Schedules a campaign. Voters use different delays to avoid a split vote.
     mutating func planSuccession(in agenda: inout Agenda) {
-        guard let raft, !raft.isLeader else { return }
+        guard !raft.isLeader else { return }
         let voters = raft.status.configuration.voters
         guard let rank = voters.firstIndex(of: raft.id) else { return }
         // Shards begin with different voters, so that one node does not inherit all of them.
@@ -41,10 +41,10 @@ extension HostedGroup {
 
     /// Campaigns if the group still has no leader.
     mutating func campaignIfLeaderless(in agenda: inout Agenda) {
-        guard let raft, raft.leaderID == nil,
+        guard raft.leaderID == nil,
             raft.status.role == .follower, !agenda.clocks.isSkewed, !disk.isStalled
         else { return }
-        self.raft?.campaign(now: agenda.now.monotonic)
+        raft.campaign(now: agenda.now.monotonic)
         touch(in: &agenda)
         // Retry, because a voter may refuse until it has noticed the broken link too.
         agenda.schedule(.succession(key), after: Limits.successionRetry)

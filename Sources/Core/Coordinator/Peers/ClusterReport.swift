@@ -203,12 +203,12 @@ extension Coordinator {
 
 extension HostedGroup {
     var stalls: [NodeReport.Stall] {
-        catchUps.stalled.map { NodeReport.Stall(group: key, replica: $0.replica, seconds: $0.seconds) }
+        replica?.catchUps.stalled.map { NodeReport.Stall(group: key, replica: $0.replica, seconds: $0.seconds) } ?? []
     }
 
     /// This node's replica and its leadership; `nil` if it has no replica.
     var report: NodeReport.Replica? {
-        guard let raft else { return nil }
+        guard let raft = replica?.raft else { return nil }
         let status = raft.status
         var leadership: NodeReport.Leadership?
         if isEstablishedLeader {

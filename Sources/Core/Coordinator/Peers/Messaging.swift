@@ -40,7 +40,7 @@ extension NodeState {
         guard groups.has(message.group),
             peers.maySend(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
-        groups[message.group].receive(message.message, in: &agenda)
+        groups[message.group].withReplica { $0.receive(message.message, in: &agenda) }
     }
 
     // MARK: Links
@@ -51,13 +51,13 @@ extension NodeState {
         announce(groups.keys.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)
         for key in groups.keys where sharesLeaderless(key, with: node) {
-            groups[key].planSuccession(in: &agenda)
+            groups[key].withReplica { $0.planSuccession(in: &agenda) }
         }
         for key in groups.keys { releaseParked(at: key) }
     }
 
     private func sharesLeaderless(_ key: GroupKey, with node: NodeID) -> Bool {
-        guard let raft = groups[key].raft, raft.leaderID == nil else { return false }
+        guard let raft = groups[key].replica?.raft, raft.leaderID == nil else { return false }
         return registry.replica(of: key, on: node) != nil
     }
 
@@ -70,9 +70,9 @@ extension NodeState {
         snapshots.abandon(to: node, groups: &groups, in: &agenda)
         for key in groups.keys {
             guard let replica = registry.replica(of: key, on: node),
-                groups[key].raft?.lostContact(with: replica) == true
+                groups[key].withReplica({ $0.raft.lostContact(with: replica) }) == true
             else { continue }
-            groups[key].planSuccession(in: &agenda)
+            groups[key].withReplica { $0.planSuccession(in: &agenda) }
         }
     }
 
@@ -101,7 +101,7 @@ extension NodeState {
         requests.load.history.note(check)
 
         if !check.slowCopiesTo.isEmpty { strain = .congested }
-        if isDiskStalled { strain = .stalled }
+        if groups.isDiskStalled { strain = .stalled }
         requests.load.check(own: strain, in: &agenda)
         guard strain != .light, registry.stateVersion >= StateVersion.ownCheckers else { return }
         for node in peers.nodes { peers.post(.strain(strain), to: node) }
@@ -121,7 +121,8 @@ extension NodeState {
         let summary = groups[key].summary
         return Announcement.LedGroup(
             group: key, term: leadership.term.rawValue, ready: summary?.ready ?? [],
-            jobs: summary?.jobs ?? false, confirmed: groups[key].confirmed.map { isClockSkewed ? $0.undated : $0 })
+            jobs: summary?.jobs ?? false,
+            confirmed: groups[key].replica?.reads.confirmed.map { isClockSkewed ? $0.undated : $0 })
     }
 
     private mutating func handleAnnouncement(_ announcement: Announcement, from node: NodeID) {
@@ -130,7 +131,7 @@ extension NodeState {
         for lead in announcement.leads {
             guard groups.has(lead.group) else { continue }
             if let confirmed = lead.confirmed {
-                groups[lead.group].learn(confirmed, told: announcement.wall, in: &agenda)
+                groups[lead.group].withReplica { $0.learn(confirmed, told: announcement.wall, in: &agenda) }
                 commits[lead.group].note(confirmed.index, at: agenda.now.monotonic)
             }
             guard !groups[lead.group].isEstablishedLeader else { continue }
@@ -146,7 +147,7 @@ extension NodeState {
         var report = NodeReport(
             replicas: groups.compactMap(\.report), clockOffsetMilliseconds: Int(agenda.clocks.ownOffset),
             programVersion: identity.programVersion, stalls: groups.flatMap(\.stalls))
-        report.condition.isDiskStalled = isDiskStalled
+        report.condition.isDiskStalled = groups.isDiskStalled
         report.condition.isAtCapacity = requests.load.leases.isPacing
         if report.condition.isAtCapacity { requests.load.history.describe(in: &report.condition) }
         report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
@@ -160,8 +161,6 @@ extension NodeState {
         }
         return report
     }
-
-    var isDiskStalled: Bool { groups.contains(where: \.disk.isStalled) }
 
     /// The report in a form that a peer can read. Older programs refuse one with later additions.
     func report(for peer: NodeID) -> NodeReport {

@@ -119,7 +119,7 @@ extension NodeState {
     /// What this node knows about the other voters of the groups that it leads.
     var followerReports: [NodeReport.Follower] {
         groups.keys.flatMap { key -> [NodeReport.Follower] in
-            guard groups[key].isEstablishedLeader, let status = groups[key].raft?.status else { return [] }
+            guard groups[key].isEstablishedLeader, let status = groups[key].replica?.raft.status else { return [] }
             return status.followers.filter { $0.id != status.leader && status.configuration.isVoter($0.id) }.map {
                 NodeReport.Follower(
                     group: key, replica: $0.id, match: $0.match.rawValue,
@@ -132,7 +132,7 @@ extension NodeState {
     /// Runs once in each ``Limits/announcementInterval``.
     mutating func watchCommits() {
         for key in groups.keys where groups[key].isEstablishedLeader {
-            guard let commit = groups[key].raft?.commit else { continue }
+            guard let commit = groups[key].replica?.raft.commit else { continue }
             commits[key].note(commit.rawValue, at: agenda.now.monotonic)
         }
         hasCaughtUp = startupObstacles.isEmpty
@@ -154,8 +154,8 @@ extension NodeState {
 
     /// Whether the group counts on this node, or soon will, and its replica lacks what was committed a moment ago.
     private func isCatchingUp(at key: GroupKey) -> Bool {
-        let status = groups[key].raft?.status
-        let votes = groups[key].raft.map { $0.configuration.isVoter($0.id) } ?? false
+        let status = groups[key].replica?.raft.status
+        let votes = (groups[key].replica?.raft).map { $0.configuration.isVoter($0.id) } ?? false
         guard votes || ring.target(of: key).nodes.contains(identity.node) else { return false }
         if groups[key].isEstablishedLeader { return false }
         guard let status, status.leader != nil,

@@ -81,8 +81,10 @@ extension HostedGroup {
 
     /// Proposes a configuration change. If Raft refuses it, the next step tries again.
     private mutating func change(_ change: ConfigurationChange, in agenda: inout Agenda) {
-        try? raft?.changeConfiguration(change, now: agenda.now.monotonic)
-        touch(in: &agenda)
+        withReplica { replica in
+            try? replica.raft.changeConfiguration(change, now: agenda.now.monotonic)
+            replica.touch(in: &agenda)
+        }
     }
 
     private mutating func ask(_ command: RegistryCommand, in agenda: inout Agenda) {

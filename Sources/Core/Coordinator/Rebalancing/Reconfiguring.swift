@@ -53,7 +53,7 @@ extension NodeState {
     private mutating func reconcileReplicas() {
         for key in groups.keys {
             let wanted = registry.replica(of: key, on: identity.node)
-            let held: ReplicaID? = groups[key].raft?.id ?? groups[key].damagedReplica
+            let held = groups[key].life.heldID
             guard wanted != held else { continue }
             if held != nil {
                 // A newly founded registry lists no replicas until its layout is applied.
@@ -84,13 +84,13 @@ extension NodeState {
         groups[key].rebalancing.lastTransfer = nil
         guard case .transfer(let successor) = nextStep(at: key) else { return }
         groups[key].rebalancing.lastTransfer = agenda.now.monotonic
-        groups[key].rebalancing.commitAtTransfer = groups[key].raft?.commit
-        groups[key].transferLeadership(to: successor, in: &agenda)
+        groups[key].rebalancing.commitAtTransfer = groups[key].replica?.raft.commit
+        groups[key].withReplica { $0.transferLeadership(to: successor, in: &agenda) }
     }
 
     /// The next step for a group that this node leads.
     private func nextStep(at key: GroupKey) -> RebalancingStep {
-        guard let status = groups[key].raft?.status, status.isEstablished, registry.shardCount > 0,
+        guard let status = groups[key].replica?.raft.status, status.isEstablished, registry.shardCount > 0,
             !status.isChanging, status.transferee == nil, !groups[key].rebalancing.isAsking
         else { return .wait }
         return plan(for: key, status).next
@@ -121,8 +121,8 @@ extension NodeState {
     private var copiesUnderWay: Int {
         groups.keys.dropFirst().count { key in
             // Every group calls this once a second, so the common case avoids building Raft's status.
-            guard groups[key].isEstablishedLeader, groups[key].raft?.configuration.learners.isEmpty == false,
-                let status = groups[key].raft?.status
+            guard groups[key].isEstablishedLeader, groups[key].replica?.raft.configuration.learners.isEmpty == false,
+                let status = groups[key].replica?.raft.status
             else { return false }
             let voters = ring.target(of: key).voters
             return status.followers.contains { follower in

@@ -40,11 +40,10 @@ struct RegistryReplica: Sendable {
                 preconditionFailure("entry \(entry.index) of the registry is of a later version than this program")
             }
             let outcome = rules.apply(command.command, at: command.stamp, to: &state)
-            let ticket = group.takeTicket(at: entry.index, in: &agenda)
-            agenda.complete(ticket, with: .registry(outcome))
+            group.withReplica { $0.deliver(.registry(outcome), ofEntry: entry.index, in: &agenda) }
         }
         guard let last = entries.last?.index else { return false }
-        group.noteApplied(through: last, in: &agenda)
+        group.withReplica { $0.noteApplied(through: last, in: &agenda) }
         guard state != before else { return false }
         if state.version >= known { keepImage(through: last, in: &agenda) }
         return true
@@ -61,7 +60,7 @@ struct RegistryReplica: Sendable {
         to replica: ReplicaID, at node: NodeID, of group: inout HostedGroup, over peers: inout Peers,
         in agenda: inout Agenda
     ) {
-        guard let raft = group.raft, let snapshot = raft.snapshot(at: raft.status.applied) else {
+        guard let raft = group.replica?.raft, let snapshot = raft.snapshot(at: raft.status.applied) else {
             return group.snapshotEnded(to: replica, through: nil, in: &agenda)
         }
         peers.post(.registrySnapshot(raft.snapshotMessage(snapshot, to: replica), image: state.encoded()), to: node)

@@ -173,13 +173,10 @@ extension CallBody {
     }
 }
 
-extension HostedGroup {
+extension Replica {
     /// Monitors the group's remote leader for a while after a request was sent to it.
     mutating func watchLeader(in agenda: inout Agenda) {
-        guard raft != nil else { return }
-        asked = agenda.now.monotonic
-        guard !isWatched else { return }
-        isWatched = true
-        agenda.schedule(.watch(key), after: Limits.silenceGrain)
+        if leaderAskedAt == nil { agenda.schedule(.watch(key), after: Limits.silenceGrain) }
+        leaderAskedAt = agenda.now.monotonic
     }
 }

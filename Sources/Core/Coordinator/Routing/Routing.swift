@@ -42,7 +42,7 @@ extension NodeState {
 
     /// Updates the route from the leader that the local replica follows.
     mutating func followLeader(of key: GroupKey) {
-        guard let leader = groups[key].activeLeader(at: agenda.now.monotonic),
+        guard case let leader?? = groups[key].withReplica({ $0.activeLeader(at: agenda.now.monotonic) }),
             let node = registry.node(of: leader.id, in: key), node != identity.node
         else { return }
         noteLeader(node, term: leader.term.rawValue, of: key)
@@ -72,14 +72,14 @@ extension NodeState {
 
     /// Checks the monitored leader. If it is silent, the calls sent to it fail, long before its link times out.
     mutating func checkLeader(of key: GroupKey) {
-        groups[key].isWatched = false
+        guard case let asked?? = groups[key].withReplica({ $0.leaderAskedAt.take() }) else { return }
         guard let node = router.leader(of: key), node != identity.node, !groups[key].leads else { return }
-        if groups[key].isSilent(at: now.monotonic) {
+        if groups[key].replica?.isSilent(at: now.monotonic) == true {
             router.forget(node, of: key)
             for call in router.takeForGroups(at: node) { lose(call, call.loss) }
             agenda.emit(.silent(node))
-        } else if now.monotonic - groups[key].asked < Limits.callTimeout {
-            groups[key].isWatched = true
+        } else if now.monotonic - asked < Limits.callTimeout {
+            groups[key].withReplica { $0.leaderAskedAt = asked }
             agenda.schedule(.watch(key), after: Limits.silenceGrain)
         }
     }
@@ -109,7 +109,7 @@ extension NodeState {
         case .remote where call.ticket?.isForwarded == true: lose(call, .noLeader)
         case .remote(let node):
             router.send(call, to: node, over: &peers, in: &agenda)
-            groups[key].watchLeader(in: &agenda)
+            groups[key].withReplica { $0.watchLeader(in: &agenda) }
         case .soon, .unknown: router.park(call, in: &agenda)
         }
     }
