@@ -134,6 +134,8 @@ package actor CoordinatorHost: CallPerforming {
 
     /// After this many batches in a row, the other users of the event loop get a turn.
     private static let batchesPerTurn = 4
+    /// An event loop reads its sockets only when no task is due. So timers that are overdue wait this much longer.
+    private static let pauseForSockets: TimeAmount = .microseconds(100)
 
     private func work() {
         defer { arm() }
@@ -153,6 +155,10 @@ package actor CoordinatorHost: CallPerforming {
                 }
             }
             carryOut(coordinator.handle(inputs, now: clock.now(), using: &random))
+            if let deadline = coordinator.nextDeadline, deadline <= clock.now().monotonic {
+                loop.scheduleTask(in: Self.pauseForSockets) { self.assumeIsolated { $0.work() } }
+                return
+            }
         }
         scheduleWork()
     }
