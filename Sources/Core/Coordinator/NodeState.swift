@@ -27,6 +27,9 @@ struct NodeState: ClusterFacts, Sendable {
     var hasCaughtUp: Bool = false
     var registryReplica = RegistryReplica()
     var snapshots = Snapshots()
+    /// The shards led here in which a future voter was catching up at their last rebalancing step.
+    var copyingShards: Set<ShardID> = []
+    var successors: SuccessorChecks = SuccessorChecks()
     var peers: Peers
     var router: Router
     /// By shard.
@@ -208,7 +211,8 @@ struct NodeState: ClusterFacts, Sendable {
         case .replicaRegistered(let key):
             groups[key].rebalancing.isAsking = false
             groups[key].scheduleRebalancing(soon: true, in: &agenda)
-        case .successorReady(let key): transferToReadySuccessor(of: key)
+        case .successorAsked(let node, let report):
+            for key in successors.takeReady(at: node, by: report) { transferToReadySuccessor(of: key) }
         case .surveyed(let survey):
             noteProgress(in: survey)
             handleSurvey(survey)

@@ -90,7 +90,8 @@ enum DutyResult {
     case jobsStepped(ShardID, hasFailed: Bool)
     /// The registry has answered a rebalancing step, or has failed to.
     case replicaRegistered(GroupKey)
-    case successorReady(GroupKey)
+    /// The report is `nil` if the node did not answer.
+    indirect case successorAsked(NodeID, NodeReport?)
     case surveyed(ReportSurvey)
     case operatorUseLost(SecretHash)
     case talliesSent([SourceTally], areCounted: Bool)

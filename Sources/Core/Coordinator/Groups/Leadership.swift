@@ -62,6 +62,7 @@ extension NodeState {
         duties[shard.index] = ShardDuties(shard)
         outboxes.forget(source: shard, in: &agenda)
         readiness.forget(shard)
+        copyingShards.remove(shard)
         sources.end(shard)
     }
 

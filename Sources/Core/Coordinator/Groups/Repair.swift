@@ -102,8 +102,9 @@ extension NodeState {
     mutating func watchIntegrity() -> Bool {
         guard requests.ending == .none, registry.members.count > 1 else { return false }
         var needsReports: Bool = false
+        let isDigesting = groups.contains { $0.digests.running != nil }
         for key in groups.keys {
-            requestDigestIfDue(at: key)
+            requestDigestIfDue(at: key, isDigesting: isDigesting)
             noteDivergence(at: key)
             if isComparisonDue(at: key) || groups[key].life.damagedID != nil { needsReports = true }
         }
@@ -133,13 +134,13 @@ extension NodeState {
     }
 
     /// No digest is begun while this node computes another one, which bounds the load.
-    private mutating func requestDigestIfDue(at key: GroupKey) {
+    private mutating func requestDigestIfDue(at key: GroupKey, isDigesting: Bool) {
         let due: Duration =
             groups[key].digests.nextDigest
             ?? now.monotonic + Limits.firstDigest.delay + Limits.firstDigest.spacing * key.number
         groups[key].digests.nextDigest = due
         guard due <= now.monotonic, case .shard(let shard) = key, servesHere(shard),
-            registry.replicas(of: .shard(shard)).count > 1, groups.allSatisfy({ $0.digests.running == nil })
+            registry.replicas(of: .shard(shard)).count > 1, !isDigesting
         else { return }
         groups[key].digests.nextDigest = now.monotonic + Limits.digestInterval.retry
         propose(.digest, to: shard)

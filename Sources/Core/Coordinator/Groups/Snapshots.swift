@@ -1,5 +1,6 @@
 import Coding
 import Consensus
+import DequeModule
 import HashRing
 import ShardMessages
 
@@ -22,7 +23,9 @@ struct Snapshots: Sendable {
     /// A received snapshot, while Raft decides whether to accept it.
     private var received: Payload?
     private var current: Transfer?
-    private var waiting: [Transfer] = []
+    private var waiting: Deque<Transfer> = []
+    /// The receivers of the waiting transfers, so that a group finds its own without a search through all.
+    private var receivers: [GroupKey: Set<ReplicaID>] = [:]
     private var lastID: UInt64 = 0
 
     /// Whether an applier is copying a shard's file.
@@ -31,7 +34,7 @@ struct Snapshots: Sendable {
     /// Where the snapshot for a replica of the group is.
     func copy(of key: GroupKey, to replica: ReplicaID) -> CatchUps.Copy {
         if let current, current.key == key, current.replica == replica { return .running }
-        return waiting.contains { $0.key == key && $0.replica == replica } ? .queued : .none
+        return receivers[key]?.contains(replica) == true ? .queued : .none
     }
 
     // MARK: Sending
@@ -43,6 +46,7 @@ struct Snapshots: Sendable {
     ) {
         if copy(of: key, to: replica) == .none {
             lastID += 1
+            receivers[key, default: []].insert(replica)
             waiting.append(Transfer(id: TransferID(rawValue: lastID), key: key, replica: replica, node: node))
         }
         beginNext(groups: &groups, peers: peers, in: &agenda)
@@ -52,6 +56,7 @@ struct Snapshots: Sendable {
     private mutating func beginNext(groups: inout GroupTable<HostedGroup>, peers: Peers, in agenda: inout Agenda) {
         while current == nil, !waiting.isEmpty {
             let transfer = waiting.removeFirst()
+            receivers[transfer.key]?.remove(transfer.replica)
             guard groups[transfer.key].leads, peers.isConnected(transfer.node),
                 groups[transfer.key].replica?.catchUps.mayCopy(to: transfer.replica) == true,
                 let applied = groups[transfer.key].replica?.raft.applied,
@@ -111,6 +116,7 @@ struct Snapshots: Sendable {
     /// Drops the queued transfers to an unreachable node.
     mutating func abandon(to node: NodeID, groups: inout GroupTable<HostedGroup>, in agenda: inout Agenda) {
         for transfer in waiting where transfer.node == node {
+            receivers[transfer.key]?.remove(transfer.replica)
             groups[transfer.key].snapshotEnded(to: transfer.replica, through: nil, in: &agenda)
         }
         waiting.removeAll { $0.node == node }

@@ -47,16 +47,29 @@ struct ReportSurvey: Sendable {
     func leader(of group: GroupKey) -> Leader? {
         var found: Leader?
         for node in reports.keys.sorted() {
-            for replica in reports[node]?.replicas ?? [] where replica.group == group {
-                guard let leadership = replica.leadership, replica.term >= found?.term ?? 0 else { continue }
-                found = (node, replica.term, leadership)
-            }
+            guard let replica = replica(of: group, on: node), let leadership = replica.leadership,
+                replica.term >= found?.term ?? 0
+            else { continue }
+            found = (node, replica.term, leadership)
         }
         return found
     }
 
     func replica(of group: GroupKey, on node: NodeID) -> NodeReport.Replica? {
-        reports[node]?.replicas.first { $0.group == group }
+        reports[node]?.replica(of: group)
+    }
+}
+
+// Every release lists these in the order of their groups.
+extension NodeReport {
+    func replica(of group: GroupKey) -> Replica? {
+        let first = replicas.dropFirst(replicas.partitioningIndex { $0.group >= group }).first
+        return first?.group == group ? first : nil
+    }
+
+    func followers(in group: GroupKey) -> ArraySlice<Follower> {
+        let start = condition.followers.partitioningIndex { $0.group >= group }
+        return condition.followers[start...].prefix { $0.group == group }
     }
 }
 

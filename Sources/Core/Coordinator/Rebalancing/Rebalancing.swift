@@ -40,30 +40,19 @@ private struct ReplicaRegistration: Duty {
     func resume(at _: Void, with _: Reply, in node: inout NodeContext) { node.end(with: .replicaRegistered(group)) }
 }
 
-/// Asks a group's preferred leader whether it has applied an index.
-private struct SuccessorCheck: Duty {
-    let group: GroupKey
-    let successor: NodeID
-    let index: LogIndex
-
-    func begin(in node: inout NodeContext) { node.askForReport(of: successor, thenResume) }
-
-    func resume(at _: Void, with reply: Reply, in node: inout NodeContext) {
-        guard case .report(let report, _) = reply,
-            report.replicas.contains(where: { $0.group == group && $0.applied >= index.rawValue })
-        else { return node.end() }
-        node.end(with: .successorReady(group))
-    }
-}
-
 extension HostedGroup {
     mutating func scheduleRebalancing(soon: Bool = false, in agenda: inout Agenda) {
-        let due = agenda.now.monotonic + (soon ? Limits.rebalancingStep : Limits.rebalancingInterval)
+        // All groups step at the same moments, so that they share changes of the registry and reports.
+        let delay = soon ? Limits.rebalancingStep : Limits.rebalancingInterval
+        let due = (agenda.now.monotonic + delay - Limits.rebalancingStep / 2).rounded(upTo: Limits.rebalancingStep)
         rebalancing.timer.set(.rebalancing(key), at: due, in: &agenda)
     }
 
     /// A transfer only begins here, with the question whether the successor is ready.
-    mutating func take(_ step: RebalancingStep, registry: Registry, commits: CommitHistory, in agenda: inout Agenda) {
+    mutating func take(
+        _ step: RebalancingStep, registry: Registry, commits: CommitHistory, successors: inout SuccessorChecks,
+        in agenda: inout Agenda
+    ) {
         switch step {
         case .register(let node): ask(.addReplica(key, node), in: &agenda)
         case .unregister(let replica): ask(.removeReplica(key, replica), in: &agenda)
@@ -74,7 +63,7 @@ extension HostedGroup {
             guard let node = registry.node(of: replica, in: key) else { return }
             let recent = LogIndex(commits.committed(Limits.successorLag, before: agenda.now.monotonic) ?? 0)
             let index = max(recent, rebalancing.commitAtTransfer ?? .zero)
-            agenda.start(SuccessorCheck(group: key, successor: node, index: index))
+            successors.ask(node, whetherItHas: index, of: key, in: &agenda)
         case .wait, .rest: break
         }
     }

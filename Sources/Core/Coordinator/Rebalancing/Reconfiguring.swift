@@ -73,8 +73,10 @@ extension NodeState {
             return
         }
         guard case .serving = groups[key].leaderState, requests.ending == .none else { return }
+        noteCopy(at: key)
         let step = nextStep(at: key)
-        groups[key].take(step, registry: registry, commits: commits[key], in: &agenda)
+        groups[key].take(step, registry: registry, commits: commits[key], successors: &successors, in: &agenda)
+        if case .addLearner = step { noteCopy(at: key) }
         groups[key].scheduleRebalancing(soon: step != .rest, in: &agenda)
     }
 
@@ -110,27 +112,29 @@ extension NodeState {
             leaving: Set(registry.members.filter { $0.isLeaving || $0.state == .draining }.map(\.node)),
             dead: Set(registry.members.map(\.node).filter { peers.health(of: $0) == .dead }),
             skewed: reachable.filter(agenda.clocks.isSkewed),
-            mayCopy: key == .registry || copiesUnderWay < Limits.copiesAtOnce,
+            mayCopy: key == .registry || copyingShards.count < Limits.copiesAtOnce,
             mayTransfer: !isClockSkewed
                 && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
                 && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true,
             rules: rules)
     }
 
-    /// The number of shards led here in which a future voter is catching up.
-    private var copiesUnderWay: Int {
-        groups.keys.dropFirst().count { key in
-            // Every group calls this once a second, so the common case avoids building Raft's status.
-            guard groups[key].isEstablishedLeader, groups[key].replica?.raft.configuration.learners.isEmpty == false,
-                let status = groups[key].replica?.raft.status
-            else { return false }
-            let voters = ring.target(of: key).voters
-            return status.followers.contains { follower in
-                guard follower.isLearner, !follower.isCaughtUp,
-                    let node = registry.node(of: follower.id, in: key)
-                else { return false }
-                return voters.contains(node) && peers.isConnected(node)
+    private mutating func noteCopy(at key: GroupKey) {
+        guard case .shard(let shard) = key else { return }
+        if isFutureVoterCatchingUp(at: key) { copyingShards.insert(shard) } else { copyingShards.remove(shard) }
+    }
+
+    private func isFutureVoterCatchingUp(at key: GroupKey) -> Bool {
+        // Every group calls this once a second, so the common case avoids building Raft's status.
+        guard groups[key].replica?.raft.configuration.learners.isEmpty == false,
+            let status = groups[key].replica?.raft.status
+        else { return false }
+        let voters = ring.target(of: key).voters
+        return status.followers.contains { follower in
+            guard follower.isLearner, !follower.isCaughtUp, let node = registry.node(of: follower.id, in: key) else {
+                return false
             }
+            return voters.contains(node) && peers.isConnected(node)
         }
     }
 }

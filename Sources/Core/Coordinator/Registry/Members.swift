@@ -255,7 +255,7 @@ extension Registry {
     }
 
     mutating func addReplica(of group: GroupKey, on node: NodeID) -> RegistryOutcome {
-        guard member(node) != nil, groups.contains(group) else { return .refused(.unknownMember) }
+        guard member(node) != nil, Int(group.number) <= shardCount else { return .refused(.unknownMember) }
         guard replica(of: group, on: node) == nil else { return .done }
         insertReplica(of: group, on: node)
         changed(configuration: false)
@@ -326,7 +326,7 @@ extension Registry.Member {
 extension Array {
     /// The index of the first element that satisfies `belongs`. The array must be partitioned with those elements last.
     /// O(log n).
-    fileprivate func partitioningIndex(where belongs: (Element) -> Bool) -> Int {
+    func partitioningIndex(where belongs: (Element) -> Bool) -> Int {
         var low = startIndex
         var high = endIndex
         while low < high {
