@@ -358,6 +358,8 @@ extension RealNodes {
 
         @Test("its routes, parameters, metrics, limits, commands and flags remain", arguments: releases)
         func offers(release: String) async throws {
+            // One metric exists only for a day after the authority was replaced, as it was in this recording.
+            try await unpack("folder.tar.gz", of: "8072633")
             try await serve { api in
                 // Some metrics have a series only for each sampled service.
                 _ = try await api.operate(.PUT, "/v1/services/sampled", ["trust": "sampled"])
