@@ -142,7 +142,9 @@ extension SimulatedCluster {
         case .wait(let shard):
             calls.hops[id]?.isWaiting = true
             hop.node.feed([.request(id, Submission(LeaderWait(shard: shard), by: .nobody))])
-        case .refuse: respond(id, nil)
+        case .refuse:
+            let refusal = Refusal.because(of: leaders.causeOfRefusal(for: hop.call.request.owner))
+            respond(id, hop.isForwarded ? nil : .failure(refusal))
         }
     }
 
