@@ -180,14 +180,16 @@ final class ScenarioRun {
         try inventions?.finish(within: scenario.settling)
         try accounts?.finish(within: scenario.settling)
         try outreach?.finish(within: scenario.settling)
-        let isOver = try cluster.run(within: scenario.settling) {
+        _ = try cluster.run(within: scenario.settling) {
             guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
             auditor.auditExpiry(at: cluster.time, servingSince: recovery)
             return try !findings.isEmpty || cluster.unfinished(.dmcheck) == 0
         }
         guard findings.isEmpty else { return }
+        // Count again, because a quiet cluster may have had no event on a whole second.
+        let unfinished = try cluster.unfinished(.dmcheck)
         try cluster.run(for: .seconds(10))
-        if !isOver { report("I6: \(try cluster.unfinished(.dmcheck)) tasks are neither done nor failed") }
+        if unfinished > 0 { report("I6: \(unfinished) tasks are neither done nor failed") }
         // The last leases may have to expire, and a slow disk delays their events.
         let clients = volunteers.map(\.id)
         _ = try cluster.run(within: .seconds(60)) {
