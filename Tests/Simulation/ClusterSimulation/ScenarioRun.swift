@@ -180,21 +180,17 @@ final class ScenarioRun {
         try inventions?.finish(within: scenario.settling)
         try accounts?.finish(within: scenario.settling)
         try outreach?.finish(within: scenario.settling)
-        _ = try cluster.run(within: scenario.settling) {
-            guard cluster.time.components.attoseconds == 0 else { return !findings.isEmpty }
+        try runBySeconds(within: scenario.settling) {
             auditor.auditExpiry(at: cluster.time, servingSince: recovery)
             return try !findings.isEmpty || cluster.unfinished(.dmcheck) == 0
         }
         guard findings.isEmpty else { return }
-        // Count again, because a quiet cluster may have had no event on a whole second.
         let unfinished = try cluster.unfinished(.dmcheck)
         try cluster.run(for: .seconds(10))
         if unfinished > 0 { report("I6: \(unfinished) tasks are neither done nor failed") }
         // The last leases may have to expire, and a slow disk delays their events.
         let clients = volunteers.map(\.id)
-        _ = try cluster.run(within: .seconds(60)) {
-            try cluster.time.components.attoseconds == 0 && cluster.homesAreCurrent(for: clients, auditor)
-        }
+        try runBySeconds(within: .seconds(60)) { try cluster.homesAreCurrent(for: clients, auditor) }
         try userOperator.audit(cluster)
         try cluster.auditClients(clients, auditor, isSettled: true)
         if scenario.samplesTrust { try auditTrust() } else { try auditResults() }
@@ -209,6 +205,12 @@ final class ScenarioRun {
         span.end = cluster.counters
         try cluster.auditZones(by: caller)
         if let witness = cluster.randomEndpoint() { try cluster.auditStatus(at: witness, by: caller) }
+    }
+
+    /// For a condition that is too costly to check after every event.
+    private func runBySeconds(within limit: Duration, until condition: () throws -> Bool) throws {
+        let end = cluster.time + limit
+        while cluster.time < end, try !condition() { try cluster.run(for: .seconds(1)) }
     }
 
     /// Nothing is stuck: in a healthy cluster every operation that is under way ends.
