@@ -48,9 +48,10 @@ struct Sky {
     private(set) var checks: [Int: [Check]] = [:]
     /// The names that were looked up without an id, with whom they led to.
     var foundByName: [(name: String, person: Int)] = []
-    /// When look-ups have found nobody under a name, and those who were found under such a name later.
-    private var missed: [String: [Int64]] = [:]
-    private(set) var foundLate: Set<Int> = []
+    /// The look-ups that have found nobody under a name.
+    private var missed: [String: [Check]] = [:]
+    /// The names under which each person was looked up, each with the look-ups that had found nobody under it before.
+    private(set) var missesByName: [Int: [String: [Check]]] = [:]
     /// Whether each person was away, as far as look-ups have shown. The misses of the name under which somebody was first
     /// found count as absences.
     private(set) var sightings: [Int: [(time: Int64, isAway: Bool)]] = [:]
@@ -134,14 +135,17 @@ struct Sky {
         let key = question == "dm" ? "verdict" : "outcome"
         let id = user["accountID"].string
         guard let number = id.map({ id in people.firstIndex { $0.id == id } }) ?? owner(of: name) else {
-            missed[name, default: []].append(time)
+            lookUps += 1
+            missed[name, default: []].append(
+                Check(
+                    number: lookUps, month: month, time: time, question: question, verdict: "nonexistent", name: nil,
+                    list: nil))
             return .object(row.merging([key: "nonexistent"]) { $1 })
         }
         if id == nil { foundByName.append((name, number)) }
-        if id == nil, let misses = missed.removeValue(forKey: name) {
-            foundLate.insert(number)
-            if sightings[number] == nil { sightings[number] = misses.map { ($0, true) } }
-        }
+        let misses = id == nil ? missed.removeValue(forKey: name) ?? [] : []
+        missesByName[number, default: [:]][name, default: []] += misses
+        if sightings[number] == nil { sightings[number] = misses.map { ($0.time, true) } }
         let person = people[number]
         sightings[number, default: []].append((time, person.state != .active))
         let isThere = person.state != .deactivated

@@ -193,6 +193,15 @@ private struct Year {
         (sky.checks[person] ?? []).filter { question == nil || $0.question == question }
     }
 
+    /// The verdicts that a row can have had: the person's, and those that its name had while it was nobody's. There is one
+    /// such history, unless the person was looked up under several names that differ in this. No contract says which of
+    /// them a row follows.
+    private func verdictHistories(of person: Int) -> [[Sky.Check]] {
+        (sky.missesByName[person] ?? ["": []]).values.map { misses in
+            (misses.filter { $0.question == "dm" } + checks(of: person, "dm")).sorted { $0.number < $1.number }
+        }
+    }
+
     private mutating func checkTable(of dataset: Dataset, in office: Office, _ place: String) async throws {
         let (table, shown) = (try await office.table(dataset.name), try await office.show(dataset.name))
         try #require(table.map { $0[dataset.header].string } == dataset.rows.map(\.cell), "\(place)")
@@ -207,9 +216,7 @@ private struct Year {
             }
             let (person, verdicts) = (sky.people[number], checks(of: number, "dm").map(\.verdict))
             let verdict = dataset.isRefreshed ? person.verdict : verdicts.last ?? ""
-            // A row's name may have been nobody's before it was this person's.
-            let previous =
-                [verdicts.last { $0 != verdict } ?? ""] + (sky.foundLate.contains(number) ? ["nonexistent"] : [])
+            let previous = verdictHistories(of: number).map { $0.last { $0.verdict != verdict }?.verdict ?? "" }
             #expect(previous.contains { found == [person.id, verdict, $0] }, "\(place): \(line)")
             for question in dataset.questions.dropFirst() {
                 let list = checks(of: number).last?.isAbsent == true ? nil : checks(of: number, question).last?.list
@@ -244,7 +251,10 @@ private struct Year {
         guard byDefault else { return all.filter { $0.new.month == sky.month } }
         let months = Array(dataset.checkedIn.suffix(2))
         let answers = months.map { month in
-            questions.map { checks(of: person, $0).first { $0.month >= month }?.number ?? .max }.max() ?? 0
+            questions.map { question in
+                (found + checks(of: person)).filter { $0.question == question && $0.month >= month }.map(\.number).min()
+                    ?? .max
+            }.max() ?? 0
         }
         return all.filter { ($0.new.number > answers[0] || $0.new.month >= months[1]) && $0.new.number <= answers[1] }
     }
@@ -289,13 +299,14 @@ private struct Year {
             }
             let misnamed = own.filter { !isName($0["account"].string, of: person, in: dataset) }
             #expect(misnamed == [], "\(place)")
-            let verdicts = steps(["dm"], checks(of: person, "dm")).filter { $0.old.verdict != $0.new.verdict }
-            if verdicts.contains(where: { !dataset.checkedIn.contains($0.new.month) }), byDefault {
+            let verdicts = verdictHistories(of: person).map {
+                steps(["dm"], $0).filter { $0.old.verdict != $0.new.verdict }
+            }
+            if verdicts.joined().contains(where: { !dataset.checkedIn.contains($0.new.month) }), byDefault {
                 seen.insert("foundByOthers")
             }
-            if !sky.foundLate.contains(person) {
-                #expect(shown("verdict") == verdicts.map { [$0.old.verdict, $0.new.verdict] }, "\(place): \(person)")
-            }
+            let expected: [[[String?]]] = verdicts.map { $0.map { [$0.old.verdict, $0.new.verdict] } }
+            #expect(expected.contains(shown("verdict")), "\(place): \(person)")
             let names = steps(dataset.questions, checks(of: person).filter { $0.name != nil })
                 .map { [$0.old.name, $0.new.name] }
             #expect(shown("name") == names.filter { $0[0] != $0[1] }, "\(place): \(person)")
