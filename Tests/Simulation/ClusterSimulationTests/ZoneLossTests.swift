@@ -76,6 +76,24 @@ struct ZoneLossTests {
         #expect(view.members.filter { $0.shards == 0 }.map(\.name).sorted() == ["n1", "n3"])
     }
 
+    @Test("three spread voters do not become four crowded ones while the fifth is dead")
+    func I22_growthWithDeadNode() throws {
+        var design = ClusterDesign()
+        design.machines = "aabcb".map { (String($0), 1) }
+        let cluster = try ThreeNodes(seed: 1, spare: 1, design: design).cluster
+        let second = try #require(cluster.node(named: "n2"))
+        second.crash()
+        try cluster.run(for: .seconds(15))
+        cluster.add(NodeOperator(caller: caller, tasks: [.add], findings: cluster.findings))
+        try cluster.run(for: .seconds(20))
+        let meanwhile = try view(of: cluster)
+        #expect(meanwhile.members.count { $0.state == .active } == 5)
+        #expect(meanwhile.zonesOfVoters[0].sorted().joined() == "abc")
+
+        try second.boot()
+        #expect(try settled(cluster).zonesOfVoters[0].sorted().joined() == "aabbc")
+    }
+
     @Test("only the last node of a third zone is needed to survive the loss of a zone")
     func I22_lastNodeOfZone() throws {
         let registry = try #require(try cluster("aabc").nodes[0].registry)
