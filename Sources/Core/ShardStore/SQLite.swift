@@ -62,8 +62,8 @@ package final class Connection {
         handle = opened
     }
 
-    /// Disables SQLite's memory statistics, once per process. With them, every allocation would take a global lock.
-    private static let configureLibrary: Void = dmcheck_sqlite_disable_memory_statistics()
+    /// Runs once per process.
+    private static let configureLibrary: Void = dmcheck_sqlite_configure()
 
     /// Statements retain their connection, so all of them are finalized by now.
     deinit { sqlite3_close_v2(handle) }
@@ -100,6 +100,25 @@ package final class Connection {
         var unused: Int32 = 0
         sqlite3_db_status(handle, SQLITE_DBSTATUS_CACHE_WRITE, &pages, &unused, 1)
         return Int(pages)
+    }
+
+    /// Empties the page cache. Changed pages go to the write-ahead file first, without a commit.
+    func releasePages() throws(StoreError) {
+        let code = sqlite3_db_cacheflush(handle)
+        guard code == SQLITE_OK else {
+            throw StoreError(code: code, message: String(cString: sqlite3_errstr(code)), file: file)
+        }
+        sqlite3_db_release_memory(handle)
+    }
+
+    /// The bytes that the connection holds for its pages, its schema and its statements.
+    package var memoryBytes: Int {
+        [SQLITE_DBSTATUS_CACHE_USED, SQLITE_DBSTATUS_SCHEMA_USED, SQLITE_DBSTATUS_STMT_USED].reduce(0) { sum, part in
+            var bytes: Int32 = 0
+            var unused: Int32 = 0
+            sqlite3_db_status(handle, part, &bytes, &unused, 0)
+            return sum + Int(bytes)
+        }
     }
 
     /// Whether a transaction is open.

@@ -82,6 +82,8 @@ package final class ShardFile {
         self.sql = sql
         try connection.execute("PRAGMA cache_size = -\(Limits.shardCacheKiB)")
         try connection.execute("PRAGMA temp_store = MEMORY")
+        // Each empty table of a deferred step takes a page there, which is kept for as long as the file is open.
+        try connection.execute("PRAGMA temp.page_size = 512")
         // Overwrite deleted rows, so that a deleted user's name does not stay in free pages.
         try connection.execute("PRAGMA secure_delete = ON")
         try migrations.run(on: connection) { connection throws(StoreError) in
@@ -111,6 +113,13 @@ package final class ShardFile {
     /// Sets the size of the page cache. A transaction that changes more pages than fit writes some of them twice.
     package func limitCache(toKiB size: Int) throws(StoreError) {
         try connection.execute("PRAGMA cache_size = -\(size)")
+    }
+
+    /// Frees the cached pages and statements, after work that touches every table once.
+    package func releaseMemory() throws(StoreError) {
+        guard path != nil else { return }
+        sql.removeAll()
+        try connection.releasePages()
     }
 
     /// Assigns the file to another cluster when a backup is restored. Durable with the next checkpoint.

@@ -25,6 +25,9 @@ package final class StatementCache {
 
     package init(_ connection: Connection) { self.connection = connection }
 
+    /// Frees the compiled statements.
+    func removeAll() { chains = Array(repeating: [], count: Self.chainCount) }
+
     /// Runs a statement that returns no rows. Returns the number of rows that it changed.
     @inlinable
     @discardableResult

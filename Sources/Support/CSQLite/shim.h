@@ -4,5 +4,10 @@
 
 #include <sqlite3.h>
 
-// Swift cannot call sqlite3_config, because it is variadic. The call has no effect if SQLite is already in use.
-static inline void dmcheck_sqlite_disable_memory_statistics(void) { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
+// Swift cannot call sqlite3_config, because it is variadic. The calls have no effect if SQLite is already in use.
+static inline void dmcheck_sqlite_configure(void) {
+    // With statistics, every allocation would take a global lock.
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    // Otherwise each connection reserves 20 pages, and a node has a connection for each replica.
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, (void *)0, 0, 0);
+}

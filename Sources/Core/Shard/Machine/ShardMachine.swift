@@ -50,6 +50,7 @@ package final class ShardMachine {
         parts = try ShardParts(context, channels: channels)
         home = try ClientStore(
             context, channels: channels, trust: parts.trust.statuses, isMeasuring: parts.trust.measuresClients)
+        try file.releaseMemory()
     }
 
     /// Whether a durable job waits.
