@@ -80,6 +80,12 @@ package struct Coordinator: Sendable {
     /// How many groups this node leads, the registry's among them, as far as it knows.
     package var leaderships: Int { context.node.groups.count { $0.leads } }
 
+    /// How many shards the registry has placed on this node.
+    package var replicaCount: Int {
+        let own = context.node.identity.node
+        return registry.replicas.count { $0.node == own && $0.group != .registry }
+    }
+
     /// The type of each operation under way, by its number. The simulation checks that every one ends.
     package var unfinished: [UInt64: any Sendable.Type] {
         // The wait watch runs for as long as the node leads.
@@ -89,13 +95,13 @@ package struct Coordinator: Sendable {
     /// The total number of entries that this node's groups have applied; `nil` while an entry is being written.
     package var appliedEntries: UInt64? { context.node.groups.appliedEntries }
 
-    /// A violated invariant of a hosted group. Only the simulation asks. It is `mutating` so that no group is copied.
+    /// A violated invariant of a hosted group or a route. Only the simulation asks. It is `mutating` so that no group is copied.
     package mutating func violation() -> String? {
         for key in context.node.groups.keys {
             guard let name = context.node.groups[key].violation() else { continue }
             return "\(name) (group \(key.number))"
         }
-        return nil
+        return leaders.updateLeaders(from: context.node) ? "every change of a route is published" : nil
     }
 
     /// Runs operations and Raft groups until neither has work left.
@@ -271,9 +277,8 @@ struct NodeContext: Sendable {
     mutating func raise(_ alarm: Alarm) { node.agenda.raise(alarm) }
     /// Waits until there is a registry.
     mutating func awaitFounding(_ next: Continuation) { node.registryReplica.awaitFounding(ticket(next)) }
-    func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? { node.outboxes.undelivered(on: pair) }
     func isAwaited(_ pair: OutboxPair) -> Bool { node.outboxes.isAwaited(pair) }
-    func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] { node.outboxes.cachedEvents(on: pair) }
+    mutating func takeBatches(toward target: ShardID) -> [EventBatch] { node.takeBatches(toward: target) }
     mutating func send(_ tallies: [SourceTally], to shard: ShardID, _ next: Continuation) {
         node.send(tallies, to: shard, ticket: ticket(next))
     }

@@ -88,10 +88,13 @@ package enum Limits {
     static let acknowledgedEvents = 64
     /// The batching delay of acknowledgements. They only free outbox rows.
     static let acknowledgementDelay = Duration.seconds(1)
-    /// How long a passed spot check waits for another event to share a log entry with.
+    /// The round in which passed spot checks and pointers to accounts are delivered, unless another event takes them along.
     static let routineDelay = Duration.seconds(1)
-    /// The retry delay of a failed delivery.
+    /// The round in which failed deliveries are repeated.
     static let deliveryRetry = Duration.milliseconds(200)
+    /// The round in which discovery's events are delivered. The more shards a list is spread over, the fewer names each
+    /// gets, so the longer they are gathered. Up to 16 shards nothing waits. A name is added after two rounds.
+    static func discoveryRound(shards: Int) -> Duration { .milliseconds(min(5 * max(0, shards - 16), 1000)) }
 
     /// How often a client's last access is written, at most.
     static let touchInterval = Duration.seconds(60)
@@ -154,7 +157,7 @@ package enum Limits {
     /// Entries of the registry's log kept before they are compacted.
     static let registryEntriesKept: UInt64 = 64
 
-    /// Members of a cluster, including joining ones: twice the largest tested cluster.
+    /// Members of a cluster, including joining ones: twice the largest ring whose balance is tested.
     static let members = 400
     /// Removed nodes that are remembered and refused. Far more than ever leave a cluster.
     static let removedNodes = 4096
@@ -271,8 +274,9 @@ package enum Limits {
     /// How often a leader compares its group with the ring, and how soon after a step.
     static let rebalancingInterval = Duration.seconds(1)
     static let rebalancingStep = Duration.milliseconds(100)
-    /// Groups led here that copy to a new voter at the same time.
-    static let copiesAtOnce = 3
+    /// Shards led here that get new replicas at the same time. Creating so many files holds up the other shards of the
+    /// receiver for a few tenths of a second.
+    static let copiesAtOnce = 16
     /// How long a new leader waits before it transfers leadership for balance: five gossip rounds. By then it knows
     /// whether the previous leader is shutting down.
     static let minimumLeadership = Duration.seconds(1)

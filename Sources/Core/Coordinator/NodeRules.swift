@@ -11,6 +11,7 @@ package protocol NodeRules: RaftRules {
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
     var entriesKeptForFollowers: UInt64 { get }
     var holdsLogForCopy: Bool { get }
+    var onReadOfGroups: (@Sendable (_ count: Int) -> Void)? { get }
 }
 
 /// The correct rules, with none replaced.
@@ -38,4 +39,7 @@ extension NodeRules {
 
     /// The entries after a snapshot stay in the log until its receiver has them.
     package var holdsLogForCopy: Bool { true }
+
+    /// Lets a test count the coordinator's work.
+    package var onReadOfGroups: (@Sendable (_ count: Int) -> Void)? { nil }
 }

@@ -27,14 +27,14 @@ struct NodeState: ClusterFacts, Sendable {
     var hasCaughtUp: Bool = false
     var registryReplica = RegistryReplica()
     var snapshots = Snapshots()
-    /// The shards led here in which a future voter was catching up at their last rebalancing step.
+    /// The shards led here for which this node has registered a replica that has not caught up yet.
     var copyingShards: Set<ShardID> = []
     var successors: SuccessorChecks = SuccessorChecks()
     var peers: Peers
     var router: Router
     /// By shard.
     var duties: [ShardDuties]
-    var outboxes = Outboxes()
+    var outboxes: Outboxes
     var batches: HomeBatches
     var sources: SourceCounts
     /// How many checks in a row have found entries from the future.
@@ -51,7 +51,7 @@ struct NodeState: ClusterFacts, Sendable {
         self.rules = rules
         shards = ShardID.all(count: identity.shardCount)
         agenda = Agenda(Clocks(now))
-        groups = GroupTable(shards: shards) { HostedGroup($0) }
+        groups = GroupTable(shards: shards, onRead: rules.onReadOfGroups) { HostedGroup($0) }
         commits = GroupTable(shards: shards) { _ in CommitHistory() }
         requests = Requests(shards: shards, applierThreads: identity.applierThreads)
         readiness = Readiness(shards: shards.count)
@@ -59,6 +59,7 @@ struct NodeState: ClusterFacts, Sendable {
         router = Router(shards: shards)
         haveAppliersAdvanced = Array(repeating: false, count: identity.applierThreads)
         duties = shards.map(ShardDuties.init)
+        outboxes = Outboxes(shards: shards.count)
         batches = HomeBatches(shards: shards.count)
         sources = SourceCounts(shards: shards.count, placement: identity.placement)
         for (found, seed) in zip(restored.groups, seeds) where groups.has(found.key) {
@@ -175,8 +176,8 @@ struct NodeState: ClusterFacts, Sendable {
             agenda.send(.abandoned, to: id)
         case .operation(let ticket): agenda.complete(ticket, with: .done)
         case .settlements(let home): sendSettlements(of: home)
-        case .acknowledgement(let pair): acknowledge(pair)
-        case .delivery(let pair): outboxes.deliver(pair, in: &agenda)
+        case .acknowledgements(let source): acknowledgeEvents(of: source)
+        case .delivery(let pair): outboxes.handleTimer(of: pair, in: &agenda)
         case .sources: sendSources()
         case .touches(let home):
             if let command = batches.takeTouches(of: home, in: &agenda) { propose(command, to: home) }
@@ -220,9 +221,8 @@ struct NodeState: ClusterFacts, Sendable {
         case .talliesSent(let tallies, areCounted: true): sources.noteCounted(tallies)
         case .talliesSent(let tallies, areCounted: false):
             for tally in tallies { sources.note(tally, budget: sourceBudget, in: &agenda) }
-        case .delivered(let pair, let through):
-            if outboxes.noteDelivered(pair, through: through, in: &agenda) { acknowledge(pair) }
-        case .deliveryEnded(let pair, let hasFailed): outboxes.endDelivery(pair, hasFailed: hasFailed, in: &agenda)
+        case .deliveryEnded(let pair, let through):
+            if outboxes.endDelivery(pair, through: through, in: &agenda) { acknowledgeEvents(of: pair.source) }
         case .barrierPassed(let waiter): outboxes.finishDrain(of: waiter, in: &agenda)
         }
     }

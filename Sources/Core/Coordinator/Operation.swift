@@ -95,9 +95,8 @@ enum DutyResult {
     case surveyed(ReportSurvey)
     case operatorUseLost(SecretHash)
     case talliesSent([SourceTally], areCounted: Bool)
-    /// The target has applied the pair's events up to this number.
-    case delivered(OutboxPair, through: UInt64)
-    case deliveryEnded(OutboxPair, hasFailed: Bool)
+    /// The target has applied the pair's events up to this number; `nil` if it did not answer.
+    case deliveryEnded(OutboxPair, through: UInt64?)
     /// A home shard has applied the proposals that this operation waits for.
     case barrierPassed(waiter: OperationID)
 }

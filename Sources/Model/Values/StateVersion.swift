@@ -57,4 +57,7 @@ package enum StateVersion {
     /// From this version on, the voters of every group are chosen by zone. Until then, a leader with an older program
     /// would move them back.
     package static let votersByZone: UInt32 = 13
+    /// Added log entries that carry the events or the acknowledgements of several shards, and one claim of budget for all
+    /// names in such an entry.
+    package static let sharedDeliveries: UInt32 = 13
 }

@@ -111,6 +111,11 @@ struct SlotChecker {
         case (.inbox(_, let first, let events), .inbox(_, let through)):
             guard !events.isEmpty, through >= first + UInt64(events.count) - 1 else { return }
             for event in events { observe(event, at: entry.shard) }
+        case (.inboxes(let batches), .inboxes(let watermarks)):
+            for (batch, mark) in zip(batches, watermarks)
+            where mark.through + 1 >= batch.first + UInt64(batch.events.count) {
+                for event in batch.events { observe(event, at: entry.shard) }
+            }
         case (.grant(let order), .granted) where !wasGranted(order.lease): checkGrant(order)
         case (.beginUnregister(let client, _, _), .ending): unregistrations[client, default: 0] += 1
         case (.cancel(let lease, let client), _) where !entry.emitted.isEmpty: checkCancel(lease, of: client)

@@ -23,6 +23,8 @@ package struct ClusterDesign: Sendable {
     package var mostLogBytes: Int = 16 << 20
     /// The rules of every node, unless a fault is planted.
     package var rules: any NodeRules = StandardNodeRules()
+    /// Whether the invariants of all groups are checked after each input. That would distort a count of a node's work.
+    package var checksEveryGroup: Bool = true
 
     package init() {}
 

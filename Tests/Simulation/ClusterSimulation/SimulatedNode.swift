@@ -86,7 +86,7 @@ package final class SimulatedNode {
     /// Starts a process from the disk. Does nothing if the node is running, has not joined or has a damaged log.
     package func boot() throws {
         for name in try Invariant.violations(during: startProcess) { report(violated: name) }
-        if let name = process?.coordinator.violation() { report(violated: name) }
+        if cluster.design.checksEveryGroup, let name = process?.coordinator.violation() { report(violated: name) }
     }
 
     private func startProcess() throws {
@@ -153,7 +153,9 @@ package final class SimulatedNode {
             for input in inputs { node.cluster.onInput(input, node) }
             guard let process = node.process else { return }
             let effects = process.coordinator.handle(inputs, now: now, using: &node.cluster.random)
-            if let violation = process.coordinator.violation() { node.report(violated: violation) }
+            if node.cluster.design.checksEveryGroup, let violation = process.coordinator.violation() {
+                node.report(violated: violation)
+            }
             node.carryOut(effects)
         }
     }

@@ -261,6 +261,15 @@ struct ScenarioTests {
         }
     }
 
+    @Test("they also survive them with so many shards that discovery goes in rounds")
+    func crawlInRounds() throws {
+        try Seeds.each(1, from: 10_201) { seed in
+            var scenario = Scenario.crawl
+            scenario.shards = 24
+            _ = try run(scenario, seed: seed, atLeast: Floor(grants: 20, reports: 0))
+        }
+    }
+
     @Test("they also survive changes of members and all other failures")
     func graphMoves() throws {
         try Seeds.each(1, from: 10_501) { seed in

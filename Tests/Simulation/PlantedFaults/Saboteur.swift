@@ -14,6 +14,12 @@ struct Saboteur {
 
     func apply(_ entry: CommandEnvelope) throws -> Outcome {
         var entry = entry
+        if case .inboxes(let batches) = entry.command {
+            let singles = batches.map {
+                CommandEnvelope(stamp: entry.stamp, seed: entry.seed, command: .delivering([$0]))
+            }
+            return .inboxes(try singles.flatMap { try apply($0).watermarks })
+        }
         if fault == .localDraw, case .grant = entry.command {
             entry.seed = RandomSeed(rawValue: UInt128(machine.statements))
         }

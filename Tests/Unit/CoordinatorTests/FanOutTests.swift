@@ -151,6 +151,21 @@ struct FanOutTests {
         #expect(counts.byVerdict == [VerdictCount(verdict: .dm, count: 8)])
     }
 
+    @Test("counts show the end of a crawl only if two rounds agree, however slow a shard is", arguments: [false, true])
+    func endOfCrawl(isStalled: Bool) throws {
+        let test = try TestNode()
+        test.script.onQuery = { query, _ in
+            guard case .counts = query else { return nil }
+            var counts = ShardCounts()
+            counts.discovery = DiscoveryCounts()
+            return .counts(counts)
+        }
+        try test.answer(to: ShardAccessCall(shard: test.shards[0]).by(test.operatorCaller)).get()
+        if isStalled { test.node.cluster.latencies.turn = 5500...5500 }
+        let answer = try test.answer(to: CountsCall(service: .dmcheck).by(test.operatorCaller))
+        #expect(answer.refusal == (isStalled ? .because(of: .change) : nil))
+    }
+
     @Test("a cursor is refused if its shard could not continue from it")
     func badShardCursor() throws {
         let test = try TestNode(shards: 1)

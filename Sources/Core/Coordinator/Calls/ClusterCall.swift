@@ -12,7 +12,7 @@ import Values
 /// stale read shows the latest digests and never begins one.
 package struct ClusterCall: OperatorCall {
     package typealias Answer = ClusterView
-    enum Step { case digested(ShardID), reported, rested }
+    enum Step { case digested(ShardID), reported, rested, awaitedLeaders }
 
     let wantsDigest: Bool
     var outstanding = 0
@@ -47,6 +47,9 @@ package struct ClusterCall: OperatorCall {
             survey.handleReply(reply)
             if survey.isFinished { conclude(in: &node) }
         case .rested: startSurvey(in: &node)
+        case .awaitedLeaders:
+            survey.beginAgain(in: &node, then(.reported))
+            if survey.isFinished { conclude(in: &node) }
         }
     }
 
@@ -63,7 +66,7 @@ package struct ClusterCall: OperatorCall {
 
     private mutating func conclude(in node: inout NodeContext) {
         if node.now.monotonic < leaderPatience, showsTransfer(in: &node) {
-            return node.wake(after: Limits.surveyRetry, then(.rested))
+            return node.wake(after: Limits.surveyRetry, then(.awaitedLeaders))
         }
         if node.readsStale, wantsDigest {
             return finish(node.view(from: survey, digested: Set(node.shards)), in: &node)
@@ -85,8 +88,7 @@ package struct ClusterCall: OperatorCall {
 
     /// Whether every replica of the shard has its digest, at the same index as the others.
     private func hasAllDigests(of shard: ShardID) -> Bool {
-        let indices = survey.reports.values.flatMap(\.replicas).filter { $0.group == .shard(shard) }
-            .map { $0.digest?.index }
+        let indices = survey.reports.values.compactMap { $0.replica(of: .shard(shard)) }.map { $0.digest?.index }
         return Set(indices).count <= 1 && indices.allSatisfy { $0 != nil }
     }
 }

@@ -32,7 +32,7 @@ package struct CountsCall: OperatorCall {
             counts.add(part)
             outstanding -= 1
             guard outstanding == 0 else { return }
-            if waitsForDiscovery(in: node) { beginNextRound(in: &node) } else { finish(counts, in: &node) }
+            try concludeRound(in: &node)
         case .committed: askAll(in: &node)
         }
     }
@@ -46,22 +46,34 @@ package struct CountsCall: OperatorCall {
     private mutating func beginNextRound(in node: inout NodeContext) {
         (previous, counts) = (counts, ShardCounts())
         if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
+        let round = Limits.discoveryRound(shards: node.shards.count)
+        guard round == .zero else { return node.wake(after: round, then(.committed)) }
         // Discovery advances commit by commit, so wait for one empty command instead of a fixed time.
         node.propose(.touch([]), to: node.shards[0], then(.committed))
     }
 
+    private mutating func concludeRound(in node: inout NodeContext) throws(Refusal) {
+        guard let discovery = counts.discovery, !node.readsStale, !isComplete else { return finish(counts, in: &node) }
+        let patience = counts.hasWork ? Limits.countsPatience : Limits.finalCountsPatience
+        if rounds < patience.rounds, node.now.monotonic - began < patience.time { return beginNextRound(in: &node) }
+        // Counts that show work may be a little off. Those that show none would end a program that waits for the crawl.
+        guard counts.hasWork || discovery.underWay > 0 else { throw .because(of: .change) }
+        finish(counts, in: &node)
+    }
+
     /// Shards answer at different moments, so a round can miss a user that discovery is moving between two of them.
     /// A round is complete if the previous one saw no discovery in progress. "No work is left" needs two equal rounds.
-    private func waitsForDiscovery(in node: NodeContext) -> Bool {
-        guard counts.discovery != nil, !node.readsStale else { return false }
-        let hasWork = counts.pending + counts.bucketed + counts.leased > 0
-        if previous?.discovery?.underWay == 0, hasWork || previous == counts { return false }
-        let patience = hasWork ? Limits.countsPatience : Limits.finalCountsPatience
-        return rounds < patience.rounds && node.now.monotonic - began < patience.time
+    private var isComplete: Bool {
+        guard var previous, previous.discovery?.underWay == 0 else { return false }
+        // An import for another service brings no work.
+        previous.unmarked = counts.unmarked
+        return counts.hasWork || previous == counts
     }
 }
 
 extension ShardCounts {
+    fileprivate var hasWork: Bool { pending + bucketed + leased > 0 }
+
     /// Adds the counts of another shard.
     package mutating func add(_ other: ShardCounts) {
         unmarked += other.unmarked

@@ -10,6 +10,9 @@ struct OutboxPair: Hashable, Sendable {
 }
 
 /// The unacknowledged events of the shards that this node leads.
+///
+/// Each pair of shards has its own channel, but the channels share log entries: the batches for one target that are due in
+/// the same turn, and the acknowledgements for one source. Events that may wait become due in rounds.
 struct Outboxes: Sendable {
     /// The delivery state of one pair.
     private struct Channel: Sendable {
@@ -21,6 +24,9 @@ struct Outboxes: Sendable {
         var acknowledged: UInt64
         /// A cache of the events from `next` on. Missing events are read from the outbox table.
         var kept = Deque<OutboxEvent>()
+        /// The events after this one wait for `timer`.
+        var lastDue: UInt64 = 0
+        var timer: EarliestTimer = EarliestTimer()
         /// A delivery is under way.
         var isDelivering = false
         var acknowledgementDue = false
@@ -28,13 +34,30 @@ struct Outboxes: Sendable {
         var drains: [(through: UInt64, operation: OperationID)] = []
 
         var isIdle: Bool { next > last && acknowledged >= last && drains.isEmpty && !isDelivering }
+
+        /// Ends a delivery that has made progress. Returns the operations that have waited for it.
+        mutating func advance(through: UInt64) -> [OperationID] {
+            isDelivering = false
+            kept.removeFirst(Int(min(UInt64(kept.count), through - next + 1)))
+            next = through + 1
+            last = max(last, through)
+            defer { drains.removeAll { $0.through <= through } }
+            return drains.filter { $0.through <= through }.map(\.operation)
+        }
     }
 
     private var channels: [OutboxPair: Channel] = [:]
-    /// The sources that have undelivered events for a target, in order.
-    private var sources: [ShardID: [ShardID]] = [:]
+    /// The sources that have undelivered events for a target.
+    private var sources: [ShardID: Set<ShardID>] = [:]
+    /// By target: the sources whose batches the next ``Delivery`` takes.
+    private var dueSources: [ShardID: Deque<ShardID>] = [:]
+    /// By source: the targets whose deliveries wait for their acknowledgement.
+    private var unacknowledged: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
     private var draining: [OperationID: (open: Int, ticket: Ticket)] = [:]
+    private let shards: Int
+
+    init(shards: Int) { self.shards = shards }
 
     /// The pairs of one source, in order of their targets.
     private func pairs(of source: ShardID) -> [OutboxPair] {
@@ -86,15 +109,15 @@ struct Outboxes: Sendable {
 
     private mutating func insert(_ pair: OutboxPair, _ channel: Channel) {
         channels[pair] = channel
-        var list = sources[pair.target] ?? []
-        list.insert(pair.source, at: list.firstIndex { $0 > pair.source } ?? list.endIndex)
-        sources[pair.target] = list
+        sources[pair.target, default: []].insert(pair.source)
     }
 
     private mutating func remove(_ pair: OutboxPair) {
         channels[pair] = nil
-        sources[pair.target]?.removeAll { $0 == pair.source }
+        sources[pair.target]?.remove(pair.source)
         if sources[pair.target]?.isEmpty == true { sources[pair.target] = nil }
+        // A crawl can open a channel for every pair of shards, and a dictionary never shrinks by itself.
+        if channels.isEmpty { channels = [:] }
     }
 
     /// Drops the channels of a shard that this node no longer leads.
@@ -122,69 +145,121 @@ struct Outboxes: Sendable {
             let pair = OutboxPair(source: source, target: event.target)
             emit(event.event, number: event.number, on: pair)
             guard isServing else { continue }
-            if event.event.isRoutine {
-                agenda.schedule(.delivery(pair), after: Limits.routineDelay)
-            } else {
-                deliver(pair, in: &agenda)
-            }
+            let round = event.event.round(amongShards: shards)
+            if round == .zero { deliver(pair, in: &agenda) } else { deliver(pair, inNextRoundOf: round, in: &agenda) }
         }
     }
 
-    /// Begins a delivery unless one is under way: at most one batch of a pair is in flight.
-    mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
-        guard channels[pair]?.isDelivering == false, undelivered(on: pair) != nil else { return }
-        update(pair) { $0.isDelivering = true }
-        agenda.start(Delivery(pair: pair))
+    // MARK: Delivering
+
+    private mutating func deliver(_ pair: OutboxPair, inNextRoundOf round: Duration, in agenda: inout Agenda) {
+        let due = (agenda.now.monotonic + .nanoseconds(1)).rounded(upTo: round)
+        channels[pair]?.timer.set(.delivery(pair), at: due, in: &agenda)
+    }
+
+    mutating func handleTimer(of pair: OutboxPair, in agenda: inout Agenda) {
+        if channels[pair]?.timer.fire(at: agenda.now.monotonic) == true { deliver(pair, in: &agenda) }
+    }
+
+    /// Makes all events of the pair due. At most one batch of a pair is in flight.
+    private mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
+        var begins = false
+        update(pair) { channel in
+            channel.lastDue = channel.last
+            begins = !channel.isDelivering && channel.next <= channel.last
+            if begins { channel.isDelivering = true }
+        }
+        guard begins else { return }
+        if dueSources[pair.target] == nil { agenda.start(Delivery(target: pair.target)) }
+        dueSources[pair.target, default: []].append(pair.source)
     }
 
     /// The numbers of the events that the target has not confirmed; `nil` if there are none.
-    func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? {
+    private func undelivered(on pair: OutboxPair) -> ClosedRange<UInt64>? {
         channels[pair].flatMap { $0.next <= $0.last ? $0.next...$0.last : nil }
     }
 
-    /// The events of the next delivery; empty if they must be read from the outbox table.
-    func cachedEvents(on pair: OutboxPair) -> [OutboxEvent] {
-        channels[pair]?.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry ?? []
-    }
-
-    mutating func endDelivery(_ pair: OutboxPair, hasFailed: Bool, in agenda: inout Agenda) {
-        update(pair) { $0.isDelivering = false }
-        if hasFailed { agenda.schedule(.delivery(pair), after: Limits.deliveryRetry) }
-    }
-
-    /// Records that the target has applied all events up to `through`, and no others. Returns whether so many wait for
-    /// their acknowledgement that it is due at once.
-    mutating func noteDelivered(_ pair: OutboxPair, through: UInt64, in agenda: inout Agenda) -> Bool {
-        rewind(pair, to: through + 1)
-        var drained: [OperationID] = []
-        var isFull = false
-        update(pair) { channel in
-            guard through >= channel.next else { return }
-            channel.kept.removeFirst(Int(min(UInt64(channel.kept.count), through - channel.next + 1)))
-            channel.next = through + 1
-            channel.last = max(channel.last, through)
-            drained = channel.drains.filter { $0.through <= through }.map(\.operation)
-            channel.drains.removeAll { $0.through <= through }
-            isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
-            if !isFull, !channel.acknowledgementDue {
-                channel.acknowledgementDue = true
-                agenda.schedule(.acknowledgement(pair), after: Limits.acknowledgementDelay)
+    /// Takes the due batches that fit one log entry, and starts other deliveries for the rest.
+    mutating func takeBatches(toward target: ShardID, atMost limit: Int, in agenda: inout Agenda) -> [EventBatch] {
+        var waiting = dueSources.removeValue(forKey: target) ?? []
+        var batches: [EventBatch] = []
+        var rows = 0
+        while batches.count < limit, let source = waiting.first {
+            if let batch = nextBatch(on: OutboxPair(source: source, target: target), in: &agenda) {
+                rows += batch.rows
+                guard rows <= CommonLimits.rowsPerEntry || batches.isEmpty else { break }
+                batches.append(batch)
             }
+            waiting.removeFirst()
+        }
+
+        if !waiting.isEmpty {
+            dueSources[target] = waiting
+            agenda.start(Delivery(target: target))
+        }
+        return batches
+    }
+
+    /// Returns `nil` if no event is cached. Those in the outbox table then get a delivery of their own.
+    private mutating func nextBatch(on pair: OutboxPair, in agenda: inout Agenda) -> EventBatch? {
+        if let channel = channels[pair], !channel.kept.isEmpty {
+            let events = channel.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry
+            return EventBatch(source: pair.source, first: channel.next, events: events)
+        }
+        if let numbers = undelivered(on: pair) {
+            agenda.start(StoredDelivery(pair: pair, numbers: numbers))
+        } else {
+            update(pair) { $0.isDelivering = false }
+        }
+        return nil
+    }
+
+    /// Records that the target has applied all events up to `through`, and no others. It is `nil` if the delivery failed.
+    ///
+    /// - Returns: whether so many events wait for their acknowledgement that it is due at once.
+    mutating func endDelivery(_ pair: OutboxPair, through: UInt64?, in agenda: inout Agenda) -> Bool {
+        guard let through, let next = channels[pair]?.next, through >= next else {
+            if let through { rewind(pair, to: through + 1) }
+            update(pair) { $0.isDelivering = false }
+            deliver(pair, inNextRoundOf: Limits.deliveryRetry, in: &agenda)
+            return false
+        }
+
+        var drained: [OperationID] = []
+        var (isFull, hasDueEvents, wasAcknowledgementDue) = (false, false, false)
+        update(pair) { channel in
+            drained = channel.advance(through: through)
+            isFull = through - channel.acknowledged >= UInt64(Limits.acknowledgedEvents)
+            hasDueEvents = through < channel.lastDue
+            wasAcknowledgementDue = exchange(&channel.acknowledgementDue, with: true)
         }
         for operation in drained { finishDrain(of: operation, in: &agenda) }
+        if hasDueEvents { deliver(pair, in: &agenda) }
+        if !wasAcknowledgementDue { planAcknowledgement(of: pair, in: &agenda) }
         return isFull
     }
 
-    /// The command that tells the source shard which events were delivered, so that it can delete them.
-    mutating func takeAcknowledgement(_ pair: OutboxPair) -> Command? {
-        var command: Command?
-        update(pair) { channel in
-            channel.acknowledgementDue = false
-            guard channel.next - 1 > channel.acknowledged else { return }
-            channel.acknowledged = channel.next - 1
-            command = .outboxDelivered(target: pair.target, through: channel.acknowledged)
+    // MARK: Acknowledging
+
+    private mutating func planAcknowledgement(of pair: OutboxPair, in agenda: inout Agenda) {
+        if unacknowledged[pair.source] == nil {
+            agenda.schedule(.acknowledgements(pair.source), after: Limits.acknowledgementDelay)
         }
-        return command
+        unacknowledged[pair.source, default: []].append(pair.target)
+    }
+
+    /// Which of the source's events were delivered since its last acknowledgement, so that it can delete them.
+    mutating func takeAcknowledgements(of source: ShardID) -> [Watermark] {
+        var watermarks: [Watermark] = []
+        for target in unacknowledged.removeValue(forKey: source) ?? [] {
+            update(OutboxPair(source: source, target: target)) { channel in
+                channel.acknowledgementDue = false
+                guard channel.next - 1 > channel.acknowledged else { return }
+                channel.acknowledged = channel.next - 1
+                watermarks.append(Watermark(peer: target, through: channel.acknowledged))
+            }
+        }
+        return watermarks
     }
 
     // MARK: Draining
@@ -192,7 +267,7 @@ struct Outboxes: Sendable {
     /// Delivers the pending events for `target`. Returns the number of channels that the operation must wait for.
     mutating func drain(toward target: ShardID, for operation: OperationID, in agenda: inout Agenda) -> Int {
         var open = 0
-        for source in sources[target] ?? [] {
+        for source in sources[target]?.sorted() ?? [] {
             let pair = OutboxPair(source: source, target: target)
             guard let last = undelivered(on: pair)?.upperBound else { continue }
             update(pair) { $0.drains.append((last, operation)) }
@@ -213,66 +288,6 @@ struct Outboxes: Sendable {
     mutating func finishDrain(of operation: OperationID, in agenda: inout Agenda) {
         guard let (open, ticket) = draining.removeValue(forKey: operation) else { return }
         awaitDrains(open - 1, ticket: ticket, in: &agenda)
-    }
-}
-
-/// Delivers one pair's events in batches until none is left.
-private struct Delivery: Duty {
-    enum Step { case read(from: UInt64), applied }
-
-    let pair: OutboxPair
-
-    func begin(in node: inout NodeContext) {
-        guard let next = node.undelivered(on: pair)?.lowerBound else {
-            return node.end(with: .deliveryEnded(pair, hasFailed: false))
-        }
-        let events = node.cachedEvents(on: pair)
-        guard events.isEmpty else { return send(events, from: next, in: &node) }
-        let query = Query.outbox(target: pair.target, after: next - 1, limit: Limits.eventsPerDelivery)
-        node.ask(query, of: pair.source, then(.read(from: next)))
-    }
-
-    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
-        switch step {
-        case .read(let next):
-            guard case .answer(.outbox(let first, let events)) = reply else { return fail(in: &node) }
-            if !events.isEmpty, first > next, node.registry.stateVersion >= StateVersion.recoveryEvents {
-                // The target has lost events that it had acknowledged, or the source has skipped numbers.
-                return node.propose(
-                    .skipEvents(source: pair.source, through: first - 1), to: pair.target, then(.applied))
-            }
-            guard events.isEmpty else { return send(events, from: first, in: &node) }
-            // The outbox is empty, so all events were already acknowledged.
-            if let open = node.undelivered(on: pair) { node.note(.delivered(pair, through: open.upperBound)) }
-        case .applied:
-            guard case .outcome(.inbox(_, let through)) = reply else { return fail(in: &node) }
-            let hasAdvanced = node.undelivered(on: pair).map { through >= $0.lowerBound } ?? false
-            node.note(.delivered(pair, through: through))
-            guard hasAdvanced else { return fail(in: &node) }
-        }
-        begin(in: &node)
-    }
-
-    private func send(_ events: [OutboxEvent], from first: UInt64, in node: inout NodeContext) {
-        // A client that has reported asks for its next lease at once. Its home then takes both commands together.
-        let mayWait = !node.isAwaited(pair) && events.allSatisfy(\.followsEveryReport)
-        let inbox = Command.inbox(source: pair.source, first: first, events: events)
-        node.propose(inbox, to: pair.target, then(.applied), mayWait: mayWait)
-    }
-
-    private func fail(in node: inout NodeContext) { node.end(with: .deliveryEnded(pair, hasFailed: true)) }
-}
-
-extension OutboxEvent {
-    /// Whether a client's home gets such an event for each finished lease.
-    fileprivate var followsEveryReport: Bool {
-        switch self {
-        case .leaseEnded, .resultsAccepted: true
-        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
-            .measured,
-            .rootChanged, .review, .contactsFiled, .recovery:
-            false
-        }
     }
 }
 

@@ -48,8 +48,21 @@ extension NodeState {
 
     // MARK: Outboxes
 
-    mutating func acknowledge(_ pair: OutboxPair) {
-        if let command = outboxes.takeAcknowledgement(pair) { propose(command, to: pair.source, mayWait: true) }
+    /// How many channels may share a log entry.
+    private var channelsPerEntry: Int {
+        registry.stateVersion >= StateVersion.sharedDeliveries ? CommonLimits.rowsPerEntry : 1
+    }
+
+    mutating func takeBatches(toward target: ShardID) -> [EventBatch] {
+        outboxes.takeBatches(toward: target, atMost: channelsPerEntry, in: &agenda)
+    }
+
+    mutating func acknowledgeEvents(of source: ShardID) {
+        var watermarks = outboxes.takeAcknowledgements(of: source)[...]
+        while !watermarks.isEmpty {
+            propose(.acknowledging(Array(watermarks.prefix(channelsPerEntry))), to: source, mayWait: true)
+            watermarks = watermarks.dropFirst(channelsPerEntry)
+        }
     }
 
     /// Completes the ticket when all shards have delivered their pending events to `target`. Unresponsive nodes are

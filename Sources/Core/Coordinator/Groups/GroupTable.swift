@@ -4,17 +4,22 @@ import HashRing
 struct GroupTable<Value: Sendable>: Sendable, Sequence {
     let keys: [GroupKey]
     private var values: [Value]
+    private let onRead: (@Sendable (_ values: Int) -> Void)?
 
-    init(shards: [ShardID], _ makeValue: (GroupKey) -> Value) {
+    init(shards: [ShardID], onRead: (@Sendable (_ values: Int) -> Void)? = nil, _ makeValue: (GroupKey) -> Value) {
         keys = [.registry] + shards.map { .shard($0) }
         values = keys.map(makeValue)
+        self.onRead = onRead
     }
 
     /// Whether the cluster has this group. A key from a message or a request may name any.
     func has(_ key: GroupKey) -> Bool { Int(key.number) < values.count }
 
     subscript(key: GroupKey) -> Value {
-        _read { yield values[Int(key.number)] }
+        _read {
+            onRead?(1)
+            yield values[Int(key.number)]
+        }
         _modify { yield &values[Int(key.number)] }
     }
 
@@ -23,5 +28,8 @@ struct GroupTable<Value: Sendable>: Sendable, Sequence {
         _modify { yield &self[.shard(shard)] }
     }
 
-    func makeIterator() -> IndexingIterator<[Value]> { values.makeIterator() }
+    func makeIterator() -> IndexingIterator<[Value]> {
+        onRead?(values.count)
+        return values.makeIterator()
+    }
 }

@@ -113,6 +113,8 @@ struct HostedGroup: Sendable {
     var isActive: Bool { life.activeID != nil }
     /// Whether the replica is active, and inputs about the shard refer to its present file.
     var isOpen: Bool { isActive && pendingOpens == 0 }
+    /// Whether the replica is new, and its first file is still being created.
+    var lacksFile: Bool { pendingOpens > 0 && summary == nil }
     var leads: Bool { replica?.raft.isLeader ?? false }
     /// Whether this node is the established leader and accepts commands and queries.
     var isEstablishedLeader: Bool { leaderState.leadership != nil }

@@ -15,6 +15,7 @@ extension NodeState {
 
         guard let status = groups[key].replica?.raft.status else { return }
         let leads = status.role == .leader
+        router.noteChange()
         if !leads { followLeader(of: key) }
         if groups[key].leaderState != .following, !leads || isStale(groups[key].leaderState, in: status.term) {
             stepDown(at: key)
@@ -51,6 +52,7 @@ extension NodeState {
     mutating func stepDown(at key: GroupKey) {
         let term = groups[key].leaderState.leadership?.term
         groups[key].leaderState = .following
+        router.noteChange()
         let (proposals, questions) = groups[key].withReplica { $0.endLeadership(of: term, in: &agenda) } ?? ([], [])
         for proposal in proposals { forward(proposal, at: key) }
         for question in questions { forward(question, at: key) }

@@ -40,6 +40,8 @@ extension NodeState {
         guard groups.has(message.group),
             peers.maySend(node, for: message.message.from, in: message.group, registry: registry)
         else { return }
+        // The leader then adds replicas no faster than this node creates their files.
+        guard !groups[message.group].lacksFile else { return }
         groups[message.group].withReplica { $0.receive(message.message, in: &agenda) }
     }
 
@@ -47,6 +49,7 @@ extension NodeState {
 
     mutating func connected(to node: NodeID) {
         peers.connect(node, at: now.monotonic)
+        router.noteChange()
         peers.sendContacts(to: node, registry: registry)
         announce(groups.keys.compactMap(lead), to: [node])
         peers.gossipConnected(to: node, registry: registry, in: &agenda)

@@ -9,19 +9,41 @@ struct ReportSurvey: Sendable {
     /// When the nodes were asked, on the monotonic clock. No report is older.
     private(set) var began: Duration = .zero
     private var outstanding: Int = 0
+    private var leaders: [GroupKey: Leader] = [:]
+    /// The leaders in the surveys that this one repeats.
+    private var earlierLeaders: [GroupKey: Leader] = [:]
 
     var isFinished: Bool { outstanding == 0 && !reports.isEmpty }
 
     mutating func begin(in node: inout NodeContext, _ next: Continuation) {
-        reports = [node.identity.node: node.report]
+        self = ReportSurvey()
+        add(node.report, of: node.identity.node)
         began = node.now.monotonic
         outstanding = node.connectedPeers.count
         for peer in node.connectedPeers { node.askForReport(of: peer, next) }
     }
 
+    /// Asks again for the sake of the groups that showed no leader. The others keep theirs if they show none this time,
+    /// because while hundreds of shards move, one of them is between two leaders at every moment.
+    mutating func beginAgain(in node: inout NodeContext, _ next: Continuation) {
+        let known = earlierLeaders.merging(leaders) { $1 }
+        begin(in: &node, next)
+        earlierLeaders = known
+    }
+
+    private mutating func add(_ report: NodeReport, of node: NodeID) {
+        reports[node] = report
+        for replica in report.replicas {
+            guard let leadership = replica.leadership, replica.term >= leaders[replica.group]?.term ?? 0 else {
+                continue
+            }
+            leaders[replica.group] = (node, replica.term, leadership)
+        }
+    }
+
     /// Takes one node's report, or its loss.
     mutating func handleReply(_ reply: Reply) {
-        if case .report(let report, let node) = reply { reports[node] = report }
+        if case .report(let report, let node) = reply { add(report, of: node) }
         outstanding -= 1
     }
 
@@ -45,14 +67,7 @@ struct ReportSurvey: Sendable {
     func leadership(of group: GroupKey) -> NodeReport.Leadership? { leader(of: group)?.leadership }
 
     func leader(of group: GroupKey) -> Leader? {
-        var found: Leader?
-        for node in reports.keys.sorted() {
-            guard let replica = replica(of: group, on: node), let leadership = replica.leadership,
-                replica.term >= found?.term ?? 0
-            else { continue }
-            found = (node, replica.term, leadership)
-        }
-        return found
+        leaders[group] ?? earlierLeaders[group].flatMap { reports[$0.node] == nil ? nil : $0 }
     }
 
     func replica(of group: GroupKey, on node: NodeID) -> NodeReport.Replica? {

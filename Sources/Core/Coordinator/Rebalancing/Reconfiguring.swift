@@ -73,10 +73,10 @@ extension NodeState {
             return
         }
         guard case .serving = groups[key].leaderState, requests.ending == .none else { return }
-        noteCopy(at: key)
+        noteEndOfCopy(at: key)
         let step = nextStep(at: key)
         groups[key].take(step, registry: registry, commits: commits[key], successors: &successors, in: &agenda)
-        if case .addLearner = step { noteCopy(at: key) }
+        if case .register = step, case .shard(let shard) = key { copyingShards.insert(shard) }
         groups[key].scheduleRebalancing(soon: step != .rest, in: &agenda)
     }
 
@@ -112,29 +112,34 @@ extension NodeState {
             leaving: Set(registry.members.filter { $0.isLeaving || $0.state == .draining }.map(\.node)),
             dead: Set(registry.members.map(\.node).filter { peers.health(of: $0) == .dead }),
             skewed: reachable.filter(agenda.clocks.isSkewed),
-            mayCopy: key == .registry || copyingShards.count < Limits.copiesAtOnce,
+            mayCopy: mayCopy(key),
             mayTransfer: !isClockSkewed
                 && lastTransfer.map { now.monotonic - $0 >= Limits.transferRetry } ?? true
                 && leaderSince.map { now.monotonic - $0 >= Limits.minimumLeadership } ?? true,
             rules: rules)
     }
 
-    private mutating func noteCopy(at key: GroupKey) {
-        guard case .shard(let shard) = key else { return }
-        if isFutureVoterCatchingUp(at: key) { copyingShards.insert(shard) } else { copyingShards.remove(shard) }
+    // MARK: The copies under way
+
+    private func mayCopy(_ key: GroupKey) -> Bool {
+        guard case .shard(let shard) = key else { return true }
+        return copyingShards.count < Limits.copiesAtOnce || copyingShards.contains(shard)
     }
 
-    private func isFutureVoterCatchingUp(at key: GroupKey) -> Bool {
-        // Every group calls this once a second, so the common case avoids building Raft's status.
-        guard groups[key].replica?.raft.configuration.learners.isEmpty == false,
-            let status = groups[key].replica?.raft.status
-        else { return false }
-        let voters = ring.target(of: key).voters
-        return status.followers.contains { follower in
-            guard follower.isLearner, !follower.isCaughtUp, let node = registry.node(of: follower.id, in: key) else {
-                return false
-            }
-            return voters.contains(node) && peers.isConnected(node)
+    private mutating func noteEndOfCopy(at key: GroupKey) {
+        guard case .shard(let shard) = key, copyingShards.contains(shard), !isCopying(key) else { return }
+        copyingShards.remove(shard)
+    }
+
+    /// Whether a reachable node waits for its copy. A permanent learner may lag for ever, so it counts only while it is empty.
+    private func isCopying(_ key: GroupKey) -> Bool {
+        guard !groups[key].rebalancing.isAsking, let status = groups[key].replica?.raft.status else { return true }
+        let target = ring.target(of: key)
+        return registry.replicas(of: key).contains { holder in
+            guard target.nodes.contains(holder.node), peers.isConnected(holder.node) else { return false }
+            guard let follower = status.followers.first(where: { $0.id == holder.id }) else { return true }
+            guard follower.isLearner, !follower.isCaughtUp else { return false }
+            return target.voters.contains(holder.node) || follower.match == .zero
         }
     }
 }

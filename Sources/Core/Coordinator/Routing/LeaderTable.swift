@@ -34,6 +34,8 @@ package struct LeaderTable: Sendable {
     /// Whether the node holds new leases back.
     package fileprivate(set) var isAtCapacity: Bool = false
     fileprivate var fullShards: [ShardID] = []
+    /// The router's revision at which `leaders` was filled.
+    private var revision: UInt64?
     private let placement: @Sendable (PlacementKey) -> ShardID
 
     /// The empty table serves every call on this node.
@@ -82,7 +84,7 @@ extension LeaderTable {
         if case .remote = leaders[shard.index] { true } else { false }
     }
 
-    /// Returns whether the table changed. O(shards), and below the capacity without an allocation unless it did.
+    /// Returns whether the table changed. O(1) below the capacity, unless a route has changed.
     mutating func update(from node: NodeState) -> Bool {
         let before = (obstacle, isAtCapacity, fullShards)
         obstacle = node.requests.obstacle
@@ -91,7 +93,14 @@ extension LeaderTable {
             isAtCapacity
             ? node.shards.filter { node.requests.load.isFull($0, at: node.now.monotonic) }
             : []
-        var hasChanged = before != (obstacle, isAtCapacity, fullShards)
+        let hasNewLeaders = revision != node.router.revision && updateLeaders(from: node)
+        return hasNewLeaders || before != (obstacle, isAtCapacity, fullShards)
+    }
+
+    /// Returns whether any leader differs. O(shards).
+    mutating func updateLeaders(from node: NodeState) -> Bool {
+        revision = node.router.revision
+        var hasChanged = false
         for shard in node.shards {
             // After a flush the leader states are current. Asking Raft would copy each group.
             let leader: Leader =

@@ -15,17 +15,23 @@ struct Router: Sendable {
     }
 
     private var hints: GroupTable<Hint?>
+    /// Rises whenever a route may have changed, so that ``LeaderTable`` need not look at every shard after every input.
+    private(set) var revision: UInt64 = 0
 
     init(shards: [ShardID]) { hints = GroupTable(shards: shards) { _ in nil } }
 
     /// The last known leader of the group.
     func leader(of key: GroupKey) -> NodeID? { hints[key]?.node }
 
+    /// Notes that a link or one of this node's leaderships has changed.
+    mutating func noteChange() { revision += 1 }
+
     /// Stores a hint unless a newer one is known. Returns whether the route changed.
     mutating func note(_ node: NodeID, term: UInt64, of key: GroupKey) -> Bool {
         let known = hints[key]
         if let known, known.term > term { return false }
         hints[key] = Hint(node: node, term: term)
+        if known?.node != node { noteChange() }
         return known?.node != node || known?.term != term
     }
 
@@ -34,13 +40,15 @@ struct Router: Sendable {
     mutating func forgetUnconfirmedLeaders(except own: NodeID) {
         for key in hints.keys where hints[key]?.node != own {
             hints[key]?.unconfirmedChecks += 1
-            if hints[key]?.unconfirmedChecks == Limits.unconfirmedChecks { hints[key] = nil }
+            if let hint = hints[key], hint.unconfirmedChecks == Limits.unconfirmedChecks { forget(hint.node, of: key) }
         }
     }
 
     /// Drops the group's hint if it names `node`.
     mutating func forget(_ node: NodeID, of key: GroupKey) {
-        if hints[key]?.node == node { hints[key] = nil }
+        guard hints[key]?.node == node else { return }
+        hints[key] = nil
+        noteChange()
     }
 
     /// Drops all hints that name `node`.

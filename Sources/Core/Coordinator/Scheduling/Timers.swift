@@ -14,9 +14,9 @@ enum TimedWork: Sendable {
     indirect case operation(Ticket)
     /// Send the queued `granted` commands to this home shard.
     case settlements(ShardID)
-    /// Acknowledge this pair's delivered events.
-    case acknowledgement(OutboxPair)
-    /// Retry a failed delivery.
+    /// Acknowledge this shard's delivered events.
+    case acknowledgements(ShardID)
+    /// Deliver the events that have waited for a round, or whose delivery has failed.
     case delivery(OutboxPair)
     /// Write and send network usage.
     case sources

@@ -54,8 +54,10 @@ package final class Channels {
         guard let channel = channels[target], number > channel.delivered, number <= channel.sent else { return }
         channels[target]?.delivered = number
         changed.insert(target)
+        let hasRows = unwritten[target]?.first?.number != channel.delivered + 1
         unwritten[target]?.removeAll { $0.number <= number }
-        try sql.run("DELETE FROM outbox WHERE target = ? AND number <= ?", target, number)
+        if unwritten[target]?.isEmpty == true { unwritten[target] = nil }
+        if hasRows { try sql.run("DELETE FROM outbox WHERE target = ? AND number <= ?", target, number) }
     }
 
     /// How many of the `count` events starting at `first` were already applied; `nil` if earlier events are missing.
@@ -130,5 +132,6 @@ package final class Channels {
                 """, peer, channel.delivered, channel.sent, channel.taken)
         }
         changed = []
+        unwritten = [:]
     }
 }

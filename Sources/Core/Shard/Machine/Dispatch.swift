@@ -1,6 +1,7 @@
 import Coding
 import HashRing
 import ShardMessages
+import ShardStore
 import TrustRules
 import Values
 
@@ -12,7 +13,10 @@ extension ShardMachine {
         context.begin(stamp: entry.stamp, seed: entry.seed)
         switch entry.command {
         case .configure(let configuration):
+            let version = context.version.number
             try parts.configure(configuration)
+            // A new state version may have created tables.
+            if context.version.number != version { try file.releaseMemory() }
             return .done
         case .digest: return .digest(try beginDigest())
         case .jobStep:
@@ -36,6 +40,11 @@ extension ShardMachine {
             return .inbox(source: source, through: channels.taken(source))
         case .outboxDelivered(let target, let through):
             try channels.delivered(target, through: through)
+            return .done
+        case .inboxes(let batches):
+            return .inboxes(try batches.flatMap { try take($0.events, from: $0.source, first: $0.first).watermarks })
+        case .outboxesDelivered(let watermarks):
+            for watermark in watermarks { try channels.delivered(watermark.peer, through: watermark.through) }
             return .done
         case .addUsers(let references, let marking, let replacingAccounts):
             return try parts.adding.add(references, mark: marking, replacingAccounts: replacingAccounts)

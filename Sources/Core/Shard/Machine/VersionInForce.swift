@@ -26,6 +26,7 @@ struct VersionInForce {
         static var eras: Feature { Feature(since: StateVersion.eras) }
         static var recoveryEvents: Feature { Feature(since: StateVersion.recoveryEvents) }
         static var departuresByTies: Feature { Feature(since: StateVersion.departuresByTies) }
+        static var sharedDeliveries: Feature { Feature(since: StateVersion.sharedDeliveries) }
 
         /// One for each deferred step of ``ShardSchema/migrations``, in their order.
         static let withNewTables: [Feature] = [

@@ -30,19 +30,26 @@ struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
                     }
                 }
             }
-            if claim.count > 0 { try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard) }
+            if claim.count > 0 { ledger.gather(claim) }
+            if !context.version.includes(.sharedDeliveries) { try sendClaims() }
         }
         if !settlements.isEmpty { try graph.send(.settled(settlements), to: source) }
+    }
+
+    func sendClaims() throws {
+        for claim in ledger.takeClaims() { try graph.send(.budgetAsked(claim), to: DiscoveryLedger.budgetShard) }
     }
 
     func admit(_ claim: GraphEvent.BudgetClaim, allowed: Int) throws {
         let targets = context.discoveryTargets(of: claim.service)
         let candidates = try ledger.takeCandidates(claim)
-        var settlements: [GraphEvent.Settlement] = []
+        var settlements: [ShardID: [GraphEvent.Settlement]] = [:]
         var allowed = allowed
         for candidate in candidates {
+            // In earlier versions, the candidates of one claim came in one event.
+            let source = context.version.includes(.sharedDeliveries) ? candidate.source : candidates[0].source
             guard let user = candidate.user else {
-                settlements.add(.deleted, of: candidate.origin)
+                settlements[source, default: []].add(.deleted, of: candidate.origin)
                 continue
             }
             let stop =
@@ -51,10 +58,11 @@ struct DiscoveredUsers: UsesUsers, UsesTasks, UsesQueues, UsesDatasets, UsesGrap
                 try add(user, at: candidate.depth, for: targets)
                 allowed -= 1
             }
-            settlements.add(stop, of: candidate.origin)
+            settlements[source, default: []].add(stop, of: candidate.origin)
         }
-        // The candidates of one claim came in one event.
-        if let source = candidates.first?.source { try graph.send(.settled(settlements), to: source) }
+        for (source, settled) in settlements.sorted(by: { $0.key < $1.key }) {
+            try graph.send(.settled(settled), to: source)
+        }
     }
 
     /// Notes a path to a user. Returns why it leads to no new work, or `nil` if it does.

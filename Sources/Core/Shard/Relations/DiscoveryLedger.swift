@@ -58,6 +58,8 @@ final class DiscoveryLedger {
     /// Whether a ``ListReview`` is sending names.
     var isPaused: Bool = false
     private var isFlowChanged = false
+    /// The claims of the current log entry, which are sent at its end.
+    private var claims: [GraphEvent.BudgetClaim] = []
     private let context: ShardContext
     private let sql: StatementCache
 
@@ -134,6 +136,17 @@ final class DiscoveryLedger {
     }
 
     // MARK: Budgets
+
+    /// Keeps a claim for the end of the log entry. Consecutive candidates share one.
+    func gather(_ claim: GraphEvent.BudgetClaim) {
+        if let last = claims.last, last.service == claim.service, last.first + last.count == claim.first {
+            claims[claims.count - 1].count += claim.count
+        } else {
+            claims.append(claim)
+        }
+    }
+
+    func takeClaims() -> [GraphEvent.BudgetClaim] { exchange(&claims, with: []) }
 
     /// Takes as much of the claim as today's budget allows, and returns that number. Days begin at midnight UTC.
     func spend(_ claim: GraphEvent.BudgetClaim) throws -> Int {

@@ -10,8 +10,9 @@ struct GraphWork: UsesUsers, UsesQueues, UsesGraph {
     private var discovered: DiscoveredUsers { DiscoveredUsers(stores: stores) }
     private var deleting: DeletingUsers { DeletingUsers(stores: stores) }
 
-    /// Hands the lists that this log entry has decided to discovery.
+    /// Hands the lists that this log entry has decided to discovery, and asks for the budget of the names that it has found.
     func finishEntry() throws {
+        try discovered.sendClaims()
         let changed: (lists: [OwnerID], skipping: [OwnerID]) = graph.takeChanged()
         for id in changed.lists {
             if let owner = try graph.lists.owner(id) { try discovery.followCurrentList(of: owner) }

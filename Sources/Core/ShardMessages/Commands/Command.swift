@@ -53,6 +53,10 @@ package indirect enum Command: Hashable, Sendable {
     case skipEvents(source: ShardID, through: UInt64)
     /// `target` has committed everything up to and including `through`.
     case outboxDelivered(target: ShardID, through: UInt64)
+    /// Like one `inbox` for each of several sources.
+    case inboxes([EventBatch])
+    /// Like one `outboxDelivered` for each of several targets.
+    case outboxesDelivered([Watermark])
 
     // Client store
     case register(ClientID, Registration)
@@ -145,6 +149,7 @@ extension Command {
         case .graph(.block), .graph(.remove), .graph(.adopt): Needs(version: StateVersion.relationsAndTrust)
         case .dataset(let command): Needs(version: command.stateVersion)
         case .skipEvents: Needs(version: StateVersion.recoveryEvents)
+        case .inboxes, .outboxesDelivered: Needs(version: StateVersion.sharedDeliveries)
         case .vouch: Needs(version: StateVersion.roots)
         case .deleteAccount, .adoptDeletion: Needs(version: StateVersion.accounts)
         case .configure, .digest, .jobStep, .purge, .inbox, .outboxDelivered, .reserve, .ask, .granted, .exhausted,
@@ -168,7 +173,7 @@ extension Command {
             .exhausted, .fault, .touch, .slotCancelled, .finishUnregister, .quarantine, .reinstate, .addUsers,
             .addKnown, .mark, .markUnmarked, .recheck, .recheckOlder, .deleteUser, .grant, .fence, .cancel, .lapse,
             .release, .keepSources, .revert, .undoRevert, .graph, .dataset, .reportedJob, .deleteAccount,
-            .adoptDeletion, .vouch, .skipEvents:
+            .adoptDeletion, .vouch, .skipEvents, .inboxes, .outboxesDelivered:
             nil
         }
     }
@@ -199,6 +204,7 @@ private struct CommandField: Numbered {
         case grant = 46, fence = 47, cancel = 48, report = 49, renew = 50, giveBack = 51, lapse = 52, release = 53
         case graph = 60, addKnown = 70, revert = 80, undoRevert = 81, dataset = 90, reportedJob = 100
         case deleteAccount = 110, adoptDeletion = 111, vouch = 120, skipEvents = 121
+        case inboxes = 122, outboxesDelivered = 123
     }
 
     func write(to writer: inout ByteWriter) {
@@ -215,6 +221,8 @@ private struct CommandField: Numbered {
             }
         case .skipEvents(let source, let through): writer.message(Tag.skipEvents, source, through)
         case .outboxDelivered(let target, let through): writer.message(Tag.outboxDelivered, target, through)
+        case .inboxes(let batches): writer.value(Tag.inboxes, batches)
+        case .outboxesDelivered(let watermarks): writer.value(Tag.outboxesDelivered, watermarks)
         case .register(let client, let registration):
             writer.message(Tag.register) {
                 $0.field(1, client)
@@ -283,6 +291,8 @@ private struct CommandField: Numbered {
             command = try .inbox(source: payload.field(1), first: payload.field(2), events: payload.repeated(3))
         case .skipEvents: command = try .skipEvents(source: payload.field(1), through: payload.field(2))
         case .outboxDelivered: command = try .outboxDelivered(target: payload.field(1), through: payload.field(2))
+        case .inboxes: command = try .inboxes(payload.value())
+        case .outboxesDelivered: command = try .outboxesDelivered(payload.value())
         case .register: command = try .register(payload.field(1), payload.value())
         case .reserve: command = try .reserve(payload.value())
         case .ask: command = try .ask(slot: payload.field(1), after: payload.field(2), shard: payload.field(3))

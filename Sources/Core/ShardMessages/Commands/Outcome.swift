@@ -12,6 +12,8 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
     case jobStep(more: Bool)
     /// The highest event number from `source` that this shard has applied.
     case inbox(source: ShardID, through: UInt64)
+    /// The same for each batch of ``Command/inboxes(_:)``.
+    case inboxes([Watermark])
 
     case registered(ClientRecord, created: Bool)
     case revert(RevertRecord)
@@ -44,7 +46,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case done = 1, refused = 2, digest = 3, jobStep = 4, inbox = 5, registered = 20, reserved = 21, asked = 22
         case ending = 23, added = 40, marked = 41, rechecked = 42, jobStarted = 43, granted = 44
         case nothingToGrant = 45, fenced = 46, reported = 47, renewed = 48, nameDeleted = 60, revert = 80
-        case dataset = 90, accountDeleted = 110
+        case dataset = 90, accountDeleted = 110, inboxes = 122
     }
 
     package func write(to writer: inout ByteWriter) {
@@ -54,6 +56,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .digest(let digest): writer.value(Tag.digest, digest)
         case .jobStep(let more): writer.value(Tag.jobStep, more)
         case .inbox(let source, let through): writer.message(Tag.inbox, source, through)
+        case .inboxes(let watermarks): writer.value(Tag.inboxes, watermarks)
         case .registered(let client, let created): writer.message(Tag.registered, client, created)
         case .revert(let record): writer.value(Tag.revert, record)
         case .reserved(let answer): writer.value(Tag.reserved, answer)
@@ -82,6 +85,7 @@ package indirect enum Outcome: Hashable, Sendable, Numbered {
         case .digest: self = try .digest(payload.value())
         case .jobStep: self = try .jobStep(more: payload.value())
         case .inbox: self = try .inbox(source: payload.field(1), through: payload.field(2))
+        case .inboxes: self = try .inboxes(payload.value())
         case .registered: self = try .registered(payload.field(1), created: payload.field(2))
         case .revert: self = try .revert(payload.value())
         case .reserved: self = try .reserved(payload.value())

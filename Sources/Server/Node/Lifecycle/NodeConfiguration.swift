@@ -69,6 +69,9 @@ package struct NodeConfiguration: Sendable {
     /// What the node needs beside the caches of its shards, in MiB: the program, connections, buffers and the log.
     package static let fixedMemory: Int = 128
 
+    /// What a replica needs beside its page cache, in KiB: its schema, its statements and its group's state.
+    package static let replicaKiB: Int = 400
+
     /// The page cache of each shard, in KiB. A tenth of its memory is left for SQLite's bookkeeping.
     package func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }
 

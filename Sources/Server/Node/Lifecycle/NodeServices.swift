@@ -83,6 +83,7 @@ struct NodeServices: ServiceLifecycle.Service {
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
             observer: observer, rules: configuration.rules,
+            memoryWarning: MemoryWarning(memory: configuration.memory, logger: logger),
             random: BufferedRandom(replacement: configuration.seededRandom))
         let ordered = appliers.keys.sorted().compactMap { appliers[$0] }
         for applier in ordered { await applier.connect(host.post) }

@@ -41,6 +41,7 @@ package actor CoordinatorHost: CallPerforming {
     private let network: ClusterNetwork
     private var coordinator: Coordinator
     private var random: BufferedRandom
+    private var memoryWarning: MemoryWarning
     private var waiting: [RequestID: CheckedContinuation<Answer, Never>] = [:]
     private var alarm: (deadline: Duration, cancel: @Sendable () -> Void)?
     private var handedOver: [CheckedContinuation<Void, Never>] = []
@@ -53,8 +54,9 @@ package actor CoordinatorHost: CallPerforming {
     init(
         restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
         folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules,
-        random: consuming BufferedRandom
+        memoryWarning: MemoryWarning, random: consuming BufferedRandom
     ) {
+        self.memoryWarning = memoryWarning
         self.folder = folder
         self.network = network
         self.clock = clock
@@ -200,7 +202,10 @@ package actor CoordinatorHost: CallPerforming {
             case .peers(let peers):
                 network.carryOut(effect)
                 LogRepair.remember(Array(peers.values), in: folder)
-            case .send, .datagram, .registryChanged, .silent: network.carryOut(effect)
+            case .registryChanged:
+                network.carryOut(effect)
+                memoryWarning.note(replicas: coordinator.replicaCount)
+            case .send, .datagram, .silent: network.carryOut(effect)
             case .openShard(let shard, let generation): appliers[shard]?.put(.open(generation: generation))
             case .dropShard(let shard): appliers[shard]?.put(.drop)
             case .takeSnapshot(let transfer, let shard):

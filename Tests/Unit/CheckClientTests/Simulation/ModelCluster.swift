@@ -36,7 +36,8 @@ final class ModelCluster {
     init(_ plan: VolunteerPlan, on timeline: Timeline) {
         self.plan = plan
         self.timeline = timeline
-        waiting = plan.accounts.shuffled(using: &timeline.random).map { ($0, 0) }
+        waiting = plan.accounts.shuffled(using: &timeline.random).sorted { $0.addedAt < $1.addedAt }
+            .map { ($0, timeline.start + $0.addedAt) }
     }
 
     /// The header `Date`, which has whole seconds.
@@ -102,8 +103,8 @@ final class ModelCluster {
 
     private func openLease(of service: String, _ request: LeaseRequest) -> String? {
         let size = min(service == "dmcheck" ? plan.bucketSize : 4, request.maxUsers ?? .max)
-        let accounts = waiting.filter { $0.account.service == service && $0.notBefore <= timeline.now }.prefix(size)
-            .map(\.account)
+        let ready = waiting.filter { $0.account.service == service && $0.notBefore <= timeline.now }.map(\.account)
+        let accounts = Array(ready.prefix(size).prefix { $0.addedAt == ready[0].addedAt })
         guard !accounts.isEmpty else { return nil }
 
         let taken = Set(accounts.map(\.number))

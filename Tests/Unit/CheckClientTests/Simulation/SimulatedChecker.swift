@@ -15,6 +15,10 @@ final class SimulatedChecker {
 
     /// Fails the runs with these numbers, counted from 1.
     var failingRuns: ClosedRange<Int>?
+    /// Fails every run in this time, in seconds from the start.
+    var outage: Range<Double>?
+    /// How often each account was in a run.
+    private(set) var lookUps: [String: Int] = [:]
     /// The accounts about which it has said something.
     private(set) var mentioned: Set<String> = []
     /// The accounts that the volunteer may give up, because the checker left them out, hung on them, or kept failing.
@@ -36,7 +40,9 @@ final class SimulatedChecker {
     func script(for run: String, on users: [UserReference], page: ListJob.Page?) -> Script {
         runs += 1
         let asked = users.compactMap { accounts[$0.screenName] }
-        let fails = failingRuns?.contains(runs) == true || timeline.strikes(.checkerFails)
+        for account in asked { lookUps[account.name, default: 0] += 1 }
+        let isDown = outage?.contains(timeline.now - timeline.start) == true
+        let fails = isDown || failingRuns?.contains(runs) == true || timeline.strikes(.checkerFails)
         return plan.kind.platform == nil
             ? runProgram(run, on: asked, fails: fails) : askPlatform(run, about: asked, page: page, fails: fails)
     }

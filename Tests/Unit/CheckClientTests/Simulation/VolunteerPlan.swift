@@ -41,6 +41,8 @@ struct SimulatedAccount {
     /// `nil` if its verdict is wanted.
     var follows: Int?
     var quirk: Quirk?
+    /// When it is added, in seconds from the start. Earlier accounts are leased first, and in buckets of their own.
+    var addedAt = 0.0
 
     var name: String { "user\(number)" }
     var service: String { follows == nil ? "dmcheck" : "followings" }

@@ -42,7 +42,7 @@ struct VolunteerSimulationTests {
 
     @Test(
         "a checker that never works is shown only the accounts that it tries",
-        arguments: [(SimulatedCheckerKind.programForVerdicts, 5), (.x, 5), (.bluesky, 25)])
+        arguments: [(SimulatedCheckerKind.programForVerdicts, 20), (.x, 5), (.bluesky, 25)])
     func neverWorks(kind: SimulatedCheckerKind, tried: Int) {
         var plan = plan(kind, verdicts: 2000)
         plan.answersInBatches = true
@@ -51,6 +51,7 @@ struct VolunteerSimulationTests {
         simulation.checker.failingRuns = 1...Int.max
         simulation.run { simulation.outcomes.count == 12 || simulation.seconds > 3600 }
         #expect(simulation.cluster.shown == 12 * tried)
+        #expect(simulation.checker.lookUps.count >= 12 * tried)
         #expect(!simulation.outcomes.contains(.stopped))
     }
 

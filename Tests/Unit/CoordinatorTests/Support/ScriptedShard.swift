@@ -84,6 +84,7 @@ final class Script: SimulatedShardStore {
         switch command {
         case .inbox(let source, let first, let events):
             .inbox(source: source, through: first + UInt64(events.count) - 1)
+        case .inboxes(let batches): .inboxes(batches.flatMap { usual(Command.delivering([$0])).watermarks })
         case .grant: .nothingToGrant
         case .fence, .cancel: .fenced(granted: nil)
         case .ask(let slot, _, let shard): .asked(ask(slot.rawValue, at: shard, secret: UInt128(shard.rawValue) + 1000))
@@ -112,7 +113,7 @@ final class Script: SimulatedShardStore {
     var exchange: [(shard: ShardID, command: Command)] {
         commands.filter { entry in
             switch entry.command {
-            case .configure, .touch, .outboxDelivered, .purge, .keepSources: false
+            case .configure, .touch, .outboxDelivered, .outboxesDelivered, .purge, .keepSources: false
             default: true
             }
         }

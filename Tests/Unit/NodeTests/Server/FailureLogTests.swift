@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The log of a failed call", .needsRealNodes, .timeLimit(.minutes(1)))
 struct FailureLogTests {
-    private struct Recorder: LogHandler {
+    struct Recorder: LogHandler {
         let lines = Mutable<[String]>([])
         var metadata: Logger.Metadata = [:]
         var logLevel = Logger.Level.error

@@ -3,7 +3,7 @@ import ShardMessages
 import Values
 
 enum CommandCase: CallCase {
-    case configure, digest, jobStep, purge, inbox, outboxDelivered
+    case configure, digest, jobStep, purge, inbox, outboxDelivered, inboxes, outboxesDelivered
     case register, reserve, ask, granted, exhausted, fault, touch, beginUnregister, slotCancelled, finishUnregister
     case revert, undoRevert
     case quarantine, reinstate, vouch, keepSources
@@ -23,6 +23,8 @@ enum CommandCase: CallCase {
         case .skipEvents: self = .skipEvents
         case .inbox: self = .inbox
         case .outboxDelivered: self = .outboxDelivered
+        case .inboxes: self = .inboxes
+        case .outboxesDelivered: self = .outboxesDelivered
         case .register: self = .register
         case .reserve: self = .reserve
         case .ask: self = .ask
@@ -71,6 +73,11 @@ enum CommandCase: CallCase {
         case .skipEvents: [.skipEvents(source: shard, through: 1 << 32)]
         case .inbox: EventCase.allSamples.map { .inbox(source: shard, first: UInt64.max, events: [$0, $0]) }
         case .outboxDelivered: [.outboxDelivered(target: shard, through: 77)]
+        case .inboxes:
+            EventCase.allSamples.map { event in
+                .inboxes([UInt64.max, 9].map { EventBatch(source: shard, first: $0, events: [event, event]) })
+            }
+        case .outboxesDelivered: [.outboxesDelivered([77, UInt64.max].map { Watermark(peer: shard, through: $0) })]
         case .register: Sample.registrations.map { .register(client, $0) }
         case .reserve: Sample.reservations.map { .reserve($0) }
         case .ask: [.ask(slot: slot, after: lease, shard: shard)]

@@ -1,7 +1,7 @@
 import ShardMessages
 
 enum OutcomeCase: CallCase {
-    case done, refused, digest, jobStep, inbox, registered, reserved, asked, ending
+    case done, refused, digest, jobStep, inbox, inboxes, registered, reserved, asked, ending
     case nameDeleted, accountDeleted, dataset
     case revert
     case added, marked, rechecked, jobStarted, granted, nothingToGrant, fenced, reported, renewed
@@ -13,6 +13,7 @@ enum OutcomeCase: CallCase {
         case .digest: self = .digest
         case .jobStep: self = .jobStep
         case .inbox: self = .inbox
+        case .inboxes: self = .inboxes
         case .registered: self = .registered
         case .reserved: self = .reserved
         case .asked: self = .asked
@@ -41,6 +42,7 @@ enum OutcomeCase: CallCase {
         case .digest: [.digest([]), .digest([UInt8](0...255))]
         case .jobStep: [.jobStep(more: false), .jobStep(more: true)]
         case .inbox: [.inbox(source: Sample.shard, through: UInt64.max)]
+        case .inboxes: [.inboxes([0, UInt64.max].map { Watermark(peer: Sample.shard, through: $0) })]
         case .registered: Sample.clientRecords.map { .registered($0, created: $0.state == .active) }
         case .reserved: Sample.reserveAnswers.map { .reserved($0) }
         case .asked: Sample.asks.map { .asked($0) }

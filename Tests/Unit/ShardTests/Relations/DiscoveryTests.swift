@@ -64,6 +64,32 @@ struct DiscoveryTests {
         #expect(try crawl.shards.counts().pending == 20)
     }
 
+    @Test("names from several shards in one entry share a claim, count once if it is repeated, and keep the budget")
+    func N2_sharedEntry() throws {
+        let crawl = try Crawl(shards: 4) { ($0.maxDepth, $0.dailyBudget, $0.discoverFor) = (1, 50, [.dmcheck]) }
+        let (shards, owners) = (crawl.shards, (0..<8).map { "owner\($0)" })
+        let leases = try owners.map { try crawl.lease($0) }
+        for (place, lease) in leases.enumerated() {
+            try crawl.report([Crawl.part(owners[place], Crawl.names(10 * place..<10 * place + 20))], lease)
+        }
+        for id in shards.ids { try shards.apply(.jobStep, to: id) }
+        func batch(from source: ShardID, to target: ShardID) throws -> EventBatch? {
+            let found = try shards.query(.outbox(target: target, after: 0, limit: 1000), of: source)
+            guard case .outbox(let first, let events) = found else { return nil }
+            return EventBatch(source: source, first: first, events: events)
+        }
+
+        for target in shards.ids {
+            let entry = Command.inboxes(try shards.ids.compactMap { try batch(from: $0, to: target) })
+            #expect(try shards.apply(entry, to: target) == shards.apply(entry, to: target))
+            let sent = try #require(try batch(from: target, to: shards.ids[0])).events
+            #expect(sent.count { if case .graph(.budgetAsked) = $0 { true } else { false } } == 1)
+        }
+        try crawl.settle()
+        let counts = try crawl.discovery()
+        #expect([counts.discovered, counts[.dailyBudget], counts[.alreadyMarked], counts.underWay] == [50, 40, 70, 0])
+    }
+
     @Test("an operator continues from the stored lists, with a greater depth or the next day's budget")
     func continued() throws {
         let crawl = try Crawl { ($0.dailyBudget, $0.discoverFor) = (10, [.dmcheck]) }

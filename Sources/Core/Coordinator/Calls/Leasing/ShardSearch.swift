@@ -28,7 +28,7 @@ struct ShardSearch: Sendable {
 
     /// The shards of this attempt that may still have work in the lane, in their order.
     func remaining(in lane: Lane, by leasing: LeasingContext) -> [ShardID] {
-        let withWork = leasing.shardsWithWork(for: service, lane: lane, without: exhausted)
+        let withWork = Set(leasing.shardsWithWork(for: service, lane: lane, without: exhausted))
         return (lane == .urgent ? urgent : normal).filter(withWork.contains)
     }
 

@@ -1,0 +1,91 @@
+import HashRing
+import ShardMessages
+import Values
+
+/// Proposes the due events for one target in one log entry. They may come from all the shards that this node leads.
+struct Delivery: Duty {
+    /// The sources of the entry's batches.
+    typealias Step = [ShardID]
+
+    let target: ShardID
+
+    func begin(in node: inout NodeContext) {
+        let batches = node.takeBatches(toward: target)
+        guard !batches.isEmpty else { return node.end() }
+        // A client that has reported asks for its next lease at once. Its home then takes both commands together.
+        let mayWait = batches.allSatisfy {
+            $0.events.allSatisfy(\.followsEveryReport) && !node.isAwaited(OutboxPair(source: $0.source, target: target))
+        }
+        node.propose(.delivering(batches), to: target, then(batches.map(\.source)), mayWait: mayWait)
+    }
+
+    func resume(at sources: [ShardID], with reply: Reply, in node: inout NodeContext) {
+        var watermarks = reply.watermarks[...]
+        for source in sources {
+            let pair = OutboxPair(source: source, target: target)
+            node.note(.deliveryEnded(pair, through: watermarks.popFirst()?.through))
+        }
+        node.end()
+    }
+}
+
+/// Delivers a batch that this node must first read from the source's outbox, as after a change of leader.
+struct StoredDelivery: Duty {
+    enum Step { case read, applied }
+
+    let pair: OutboxPair
+    /// The events that the target has not confirmed.
+    let numbers: ClosedRange<UInt64>
+
+    func begin(in node: inout NodeContext) {
+        let query = Query.outbox(target: pair.target, after: numbers.lowerBound - 1, limit: Limits.eventsPerDelivery)
+        node.ask(query, of: pair.source, then(.read))
+    }
+
+    func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
+        switch step {
+        case .read:
+            guard case .answer(.outbox(let first, let events)) = reply else {
+                return node.end(with: .deliveryEnded(pair, through: nil))
+            }
+            // If the outbox is empty, all events were already acknowledged.
+            guard !events.isEmpty else { return node.end(with: .deliveryEnded(pair, through: numbers.upperBound)) }
+            if first > numbers.lowerBound, node.registry.stateVersion >= StateVersion.recoveryEvents {
+                // The target has lost events that it had acknowledged, or the source has skipped numbers.
+                node.propose(.skipEvents(source: pair.source, through: first - 1), to: pair.target, then(.applied))
+            } else {
+                node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, then(.applied))
+            }
+        case .applied: node.end(with: .deliveryEnded(pair, through: reply.watermarks.first?.through))
+        }
+    }
+}
+
+extension Reply {
+    fileprivate var watermarks: [Watermark] {
+        if case .outcome(let outcome) = self { outcome.watermarks } else { [] }
+    }
+}
+
+extension OutboxEvent {
+    /// The event is delivered at the next multiple of this time, or at once if that is zero.
+    func round(amongShards shards: Int) -> Duration {
+        guard case .graph(let event) = self else { return isRoutine ? Limits.routineDelay : .zero }
+        return switch event {
+        case .found, .budgetGranted, .settled: Limits.discoveryRound(shards: shards)
+        // All claims go to one shard, so they share entries without waiting.
+        case .budgetAsked, .listsInUse, .names: .zero
+        }
+    }
+
+    /// Whether a client's home gets such an event for each finished lease.
+    fileprivate var followsEveryReport: Bool {
+        switch self {
+        case .leaseEnded, .resultsAccepted: true
+        case .graph, .revert, .leaseDead, .compared, .trustChanged, .faults, .datasetDropped, .datasetChanged, .account,
+            .measured,
+            .rootChanged, .review, .contactsFiled, .recovery:
+            false
+        }
+    }
+}
