@@ -81,17 +81,30 @@ struct Bench: AsyncParsableCommand {
     @Flag(help: "Time the steps of the cluster's protocols in memory.")
     var protocols: Bool = false
 
+    @Flag(help: "Compare clusters of more nodes and more shards by their processor time.")
+    var scale: Bool = false
+
+    @Option(help: "With --scale: a cluster of 3 to 24 nodes, such as 6x104. The others are compared with the first.")
+    var shape: [ClusterShape] = []
+
+    @Flag(help: "Take ten million users on one node through import, checks, export, backup and restore.")
+    var large: Bool = false
+
+    @Option(help: "With --large: the node's --memory.")
+    var memory: Int?
+
     @Flag(help: "Measure only the baselines.")
     var baselineOnly = false
 
     func validate() throws {
         let choices = [
-            cluster, relations, trust, instructions, check, dataset, graph, history, protocols, baselineOnly,
+            cluster, relations, trust, instructions, check, dataset, graph, history, protocols, scale, large,
+            baselineOnly,
         ]
         guard choices.count(where: \.self) <= 1 else {
             throw ValidationError(
                 "choose only one of --cluster, --relations, --trust, --instructions, --check, --dataset, --graph, --history, "
-                    + "--protocols and --baseline-only"
+                    + "--protocols, --scale, --large and --baseline-only"
             )
         }
         if shardMegabytes != nil, !cluster { throw ValidationError("--shard-megabytes goes with --cluster") }
@@ -102,11 +115,14 @@ struct Bench: AsyncParsableCommand {
         if overload, !cluster || reboots || shardMegabytes != nil {
             throw ValidationError("--overload goes with --cluster, but not with --reboots or --shard-megabytes")
         }
+        if !shape.isEmpty, !scale { throw ValidationError("--shape goes with --scale") }
+        if memory != nil, !large { throw ValidationError("--memory goes with --large") }
         if follows, !relations { throw ValidationError("--follows goes with --relations") }
         if let rebootMegabytes, rebootMegabytes < 1 { throw ValidationError("--reboot-megabytes must be at least 1") }
-        if quick && (trust || instructions || history || graph || protocols || shardMegabytes != nil) {
+        if quick && (trust || instructions || history || graph || protocols || scale || shardMegabytes != nil) {
             throw ValidationError(
-                "--quick goes only with the default measurement, --cluster, --relations, --check and --dataset")
+                "--quick goes only with the default measurement, --cluster, --relations, --large, --check and --dataset"
+            )
         }
         if graph || protocols, users != nil {
             throw ValidationError("this measurement has a fixed size; leave --users out")
@@ -155,6 +171,14 @@ struct Bench: AsyncParsableCommand {
                 if !follows { try await measured.measure(quick: quick) }
             }
             try show(costs.figures + measured.figures, outcome)
+        } else if scale {
+            var measured = ScaleRun(run: run, shapes: shape.isEmpty ? ClusterShape.usual : shape)
+            let outcome = await outcome { try await measured.measure() }
+            try show(measured.figures, outcome)
+        } else if large {
+            var measured = LargeListRun(run: run.part("large", users: self.users ?? 10 * Limits.users), memory: memory)
+            let outcome = await outcome { try await measured.measure(quick: quick) }
+            try show(measured.figures, outcome)
         } else if instructions {
             try show(await InstructionsRun(run: run).measure(), .success(()))
         } else if check {

@@ -99,12 +99,12 @@ extension Endpoints {
     private func limits(_ settings: ClusterSettings) -> [(name: String, value: Int, unit: String, source: String)] {
         let service = ServiceSettings()
         return [
-            ("users", 1_000_000, "users", "measured; limited by disk space"),
+            ("users", 10_000_000, "users", "no bound, but the most that were measured; only the disks limit them"),
             (
                 "clients", HTTPLimits().connections, "clients a node at once",
                 "each connected client needs one connection; offline clients do not count"
             ),
-            ("nodes", 400, "members", "twice the largest size at which placement was measured"),
+            ("nodes", 400, "members", "a bound; the largest cluster that was measured had 24"),
             ("replicas", CommonLimits.replicaCounts.upperBound, "replicas of a shard", "a write waits for a majority"),
             ("bucketSize", service.bucketSize, "users", "a client checks 180 users in 15 minutes by default"),
             (
@@ -113,7 +113,7 @@ extension Endpoints {
             ),
             (
                 "shards", CommonLimits.shardCounts.upperBound, "shards",
-                "chosen when the cluster is founded; each shard adds load even to an idle node"
+                "a bound, measured on three nodes; chosen at the founding, and each adds load to an idle node"
             ),
             ("screenName", XPlatform.longestName, "characters", "the longest name that X allows"),
             ("handle", BlueskyPlatform.longestName, "characters", "a Bluesky handle is a domain name"),

@@ -48,11 +48,16 @@ struct ClusterRun {
     }
 
     mutating func found() async throws {
-        run.note("founding a cluster of \(Limits.nodes) nodes")
-        nodes["n1"] = node("n1")
-        try await run.start(node("n1"))
-        for number in 2...Limits.nodes { try await join("n\(number)") }
+        try await start(nodes: Limits.nodes)
         try await settled()
+    }
+
+    /// - Parameter options: for the founder.
+    mutating func start(nodes count: Int, options: [String] = []) async throws {
+        run.note("founding a cluster of \(count) nodes")
+        nodes["n1"] = node("n1")
+        try await run.start(node("n1"), options)
+        for number in 2...count { try await join("n\(number)") }
     }
 
     func endpoint(_ name: String) throws -> Endpoint { try run.endpoint(of: node(name)) }
@@ -217,7 +222,7 @@ struct ClusterRun {
         ]
     }
 
-    private func receivedByAll() async throws -> Double {
+    func receivedByAll() async throws -> Double {
         var sum = 0.0
         for name in names { sum += try await received(name) }
         return sum

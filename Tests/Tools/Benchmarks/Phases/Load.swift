@@ -10,13 +10,15 @@ extension Run {
     }
 
     /// Raises the limits that would cap the measurement, and registers the volunteers.
-    func enrol(_ node: NodeProcess, _ connection: OperatorConnection) async throws -> [Enrolled] {
+    func enrol(_ node: NodeProcess, _ connection: OperatorConnection, count: Int = Limits.volunteers) async throws
+        -> [Enrolled]
+    {
         let settings =
             #"{"requestsPerSecondPerClient":100000,"registrationsPerMinutePerSource":1000,"#
             + #""unreportedUsersPerSource":1000000}"#
         try await connection.call("PATCH", "/v1/settings", body: Array(settings.utf8))
         var enrolled: [Enrolled] = []
-        for number in 1...Limits.volunteers {
+        for number in 1...count {
             let client = String(7000 + number)
             let secret = String(repeating: "s", count: 40) + client
             let body = """

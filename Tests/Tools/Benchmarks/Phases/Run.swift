@@ -74,6 +74,11 @@ struct Run {
         return (clock.now - began).seconds
     }
 
+    /// A measurement of its own, in a folder below this one.
+    func part(_ name: String, users: Int) -> Run {
+        Run(program: program, folder: "\(folder)/\(name)", port: port, users: users, group: group, note: note)
+    }
+
     func node(_ number: Int) -> NodeProcess { NodeProcess(number, in: folder, basePort: port - 10) }
 
     /// Starts a node and waits until it is ready.
@@ -106,6 +111,9 @@ struct Run {
 
     /// The part of `GET /v1/counts` that a measurement waits for.
     struct Counts: Decodable {
+        struct Discovery: Decodable { let underWay, discovered: Int }
+
+        let discovery: Discovery?
         let unmarked: Int
         let pending: Int
         let bucketed: Int
