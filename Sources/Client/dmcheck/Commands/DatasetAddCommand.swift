@@ -122,7 +122,10 @@ extension DatasetCommand {
             var dataset: Dataset = answer.value
             if file.group != nil { dataset.reading = nil }
             if let group = file.group { Terminal.printError(TextTable.facts(group.facts)) }
+            let warnings = dataset.reading?.hints?.filter { $0.contains("--contacted-column") } ?? []
+            dataset.reading?.hints?.removeAll(where: warnings.contains)
             Terminal.output(cluster.json ? try answer.json.line : dataset.text)
+            for warning in warnings { Terminal.printError("dmcheck: warning: \(warning)") }
             if let link = (old?.sources ?? old?.source.map { [$0] })?.joined(separator: " "), dataset.source == nil {
                 Terminal.printError(
                     "dmcheck: --replace has removed the dataset's group, so rechecks no longer read it (--keep-source keeps "

@@ -52,10 +52,14 @@ package struct ContactColumns: Sendable {
     /// - Parameter contactedColumn: the heading of ``ticks``.
     package init(of layout: TableLayout, contactedColumn: String? = nil) throws(TableError) {
         let own: [Int] = layout.headings.indices.filter { $0 != layout.accountColumn }
-        /// The heading with the most prefixes is dmcheck's, because it has made way for the others.
+        /// The heading with the most prefixes is dmcheck's, because it has made way for the others. Next comes the one
+        /// that is spelt as dmcheck does.
         func added(_ name: String) -> Int? {
-            own.filter { Self.withoutPrefixes(layout.headings[$0]) == name }
-                .max { (layout.headings[$0].utf8.count, $0) < (layout.headings[$1].utf8.count, $1) }
+            func rank(_ column: Int) -> (Int, Int, Int) {
+                let heading = layout.headings[column]
+                return (heading.foldedHeading.utf8.count, heading.hasSuffix(name) ? 1 : 0, column)
+            }
+            return layout.columns(headed: name).filter(own.contains).max { rank($0) < rank($1) }
         }
         let found: [Int?] = AnswerTable.noteColumns.map(added)
         pair = layout.shape.answerColumns.isEmpty ? nil : found[0].map { (time: $0, note: found[1]) }
@@ -63,9 +67,9 @@ package struct ContactColumns: Sendable {
             ticks = nil
             return
         }
-        func folded(_ text: String) -> String { text.trimmingCharacters(in: .whitespaces).lowercased() }
         ticks =
-            own.first { layout.headings[$0] == wanted } ?? own.first { folded(layout.headings[$0]) == folded(wanted) }
+            own.first { layout.headings[$0] == wanted }
+            ?? own.first { layout.headings[$0].foldedHeading == wanted.foldedHeading }
         guard ticks == nil else { return }
         let others: String = own.prefix(20).map { TableError.quoted(layout.headings[$0]) }.joined(separator: ", ")
         throw TableError(
@@ -74,15 +78,16 @@ package struct ContactColumns: Sendable {
             field: "contactedColumn")
     }
 
-    private static func withoutPrefixes(_ heading: String) -> Substring {
-        var rest: Substring = heading[...]
-        while rest.hasPrefix(AnswerColumn.prefix) { rest = rest.dropFirst(AnswerColumn.prefix.count) }
-        return rest
+    /// The columns that `check` reads as contacts, but an upload does not.
+    func unusedHeadings(in layout: TableLayout) -> [String] {
+        layout.columns(headed: "contactedAt").filter { ![layout.accountColumn, pair?.time, ticks].contains($0) }
+            .map { layout.headings[$0] }
     }
 
     /// A heading that seems to say who was contacted, to offer as `contactedColumn`.
     package func suggestion(in layout: TableLayout) -> String? {
-        layout.headings.enumerated().first { column, heading in
+        if let heading = unusedHeadings(in: layout).first { return heading }
+        return layout.headings.enumerated().first { column, heading in
             let words = Set(heading.lowercased().split { !$0.isLetter }.map(String.init))
             return column != layout.accountColumn && column != pair?.time && !words.isDisjoint(with: Self.tickWords)
                 && words.isDisjoint(with: Self.negations)

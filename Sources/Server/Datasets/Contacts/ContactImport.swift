@@ -75,6 +75,10 @@ final class ContactImport {
 
     /// Takes the columns out of the file's layout, and says what was done.
     func finish(_ layout: inout TableLayout) {
+        layout.notes.hints += columns.unusedHeadings(in: layout).map(TableError.quoted).map {
+            "the column \($0) is not read as contacts, so those people will be offered again; to take them from it, "
+                + "add the file with --replace --contacted-column \($0)"
+        }
         for column in takenColumns {
             layout.headings.remove(at: column)
             if column < layout.accountColumn { layout.accountColumn -= 1 }

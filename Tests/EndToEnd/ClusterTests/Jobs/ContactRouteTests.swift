@@ -181,6 +181,28 @@ struct ContactRouteTests {
         }
     }
 
+    @Test("the case and the spaces of the headings do not matter, and an unused column of contacts is named")
+    func spellings() async throws {
+        try await run { office, _ in
+            let spellings = ["Contacted at,Note", "ContactedAt, note", "contactedAt ,NOTE", "DMCHECK_CONTACTEDAT,note"]
+            for (number, pair) in spellings.enumerated() {
+                let rows = [Self.answered(1) + ",2026-03-04,pitched"]
+                let added = try await office.add("table\(number)", rows, header: Self.answerHeader + "," + pair)
+                #expect(added["contacted"] == 1, "\(pair)")
+                #expect(try await office.column("note", "table\(number)") == ["pitched"])
+                #expect(!added["reading"]["hints"].description.contains("--contacted-column"))
+            }
+
+            let own = try await office.add("own", ["h1.example,2026-03-04"], header: "handle,Contacted at")
+            let both = try await office.add(
+                "both", [Self.answered(1) + ",,2026-03-04"], header: Self.answerHeader + ",contactedAt,Contacted at")
+            for added in [own, both] {
+                let hints = added["reading"]["hints"].array.compactMap(\.string)
+                #expect(hints.contains { $0.contains("--contacted-column") && $0.contains("Contacted at") })
+            }
+        }
+    }
+
     @Test("contactedAt counts without note, and an upload says what it does not take from an answer table")
     func partsOfAnAnswerTable() async throws {
         try await run { office, _ in
