@@ -60,13 +60,21 @@ package enum Limits {
     static let leaseWaitSeconds = 3
     /// Maximum workers per volunteer; well above the default cap of 10 leases per client.
     package static let workers = 100
-    /// Failures in a row after which a checker rests, or counts as broken if it has never worked. An account that has
-    /// caused as many is given back.
+    /// A program is at fault itself once it has failed on this many different accounts in a row. Fewer may be those that
+    /// other volunteers have given back, which a cluster hands out first.
+    static let accountsBeforeBlame: Int = 20
+    /// Failures in a row of a checker at fault, after which it rests. An account that has caused as many is given back.
     package static let checkerFailures = 3
     /// Failures in a row after which the lease is given back. With the rests between them, they take two minutes.
     static let checkerFailuresBeforeRelease: Int = 6
-    /// The pause before a lease's next run, after a failure of the checker, and after the same failure again.
-    static let retrySeconds: (first: Double, later: Double) = (1, 4)
+    /// The pause before a lease's next run after a failure. It is shorter until the checker has worked, because somebody
+    /// who has just started it waits to learn whether it does.
+    static let retrySeconds: (usual: Double, onTrial: Double) = (1, 0.2)
+    /// The pauses between the attempts at one account. While the checker answers no other, it may be down, so the
+    /// attempts then cover two minutes.
+    static let attemptPauses: (usual: [Double], inDoubt: [Double]) = ([1, 4], [4, 15, 30, 60])
+    /// How long an account is first set aside if its checker may have been down. Each further time is four times as long.
+    static let doubtSeconds: Double = 120
     /// The first back-off for a checker that keeps failing. It doubles with each further failure.
     static let firstRestSeconds = 15.0
     /// The longest back-off: one platform window, after which most rate limits reset.

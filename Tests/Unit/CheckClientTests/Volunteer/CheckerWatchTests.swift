@@ -63,9 +63,9 @@ struct CheckerWatchTests {
         world.answer(.registered)
         world.answer(.leases([]))
         world.answer(world.grant(world.lease("a", users: 180)))
-        for _ in 0..<3 {
+        for _ in 0..<20 {
             world.endRun("a", failure: "exit status 2")
-            world.pass(5)
+            world.pass(0.5)
         }
         world.answer(.givenBack)
         guard case .failed(let message) = world.outcome else {
@@ -74,7 +74,7 @@ struct CheckerWatchTests {
         }
         #expect(message.contains("exit status 2"))
         #expect(world.waits.isEmpty)
-        #expect(world.volunteer.totals.checked <= 15, "the next start has users left to look up")
+        #expect(world.volunteer.totals.checked <= 30, "the next start has users left to look up")
     }
 
     @Test("a checker that crashes during a lease is restarted at once and wastes little of the platform's limit")
@@ -143,7 +143,7 @@ struct CheckerWatchTests {
     func keepsFailing() {
         var world = holding(100)
         world.check("a", 1)
-        for pause in [1.0, 1, 15, 30, 60] {
+        for pause in Array(repeating: 1.0, count: 21) + [15, 30, 60] {
             world.endRun("a", failure: "exit status 1")
             world.pass(pause)
         }

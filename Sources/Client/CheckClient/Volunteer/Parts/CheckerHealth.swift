@@ -2,16 +2,27 @@ import Values
 
 /// The checker's recent results and failures. They decide how many users it gets, and when.
 struct CheckerHealth: Sendable {
-    /// Failures since its last result.
+    /// Failures since its last result that count against it, and not against an account.
     private(set) var failures = 0
     /// Those among them that may have cost money.
     private(set) var chargedFailures = 0
-    /// Whether it has given any result since the program started.
-    private(set) var hasWorked = false
+    private(set) var lastResultAt: Double = -.infinity
+    /// The accounts on which a program has failed since then, as far as they matter.
+    private var failedOn: Set<UserReference> = []
+    private var lastFailure: String?
     /// No run starts before this time.
     private(set) var restUntil = -Double.infinity
     /// Results since its last failure.
     private var results = 0
+
+    /// Whether it has given any result since the program started.
+    var hasWorked: Bool { lastResultAt.isFinite }
+
+    /// Whether a program has failed on too many accounts for them to be the cause.
+    var isAtFault: Bool { failedOn.count >= Limits.accountsBeforeBlame }
+
+    /// The last failure of a program that has never worked, once it has failed on several accounts.
+    var failureOfTrial: String? { hasWorked || failedOn.count < 2 ? nil : lastFailure }
 
     /// Whether a program has failed so often that each lease gets one try, and is then given back.
     var seemsDown: Bool { failures >= Limits.checkerFailuresBeforeRelease }
@@ -20,15 +31,21 @@ struct CheckerHealth: Sendable {
     /// small until the checker has answered for a whole window of users.
     var largestRun: Int {
         switch results {
-        case 0: seemsDown ? 1 : Limits.usersOfFirstRun
+        case 0: seemsDown || failedOn.count > 1 ? 1 : Limits.usersOfFirstRun
         case ..<CommonLimits.lookupsPerWindow: Limits.usersOfEarlyRun
         default: .max
         }
     }
 
-    mutating func succeeded() {
-        (failures, chargedFailures, hasWorked) = (0, 0, true)
+    mutating func succeeded(now: Double) {
+        (failures, chargedFailures, lastResultAt, failedOn) = (0, 0, now, [])
         results += 1
+    }
+
+    mutating func note(_ failure: String, on user: UserReference?) {
+        if let user, !isAtFault { failedOn.insert(user) }
+        lastFailure = failure
+        results = 0
     }
 
     mutating func failed() {

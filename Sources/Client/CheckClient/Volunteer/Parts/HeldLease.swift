@@ -66,6 +66,8 @@ struct HeldLease: Sendable {
     private(set) var unanswered = 0
     /// Those of them that it would give none on again.
     private(set) var unanswerable: [String] = []
+    /// Those among these for which the checker may have been down.
+    private(set) var inDoubt: Set<String> = []
     /// How often a platform's answer has left each user out.
     private var omissions: [UserReference: Int] = [:]
     private var suspects: Suspects = Suspects()
@@ -161,15 +163,18 @@ extension HeldLease {
     var isProductive: Bool { if case .underWay(_, true) = run { true } else { false } }
 
     /// When a program may begin the next run; `nil` if it has one, or needs none.
-    var nextRunAt: Double? {
-        guard case .none(let notBefore) = run, !waiting.isEmpty, !releasing else { return nil }
-        return notBefore
+    func nextRun(of checker: CheckerHealth) -> Double? {
+        guard case .none(let notBefore) = run, let user = waiting.first, !releasing else { return nil }
+        return max(notBefore, suspects.failuresAlone[user]?.nextAttempt(checker) ?? notBefore)
     }
 
     var sizeOfNextRun: Int { suspects.sizeOfNextRun(from: waiting) }
 
-    /// Whether the users of a failed run are being tried one by one.
-    var isSearchingCause: Bool { waiting.first.map(suspects.awaitsOwnRun) ?? false }
+    /// Whether the checker has failed on each user that is left. Such a lease mostly waits, so it occupies no worker.
+    var hasOnlySuspects: Bool {
+        func isSuspect(_ user: UserReference) -> Bool { suspects.failuresAlone[user] != nil }
+        return !isChecked && waiting.allSatisfy(isSuspect) && beingChecked.values.allSatisfy(isSuspect)
+    }
 
     /// When to stop work on a lease that cannot be renewed: just before its deadline, in time to give back the rest.
     var endsAt: Double? {
@@ -246,9 +251,10 @@ extension HeldLease {
         return unanswered - before
     }
 
-    /// See ``Suspects/noteFailure(leaving:of:)``.
-    mutating func noteFailure(leaving users: [UserReference], of run: [UserReference]) -> Int {
-        suspects.noteFailure(leaving: users, of: run)
+    /// See ``Suspects/noteFailure(leaving:of:now:)``.
+    mutating func noteFailure(leaving users: [UserReference], of run: RunSchedule.Run, now: Double) -> Suspects.Record?
+    {
+        suspects.noteFailure(leaving: users, of: run, now: now)
     }
 
     mutating func noteHang() { hasHung = true }
@@ -310,7 +316,8 @@ extension HeldLease {
     }
 
     /// Stops the work on one user, and drops what has been read of its list.
-    mutating func giveUp(on name: String) {
+    mutating func giveUp(on name: String, isInDoubt: Bool = false) {
+        if isInDoubt { inDoubt.insert(name) }
         forgetList(of: name)
         endList(of: name)
         waiting.removeAll { $0.screenName == name }

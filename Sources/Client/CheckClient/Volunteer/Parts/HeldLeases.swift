@@ -69,7 +69,7 @@ struct HeldLeases: Sendable {
     /// Removes a lease that has ended normally.
     mutating func end(_ id: String, now: Double) -> HeldLease? {
         guard let ended = remove(id) else { return nil }
-        setAside.add(ended.unanswerable, of: ended.service, now: now)
+        setAside.addUsers(of: ended, now: now)
         return ended
     }
 

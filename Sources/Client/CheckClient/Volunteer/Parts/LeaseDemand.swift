@@ -23,15 +23,20 @@ struct LeaseDemand {
         }
     }
 
-    private func trial(of users: Int) -> Amount { (leases.allSatisfy { $0.isChecked } ? 1 : 0, users) }
+    private var active: [HeldLease] { leases.filter { !$0.hasOnlySuspects } }
+
+    private func trial(of users: Int) -> Amount {
+        (active.allSatisfy(\.isChecked) && leases.count < cap ? 1 : 0, users)
+    }
 
     /// One for each worker that will soon have nothing to do.
     private var leasesForWorkers: Int {
-        let supplied = leases.count {
+        let supplied = active.count {
             // A single list may take hours.
             !$0.waiting.isEmpty || $0.beingChecked.count > ($0.hasLists ? 0 : Limits.usersBeforeNextLease)
         }
-        return max(0, min(configuration.workers - supplied, min(cap, configuration.workers * 2) - leases.count))
+        return max(
+            0, min(configuration.workers - supplied, configuration.workers * 2 - active.count, cap - leases.count))
     }
 
     /// Nothing while the work in hand keeps the pace.

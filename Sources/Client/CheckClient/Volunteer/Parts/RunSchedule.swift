@@ -63,7 +63,7 @@ struct RunSchedule: Sendable {
         guard runs.count < configuration.workers else { return nil }
         let now = agenda.now
         for lease in choice.leases where now < lease.deadline && runs[lease.id] == nil {
-            guard let start = lease.nextRunAt, agenda.isDue(max(start, checker.restUntil)) else { continue }
+            guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.restUntil)) else { continue }
             let wanted = min(lease.sizeOfNextRun, checker.largestRun, choice.available)
             let count = min(wanted, window.available(now: now))
             let isWorthStarting = count > 0 && !window.opensSoon(now: now)
@@ -178,29 +178,25 @@ struct RunSchedule: Sendable {
     /// Runs that fail together count as one failure.
     func isFirstToFail(_ run: Run) -> Bool { checker.failures <= run.earlierFailures }
 
-    mutating func noteSuccess() { checker.succeeded() }
+    mutating func noteSuccess(now: Double) { checker.succeeded(now: now) }
+    mutating func note(_ failure: String, on user: UserReference?) { checker.note(failure, on: user) }
     mutating func noteChargedFailure() { checker.noteChargedFailure() }
     mutating func backOff(now: Double) { checker.backOff(now: now) }
     mutating func rest(_ seconds: Double, now: Double) { checker.rest(seconds, now: now) }
 
-    /// Counts a failure, and lets the checker rest after several. Returns whether it is broken.
-    ///
-    /// Only a checker that has never worked counts as broken: after several failures, or at once if a retry would have to
-    /// wait for the platform's limit.
-    ///
-    /// - Parameter isSearchingCause: whether some users of a failed run have not been tried alone yet.
-    mutating func countFailure(isSearchingCause: Bool, in agenda: inout Agenda) -> Bool {
+    /// Counts a failure against the checker, and lets one that has worked rest after several.
+    mutating func countFailure(in agenda: inout Agenda) {
         checker.failed()
-        let keepsFailing = checker.failures >= Limits.checkerFailures
-        guard checker.hasWorked else {
-            let mustWait = isIdle && window.nextMoment(now: agenda.now) >= agenda.now + Limits.shownWaitSeconds
-            return mustWait || (keepsFailing && !isSearchingCause)
-        }
-        if keepsFailing {
-            let seconds = checker.restAfterFailures(now: agenda.now)
-            agenda.say(.resting(failures: checker.failures, seconds: seconds))
-        }
-        return false
+        guard checker.hasWorked, checker.failures >= Limits.checkerFailures else { return }
+        let seconds = checker.restAfterFailures(now: agenda.now)
+        agenda.say(.resting(failures: checker.failures, seconds: seconds))
+    }
+
+    /// Whether a checker that has just failed is broken. Only one that has never worked can be: if it is at fault or keeps
+    /// hanging, or at once if a retry would have to wait for the platform's limit.
+    func isCheckerBroken(now: Double) -> Bool {
+        let mustWait = isIdle && window.nextMoment(now: now) >= now + Limits.shownWaitSeconds
+        return !checker.hasWorked && (mustWait || checker.isAtFault || checker.failures >= Limits.checkerFailures)
     }
 
     // MARK: Saved work

@@ -2,27 +2,33 @@
 /// platform again would only cost time or money.
 struct SetAsideUsers: Sendable {
     /// By service and name.
-    private var until: [[String]: Double] = [:]
+    private var periods: [[String]: (seconds: Double, end: Double)] = [:]
     /// Grants in a row that had no other users.
     private var emptyGrants: Int = 0
 
-    mutating func add(_ names: [String], of service: String, now: Double) {
-        if until.count + names.count > Limits.rememberedUsers { until = until.filter { $0.value > now } }
-        for name in names where until.count < Limits.rememberedUsers {
-            until[[service, name]] = now + Limits.memorySeconds
+    mutating func addUsers(of lease: HeldLease, now: Double) {
+        if periods.count + lease.unanswerable.count > Limits.rememberedUsers {
+            periods = periods.filter { $1.end > now }
+        }
+        for name in lease.unanswerable where periods.count < Limits.rememberedUsers {
+            let key = [lease.service, name]
+            let ifInDoubt = min(periods[key].map { 4 * $0.seconds } ?? Limits.doubtSeconds, Limits.memorySeconds)
+            let seconds = lease.inDoubt.contains(name) ? ifInDoubt : Limits.memorySeconds
+            periods[key] = (seconds, now + seconds)
         }
     }
 
     /// Leaves them unanswered in a new lease.
     func apply(to lease: inout HeldLease, now: Double) {
-        guard !until.isEmpty else { return }
+        guard !periods.isEmpty else { return }
         let service = lease.service
-        lease.leaveOut { until[[service, $0.screenName]] ?? now > now }
+        lease.leaveOut { periods[[service, $0.screenName]]?.end ?? now > now }
     }
 
-    /// The seconds to wait after a grant. They double while grants bring nothing else.
+    /// The seconds to wait after a grant. They grow while grants bring nothing else, slowly at first, because the next
+    /// grant may come from a shard that has other work.
     mutating func pause(after granted: [HeldLease]) -> Double {
         emptyGrants = granted.allSatisfy { $0.waiting.isEmpty && $0.unanswered > 0 } ? emptyGrants + 1 : 0
-        return min(Double(1 << min(emptyGrants, 10) - 1), Limits.longestSetAsidePauseSeconds)
+        return min(Double(1 << min(emptyGrants, 10) - 1) / 8, Limits.longestSetAsidePauseSeconds)
     }
 }

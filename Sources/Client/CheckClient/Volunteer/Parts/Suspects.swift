@@ -1,10 +1,28 @@
 /// Finds the user on which a checker of one's own fails, so that it holds back no other.
 ///
-/// The users of a failed run are tried again in groups, and those of a failed group one by one.
+/// The users of a failed run are tried again in groups, and those of a failed group one by one. A failure alone does not
+/// show whether the user or the checker is at fault. Other users do: the user is to blame if the checker has answered one
+/// of them since, and the checker if it fails on many (``CheckerHealth/isAtFault``).
 struct Suspects: Sendable {
+    /// The failures on one user.
+    struct Record: Sendable {
+        fileprivate(set) var count: Int = 0
+        fileprivate let firstAt: Double
+        fileprivate var lastAt: Double
+
+        /// Whether the checker may have been down all the time.
+        func isInDoubt(_ checker: CheckerHealth) -> Bool { checker.lastResultAt <= firstAt }
+
+        /// `nil` after the last attempt.
+        func nextAttempt(_ checker: CheckerHealth) -> Double? {
+            let pauses = isInDoubt(checker) ? Limits.attemptPauses.inDoubt : Limits.attemptPauses.usual
+            return pauses.dropFirst(count - 1).first.map { lastAt + $0 }
+        }
+    }
+
     /// The most users of a run that has this one. It never grows.
     private var largestRun: [UserReference: Int] = [:]
-    private var failuresAlone: [UserReference: Int] = [:]
+    private(set) var failuresAlone: [UserReference: Record] = [:]
 
     /// How many of the first users may be in one run.
     func sizeOfNextRun(from waiting: ArraySlice<UserReference>) -> Int {
@@ -12,26 +30,22 @@ struct Suspects: Sendable {
         return waiting.prefix(largestRun[first] ?? .max).prefix { largestRun[$0] == largestRun[first] }.count
     }
 
-    /// Whether the user has failed only together with others, and will now be tried alone.
-    func awaitsOwnRun(_ user: UserReference) -> Bool { largestRun[user] == 1 && failuresAlone[user] == nil }
-
-    /// - Parameters:
-    ///   - unanswered: the users that the run has left without a result.
-    ///   - run: all its users, in their order.
-    /// - Returns: for a run with one user, how often the checker has failed on it; otherwise 0.
-    mutating func noteFailure(leaving unanswered: [UserReference], of run: [UserReference]) -> Int {
-        let unreached = Self.unreached(unanswered, of: run)
+    /// - Parameter unanswered: the users that the run has left without a result.
+    /// - Returns: the user's failures so far, if the run had only one user.
+    mutating func noteFailure(leaving unanswered: [UserReference], of run: RunSchedule.Run, now: Double) -> Record? {
+        let unreached = Self.unreached(unanswered, of: run.users.map(\.user))
         let limit = unreached.count > Limits.usersOfFirstRun ? Limits.usersOfFirstRun : 1
         for user in unreached { largestRun[user] = limit }
         // The checker has gone on after these, so each is a failure of its own.
         for user in unanswered.dropLast(unreached.count) {
             largestRun[user] = 1
-            failuresAlone[user] = 1
+            failuresAlone[user] = Record(count: 1, firstAt: run.startedAt, lastAt: now)
         }
-        guard run.count == 1, let user = unanswered.first else { return 0 }
+        guard run.users.count == 1, let user = unanswered.first else { return nil }
 
-        failuresAlone[user, default: 0] += 1
-        return failuresAlone[user, default: 0]
+        failuresAlone[user, default: Record(firstAt: now, lastAt: now)].count += 1
+        failuresAlone[user]?.lastAt = now
+        return failuresAlone[user]
     }
 
     /// The users after the last one that a run has answered.

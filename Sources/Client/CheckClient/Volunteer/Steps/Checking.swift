@@ -39,7 +39,7 @@ extension Volunteer {
         case .refused(let notice): remark(notice, on: lease)
         case .taken(let isPaged):
             // A checker that always crashes in the middle of a list does not work.
-            if result.isFinal { runs.noteSuccess() }
+            if result.isFinal { runs.noteSuccess(now: agenda.now) }
             // A list that is never begun costs no page.
             if result.list != nil, !isPaged { counters.outlook.lists += 1 }
             if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
@@ -92,30 +92,45 @@ extension Volunteer {
     private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
     {
         counters.crashes += 1
-        let failuresAlone = leases.change(id) { $0.noteFailure(leaving: users, of: run.users.map(\.user)) } ?? 0
-        if failuresAlone >= Limits.checkerFailures { return blame(users[0], in: id, for: failure) }
+        runs.note(failure, on: users.first)
+        let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
+        if let record, isLastAttempt(record) {
+            return blame(users[0], in: id, for: failure, isInDoubt: record.isInDoubt(runs.checker))
+        }
 
-        let isRepeated = failuresAlone > 1
+        let pause = runs.checker.hasWorked ? Limits.retrySeconds.usual : Limits.retrySeconds.onTrial
         leases.change(id) { lease in
             lease.retry(users)
-            lease.endRun(nextAt: agenda.now + (isRepeated ? Limits.retrySeconds.later : Limits.retrySeconds.first))
+            lease.endRun(nextAt: agenda.now + pause)
         }
-        agenda.say(.checkerFailed(failure))
+        let isRepeated = record?.count ?? 0 > 1
+        agenda.say(.checkerFailed(isRepeated ? "\(failure), again on \(users[0].screenName)" : failure))
 
         // Another failure on the same user says nothing new about the checker.
-        if !isRepeated, runs.isFirstToFail(run) {
-            countFailure(failure, isSearchingCause: leases[id]?.isSearchingCause == true)
-        }
+        if runs.checker.isAtFault, !isRepeated, runs.isFirstToFail(run) { runs.countFailure(in: &agenda) }
+        if runs.isCheckerBroken(now: agenda.now) { stopBrokenChecker(after: failure) }
         if runs.checker.seemsDown { giveUp(id) }
     }
 
-    private mutating func blame(_ user: UserReference, in lease: String, for failure: String) {
-        leases.change(lease) { $0.giveUp(on: user.screenName) }
+    /// At the cap, further attempts would keep the volunteer from the other users, which alone can end a doubt.
+    private func isLastAttempt(_ record: Suspects.Record) -> Bool {
+        let isAtCap = leases.all.count >= requests.cap
+        return record.nextAttempt(runs.checker) == nil || isAtCap && record.count >= Limits.checkerFailures
+    }
+
+    private mutating func blame(_ user: UserReference, in lease: String, for failure: String, isInDoubt: Bool = false) {
+        leases.change(lease) { $0.giveUp(on: user.screenName, isInDoubt: isInDoubt) }
         agenda.say(.failsOn(screenName: user.screenName, failure))
     }
 
-    private mutating func countFailure(_ failure: String, isSearchingCause: Bool = false) {
-        guard runs.countFailure(isSearchingCause: isSearchingCause, in: &agenda) else { return }
+    /// Call it when no further user is to be had. Stops if the checker has failed on all so far.
+    mutating func endTrial() {
+        guard let failure = runs.checker.failureOfTrial, leases.all.allSatisfy(\.hasOnlySuspects) else { return }
+        stopBrokenChecker(after: failure)
+    }
+
+    private mutating func stopBrokenChecker(after failure: String) {
+        guard !isStopping else { return }
         stop(.failed("the checker does not give a single result: \(failure); try it by hand on one user"))
     }
 
@@ -138,7 +153,8 @@ extension Volunteer {
                 continue
             }
             counters.crashes += 1
-            countFailure(silence)
+            runs.countFailure(in: &agenda)
+            if runs.isCheckerBroken(now: agenda.now) { stopBrokenChecker(after: silence) }
         }
     }
 

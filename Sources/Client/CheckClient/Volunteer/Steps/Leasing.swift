@@ -61,6 +61,7 @@ extension Volunteer {
         } else if let pause {
             let isAtCap = grant.outstanding >= grant.cap
             requests.pause(pause, untilLeaseEnds: isAtCap && runs.kind.isConcurrent, now: agenda.now)
+            if !isAtCap { endTrial() }
             guard leases.isEmpty, !isStopping else { return }
             waits.announceNoGrant(
                 grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
@@ -182,6 +183,8 @@ extension Volunteer {
 
         if spending.isUsedUp {
             guard leases.isEmpty, !requests.isUnderWay else { return }
+            endTrial()
+            if case .stopping(_, let outcome) = phase { return finish(outcome) }
             agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
             finish(.stopped)
         } else if let reopening = spending.reopening(now: agenda.now) {
