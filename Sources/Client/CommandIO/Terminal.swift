@@ -1,6 +1,7 @@
 import CheckClient
 import Foundation
 import Logging
+import Synchronization
 import Values
 
 /// Standard output and standard error. All text for people passes through here and is escaped with
@@ -42,7 +43,21 @@ package enum Terminal {
 
     /// Writes bytes to standard output; when that fails the program ends and says why.
     private static func output(_ bytes: [UInt8]) {
-        if let fault = writeAll(bytes, to: STDOUT_FILENO) { leave(after: fault) }
+        guard let fault = writeAll(bytes, to: STDOUT_FILENO) else { return }
+        guard fault == EPIPE, outlastsPipe.load(ordering: .relaxed) else { leave(after: fault) }
+        isPipeClosed.store(true, ordering: .relaxed)
+    }
+
+    private static let outlastsPipe: Atomic<Bool> = Atomic(false)
+    private static let isPipeClosed: Atomic<Bool> = Atomic(false)
+
+    /// Runs a job to its end even if the reader of its output leaves early, as `head` does. Only then does the closed
+    /// pipe end the program.
+    package static func finishingDespiteClosedPipe(_ job: () async throws -> Void) async rethrows {
+        signal(SIGPIPE, SIG_IGN)
+        outlastsPipe.store(true, ordering: .relaxed)
+        defer { if isPipeClosed.load(ordering: .relaxed) { leave(after: EPIPE) } }
+        try await job()
     }
 
     /// Writes all bytes, however many calls that takes. Returns the system's error number, if there is one.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CheckClient
+import CommandIO
 import Cryptography
 
 /// The command line: `dmcheck COMMAND`.
@@ -50,8 +51,10 @@ struct Dmcheck: AsyncParsableCommand {
     static func main() async {
         Libcrypto.skipCleanupAtExit()
         do {
-            try CommandSuggestion.refuseUnknownCommand(in: Array(CommandLine.arguments.dropFirst()))
+            let arguments = Array(CommandLine.arguments.dropFirst())
+            try CommandSuggestion.refuseUnknownCommand(in: arguments)
             var command = try await asyncParseAsRoot()
+            for warning in ArgumentWarnings(arguments).all { Terminal.printError("dmcheck: warning: \(warning)") }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

@@ -3,6 +3,7 @@
 import csv
 import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -43,13 +44,16 @@ class Truth(unittest.TestCase):
         except OSError:
             return None
 
-    def check(self, *words):
+    def run_check(self, *words, stdout=subprocess.PIPE):
         environment = {
             **os.environ, "DMCHECK_BLUESKY_URL": self.url, "DMCHECK_X_URL": self.url, "DMCHECK_BLUESKY_RATE": "1000",
             "no_proxy": "*", "XDG_STATE_HOME": str(self.folder / "state"),
         }
-        command = [built_program(), "check", *words, "--from", "me.example", "-o", "answers.csv"]
-        run = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+        command = [built_program(), "check", *words, "--from", "me.example"]
+        return subprocess.run(command, cwd=self.folder, env=environment, stdout=stdout, stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
+
+    def check(self, *words):
+        run = self.run_check(*words, "-o", "answers.csv")
         self.assertEqual(run.returncode, 0, run.stderr)
         with (self.folder / "answers.csv").open(encoding="utf-8-sig") as table:
             return list(csv.DictReader(table))
@@ -58,6 +62,23 @@ class Truth(unittest.TestCase):
         followers = [account for account in self.truth() if account["isFollower"]]
         self.assertGreater(len(followers), 100)
         self.assertCountEqual(cells(self.check()), cells(followers))
+
+    def test_a_closed_pipe_leaves_no_old_answers(self):
+        reader, writer = os.pipe()
+        os.close(reader)
+        self.addCleanup(os.close, writer)
+        self.assertEqual(self.run_check(stdout=writer).returncode, -signal.SIGPIPE)
+        self.assertEqual(list(self.folder.glob("state/dmcheck/check-*")), [])
+
+    def test_a_run_that_goes_on_names_the_age_of_its_work(self):
+        with open("/dev/full", "w") as full:
+            self.assertEqual(self.run_check(stdout=full).returncode, 1)
+        for marker in self.folder.glob("state/dmcheck/check-*/begun"):
+            os.utime(marker, (0, marker.stat().st_mtime - 3 * 86400))
+        self.assertRegex(self.run_check().stderr, "going on: .* began 3 d.* ago; --fresh")
+
+    def test_an_ignored_sender_is_named(self):
+        self.assertIn("write --from you.example,me.example", self.run_check("--from", "you.example").stderr)
 
     def test_a_file_with_accounts_as_people_type_them(self):
         accounts = self.truth()

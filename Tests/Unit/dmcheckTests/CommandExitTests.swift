@@ -57,6 +57,10 @@ struct CommandExitTests {
             ("not-found", "no such user", nil, "no such user"),
             ("forbidden", "only a client may do this", nil, "only a client may do this"),
             ("invalid-fields", "1 to 5", "uses", "uses is not valid: 1 to 5"),
+            (
+                "invalid-fields", "The file cannot be used: it is empty.", "screenName",
+                "The file cannot be used: it is empty"
+            ),
             ("quarantined", "spam", nil, "Title (spam); ask an operator to reinstate the client"),
         ] as [(String, String, String?, String)])
     func noChain(slug: String, detail: String, field: String?, line: String) {

@@ -136,7 +136,8 @@ package struct BlueskyGroups: GroupSource {
         guard let profile = response.decoded(as: ActorProfile.self) else { throw BlueskyChecker.unreadable }
         guard !profile.hasOptedOut else {
             throw GroupRefusal(
-                "its owner \(actor) has opted out: the account asks not to be shown to logged-out viewers")
+                "its owner \(actor) has opted out: the account asks not to be shown to logged-out viewers "
+                    + "(in Bluesky: Settings, Privacy and security, Logged-out visibility)")
         }
         return profile
     }

@@ -166,7 +166,10 @@ final class GroupDownload {
         try accept(await titles())
         let start: [GroupProgress] = await Self.progress(of: excepted + parts)
         let saved: Int = start.map(\.members).reduce(0, +)
-        if saved > 0 { progress.tell("going on: \(saved) members are read already") }
+        if saved > 0 {
+            let remedy = purpose == .dataset && !parts.isEmpty ? "" : "; --fresh starts again"
+            progress.tell(kept.announcement(of: "\(saved) members are read") + remedy)
+        }
         if let agreed = try await confirmCost() { reading.allowance = agreed }
         progress.begin(at: start)
 

@@ -56,7 +56,7 @@ struct CheckRun: Sendable {
         let node: RunningNode = try await startNode(in: kept)
         let result: Result<CheckSummary, any Error>
         do {
-            result = .success(try await work(in: node))
+            result = .success(try await work(in: node, keptIn: kept))
         } catch {
             result = .failure(error)
         }
@@ -147,7 +147,7 @@ struct CheckRun: Sendable {
             && (try? Recovery.run(kept.nodeFolder, gone: nil, at: Wording.time(Date()))) != nil
     }
 
-    private func work(in node: RunningNode) async throws -> CheckSummary {
+    private func work(in node: RunningNode, keptIn kept: KeptWork) async throws -> CheckSummary {
         try await CheckCrew.prepare(for: plan, socket: node.socket)
         let datasets: [CheckDatasets] = try await store(in: node.datasets)
         var progress = DatasetProgress()
@@ -156,7 +156,8 @@ struct CheckRun: Sendable {
             plan, columns: file.source.origin.isFile ? columns.map(\.input.heading) : [], socket: node.socket,
             datasets: datasets, progress: progress)
         if !plan.json, progress.accounts(where: \.isDone) > 0 {
-            Terminal.printError("going on: \(progress.accounts(where: \.isDone)) accounts are answered already")
+            let done = "\(progress.accounts(where: \.isDone)) accounts are answered"
+            Terminal.printError(kept.announcement(of: done) + "; --fresh starts again")
         }
         // Ask before the signal handler is installed, so that Ctrl-C still ends the prompt.
         try crew.confirmCost()

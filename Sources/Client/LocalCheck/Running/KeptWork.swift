@@ -1,3 +1,4 @@
+import API
 import CommandIO
 import Cryptography
 import Foundation
@@ -50,6 +51,14 @@ final class KeptWork: Sendable {
     }
 
     deinit { close(lock) }
+
+    /// Tells the user that a run goes on with this work, of which `done` says how far it has come.
+    func announcement(of done: String) -> String {
+        let began =
+            try? FileManager.default.attributesOfItem(atPath: "\(path)/\(Self.marker)")[.modificationDate] as? Date
+        let age = Wording.duration(seconds: max(1, Date().timeIntervalSince(began ?? Date())))
+        return "going on: \(done) already, by a run that began \(age) ago"
+    }
 
     func remove() { try? FileManager.default.removeItem(atPath: path) }
 

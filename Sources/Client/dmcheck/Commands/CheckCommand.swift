@@ -234,6 +234,7 @@ struct CheckCommand: AsyncParsableCommand {
     func run() async throws {
         var plan: CheckPlan = try plan()
         plan.warnings = warningsAboutExcept(in: CommandLine.arguments)
-        try await plan.run()
+        // Otherwise the finished work would stay, and the next run would repeat its old answers.
+        try await Terminal.finishingDespiteClosedPipe(plan.run)
     }
 }

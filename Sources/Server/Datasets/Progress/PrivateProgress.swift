@@ -161,7 +161,9 @@ extension Sender {
         case .notChecked, .active: "the sender \(label) is not looked up yet"
         case .missing: "the sender \(label) does not exist on Bluesky, or is deactivated"
         case .suspended: "the sender \(label) is suspended on Bluesky"
-        case .optedOut: "the sender \(label) has opted out: it asks not to be shown to logged-out viewers"
+        case .optedOut:
+            "the sender \(label) has opted out: it asks not to be shown to logged-out viewers (its owner can change "
+                + "that in Bluesky under Settings, Privacy and security, Logged-out visibility)"
         case .deleted: "a sender was deleted from this cluster"
         }
     }

@@ -99,7 +99,10 @@ export class GroupReader {
   /** @param {string} actor @returns {Promise<any>} */
   async #owner(actor) {
     const profile = await this.#get("actor.getProfile", { actor }, `the account ${actor}`, body => isDID(body.did));
-    if (hasOptedOut(profile)) throw new GroupRefusal(`${actor} asks not to be shown to logged-out visitors, so this group is not read.`);
+    if (hasOptedOut(profile)) {
+      const setting = "In Bluesky, that is under Settings, Privacy and security, Logged-out visibility.";
+      throw new GroupRefusal(`${actor} asks not to be shown to logged-out visitors, so this group is not read. ${setting}`);
+    }
     return profile;
   }
 
