@@ -90,11 +90,16 @@ package enum Limits {
     static let acknowledgementDelay = Duration.seconds(1)
     /// The round in which passed spot checks and pointers to accounts are delivered, unless another event takes them along.
     static let routineDelay = Duration.seconds(1)
+    /// The rounds of so many targets begin together, and share writes and messages. The next targets follow after an eighth
+    /// of a round, so that no turn of the coordinator takes long.
+    static let targetsInStep: Int = 128
+    /// Outboxes that are read at the same time. A node that takes over hundreds of shards may find one for each pair.
+    static let outboxReads: Int = 256
     /// The round in which failed deliveries are repeated.
     static let deliveryRetry = Duration.milliseconds(200)
     /// The round in which discovery's events are delivered. The more shards a list is spread over, the fewer names each
     /// gets, so the longer they are gathered. Up to 16 shards nothing waits. A name is added after two rounds.
-    static func discoveryRound(shards: Int) -> Duration { .milliseconds(min(5 * max(0, shards - 16), 1000)) }
+    static func discoveryRound(shards: Int) -> Duration { .milliseconds(min(10 * max(0, shards - 16), 1000)) }
 
     /// How often a client's last access is written, at most.
     static let touchInterval = Duration.seconds(60)
@@ -222,6 +227,8 @@ package enum Limits {
     static let digestTimeout = Duration.seconds(5)
     static let digestRetry = Duration.milliseconds(50)
 
+    /// A batch of Raft messages ends once its entries have this size.
+    static let raftBatchBytes: Int = 1 << 20
     /// Heartbeats of all groups are sent at multiples of this, so that they share a message.
     static let heartbeatGrid = Duration.milliseconds(150)
     /// Raft's heartbeat interval. It is below the grid, so that a timer that fires late does not skip the next multiple.
@@ -277,6 +284,8 @@ package enum Limits {
     /// Shards led here that get new replicas at the same time. Creating so many files holds up the other shards of the
     /// receiver for a few tenths of a second.
     static let copiesAtOnce = 16
+    /// How long a copy counts among those, so that a stuck receiver holds up no other.
+    static let copyTurn: Duration = .seconds(30)
     /// How long a new leader waits before it transfers leadership for balance: five gossip rounds. By then it knows
     /// whether the previous leader is shutting down.
     static let minimumLeadership = Duration.seconds(1)

@@ -11,7 +11,7 @@ package protocol NodeRules: RaftRules {
     func apply(_ command: RegistryCommand, at stamp: Timestamp, to registry: inout Registry) -> RegistryOutcome
     var entriesKeptForFollowers: UInt64 { get }
     var holdsLogForCopy: Bool { get }
-    var onReadOfGroups: (@Sendable (_ count: Int) -> Void)? { get }
+    var onGroupAccess: (@Sendable (_ count: Int) -> Void)? { get }
 }
 
 /// The correct rules, with none replaced.
@@ -41,5 +41,5 @@ extension NodeRules {
     package var holdsLogForCopy: Bool { true }
 
     /// Lets a test count the coordinator's work.
-    package var onReadOfGroups: (@Sendable (_ count: Int) -> Void)? { nil }
+    package var onGroupAccess: (@Sendable (_ count: Int) -> Void)? { nil }
 }

@@ -27,8 +27,8 @@ struct NodeState: ClusterFacts, Sendable {
     var hasCaughtUp: Bool = false
     var registryReplica = RegistryReplica()
     var snapshots = Snapshots()
-    /// The shards led here for which this node has registered a replica that has not caught up yet.
-    var copyingShards: Set<ShardID> = []
+    /// The shards led here for which this node has registered a replica that has not caught up yet, and when.
+    var copyingShards: [ShardID: Duration] = [:]
     var successors: SuccessorChecks = SuccessorChecks()
     var peers: Peers
     var router: Router
@@ -51,7 +51,7 @@ struct NodeState: ClusterFacts, Sendable {
         self.rules = rules
         shards = ShardID.all(count: identity.shardCount)
         agenda = Agenda(Clocks(now))
-        groups = GroupTable(shards: shards, onRead: rules.onReadOfGroups) { HostedGroup($0) }
+        groups = GroupTable(shards: shards, onAccess: rules.onGroupAccess) { HostedGroup($0) }
         commits = GroupTable(shards: shards) { _ in CommitHistory() }
         requests = Requests(shards: shards, applierThreads: identity.applierThreads)
         readiness = Readiness(shards: shards.count)
@@ -223,6 +223,7 @@ struct NodeState: ClusterFacts, Sendable {
             for tally in tallies { sources.note(tally, budget: sourceBudget, in: &agenda) }
         case .deliveryEnded(let pair, let through):
             if outboxes.endDelivery(pair, through: through, in: &agenda) { acknowledgeEvents(of: pair.source) }
+        case .outboxRead(let pair, let events): outboxes.endRead(of: pair, with: events, in: &agenda)
         case .barrierPassed(let waiter): outboxes.finishDrain(of: waiter, in: &agenda)
         }
     }

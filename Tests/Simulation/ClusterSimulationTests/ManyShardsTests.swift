@@ -1,15 +1,19 @@
 import ClusterSimulation
+import Coding
 import Consensus
 import Coordinator
+import HashRing
+import ShardMessages
 import Synchronization
 import TestConditions
 import Testing
+import Values
 
 @Suite("The coordinator's work grows no faster than the number of shards")
 struct ManyShardsTests {
     private final class CountingRules: NodeRules {
         let reads = Atomic(0)
-        var onReadOfGroups: (@Sendable (Int) -> Void)? { { [self] in reads.add($0, ordering: .relaxed) } }
+        var onGroupAccess: (@Sendable (Int) -> Void)? { { [self] in reads.add($0, ordering: .relaxed) } }
     }
 
     /// How often three nodes look at a group in a second, while they form and then rest.
@@ -27,6 +31,29 @@ struct ManyShardsTests {
         let (few, many) = try (readsPerSecond(shards: 12), readsPerSecond(shards: 96))
         print("reads of groups in a second: \(Int(few)) with 12 shards, \(Int(many)) with 96")
         #expect((4...12).contains(many / few))
+    }
+
+    @Test("the entries that a node has missed in all shards come in batches that fit a frame", .longComputation)
+    func boundedBatches() throws {
+        var design = ClusterDesign()
+        design.keptLogBytes = 16 << 20
+        let nodes = try ThreeNodes(seed: 1, shards: 24, design: design)
+        let (first, absent) = try (nodes.node("n1"), nodes.node("n3"))
+        absent.crash()
+        try nodes.cluster.run(for: .seconds(5))
+        let large = Command.quarantine(ClientID(rawValue: 1), reason: String(repeating: "x", count: 200_000))
+        for shard in ShardID.all(count: 24) {
+            _ = try nodes.answer(to: CommandCall(large, to: .shard(shard)).by(ThreeNodes.caller), at: first)
+        }
+
+        var largest = 0
+        nodes.cluster.onEffect = { effect, _ in
+            guard case .send(_, let messages) = effect else { return }
+            for message in messages { largest = max(largest, message.encoded().count) }
+        }
+        try absent.boot()
+        try nodes.cluster.run(for: .seconds(10))
+        #expect((1_000_000...1_300_000).contains(largest))
     }
 
     @Test("a node that joins creates only a few files at a time", .longComputation)

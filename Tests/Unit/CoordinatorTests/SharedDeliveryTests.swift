@@ -81,6 +81,24 @@ struct SharedDeliveryTests {
         #expect(acknowledgements.joined().count == 24 * 24)
     }
 
+    @Test("the events that new leaders find in their outboxes share entries too")
+    func stored() throws {
+        let script = Script()
+        let heads = Self.shards.map { OutboxHead(target: $0, first: 5, last: 5) }
+        script.onQuery = { query, _ in
+            switch query {
+            case .openWork: .openWork(OpenWork(undecided: [], ending: [], outbox: heads, jobs: false))
+            case .outbox: .outbox(first: 5, events: [.graph(.listsInUse)])
+            default: nil
+            }
+        }
+        let node = try LoneNode(seed: 1, shards: Self.shards.count, store: script)
+        try node.run(for: .seconds(10))
+        let deliveries = script.commands.compactMap { batches(in: $0.command) }
+        #expect(deliveries.joined().map(\.first) == Array(repeating: 5, count: 24 * 24))
+        #expect(deliveries.count <= 3 * 24)
+    }
+
     @Test("while a node of an earlier release is a member, each pair has its own entries")
     func duringUpgrade() throws {
         let (deliveries, acknowledgements) = try exchange(version: StateVersion.sharedDeliveries - 1)

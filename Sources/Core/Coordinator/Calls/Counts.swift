@@ -47,7 +47,7 @@ package struct CountsCall: OperatorCall {
         (previous, counts) = (counts, ShardCounts())
         if previous?.discovery?.underWay == 0 { return askAll(in: &node) }
         let round = Limits.discoveryRound(shards: node.shards.count)
-        guard round == .zero else { return node.wake(after: round, then(.committed)) }
+        guard round == .zero else { return node.wake(after: min(round, Limits.countsPatience.time), then(.committed)) }
         // Discovery advances commit by commit, so wait for one empty command instead of a fixed time.
         node.propose(.touch([]), to: node.shards[0], then(.committed))
     }
@@ -57,8 +57,10 @@ package struct CountsCall: OperatorCall {
         let patience = counts.hasWork ? Limits.countsPatience : Limits.finalCountsPatience
         if rounds < patience.rounds, node.now.monotonic - began < patience.time { return beginNextRound(in: &node) }
         // Counts that show work may be a little off. Those that show none would end a program that waits for the crawl.
-        guard counts.hasWork || discovery.underWay > 0 else { throw .because(of: .change) }
-        finish(counts, in: &node)
+        guard !counts.hasWork, discovery.underWay == 0 else { return finish(counts, in: &node) }
+        // If discovery has ended just now, one more round confirms that.
+        guard let before = previous?.discovery, before.underWay > 0 else { throw .because(of: .change) }
+        beginNextRound(in: &node)
     }
 
     /// Shards answer at different moments, so a round can miss a user that discovery is moving between two of them.

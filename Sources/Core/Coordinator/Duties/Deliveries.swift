@@ -29,9 +29,10 @@ struct Delivery: Duty {
     }
 }
 
-/// Delivers a batch that this node must first read from the source's outbox, as after a change of leader.
-struct StoredDelivery: Duty {
-    enum Step { case read, applied }
+/// Reads events that this node has not cached, as after a change of leader. If their numbers have a gap, it moves the
+/// target's watermark instead.
+struct OutboxRead: Duty {
+    enum Step { case read, skipped }
 
     let pair: OutboxPair
     /// The events that the target has not confirmed.
@@ -45,19 +46,23 @@ struct StoredDelivery: Duty {
     func resume(at step: Step, with reply: Reply, in node: inout NodeContext) {
         switch step {
         case .read:
-            guard case .answer(.outbox(let first, let events)) = reply else {
-                return node.end(with: .deliveryEnded(pair, through: nil))
-            }
+            guard case .answer(.outbox(let first, let events)) = reply else { return end(through: nil, in: &node) }
             // If the outbox is empty, all events were already acknowledged.
-            guard !events.isEmpty else { return node.end(with: .deliveryEnded(pair, through: numbers.upperBound)) }
-            if first > numbers.lowerBound, node.registry.stateVersion >= StateVersion.recoveryEvents {
-                // The target has lost events that it had acknowledged, or the source has skipped numbers.
-                node.propose(.skipEvents(source: pair.source, through: first - 1), to: pair.target, then(.applied))
-            } else {
-                node.propose(.inbox(source: pair.source, first: first, events: events), to: pair.target, then(.applied))
-            }
-        case .applied: node.end(with: .deliveryEnded(pair, through: reply.watermarks.first?.through))
+            guard !events.isEmpty else { return end(through: numbers.upperBound, in: &node) }
+            let batch = EventBatch(source: pair.source, first: first, events: events)
+            guard first > numbers.lowerBound else { return node.end(with: .outboxRead(pair, batch)) }
+
+            // The target has lost events that it had acknowledged, or the source has skipped numbers.
+            let maySkip = node.registry.stateVersion >= StateVersion.recoveryEvents
+            let command: Command = maySkip ? .skipEvents(source: pair.source, through: first - 1) : .delivering([batch])
+            node.propose(command, to: pair.target, then(.skipped))
+        case .skipped: end(through: reply.watermarks.first?.through, in: &node)
         }
+    }
+
+    private func end(through: UInt64?, in node: inout NodeContext) {
+        node.note(.outboxRead(pair, nil))
+        node.end(with: .deliveryEnded(pair, through: through))
     }
 }
 

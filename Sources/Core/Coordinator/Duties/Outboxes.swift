@@ -51,6 +51,9 @@ struct Outboxes: Sendable {
     private var sources: [ShardID: Set<ShardID>] = [:]
     /// By target: the sources whose batches the next ``Delivery`` takes.
     private var dueSources: [ShardID: Deque<ShardID>] = [:]
+    private var waitingReads: Deque<OutboxRead> = []
+    /// Those, and the ones under way.
+    private var unfinishedReads: Int = 0
     /// By source: the targets whose deliveries wait for their acknowledgement.
     private var unacknowledged: [ShardID: [ShardID]] = [:]
     /// The number of channels, calls and barriers that each draining operation still waits for.
@@ -145,15 +148,16 @@ struct Outboxes: Sendable {
             let pair = OutboxPair(source: source, target: event.target)
             emit(event.event, number: event.number, on: pair)
             guard isServing else { continue }
-            let round = event.event.round(amongShards: shards)
-            if round == .zero { deliver(pair, in: &agenda) } else { deliver(pair, inNextRoundOf: round, in: &agenda) }
+            deliver(pair, inNextRoundOf: event.event.round(amongShards: shards), in: &agenda)
         }
     }
 
     // MARK: Delivering
 
     private mutating func deliver(_ pair: OutboxPair, inNextRoundOf round: Duration, in agenda: inout Agenda) {
-        let due = (agenda.now.monotonic + .nanoseconds(1)).rounded(upTo: round)
+        guard round > .zero else { return deliver(pair, in: &agenda) }
+        let shift = round * (pair.target.index / Limits.targetsInStep) / 8
+        let due = (agenda.now.monotonic + shift + .nanoseconds(1)).rounded(upTo: round) - shift
         channels[pair]?.timer.set(.delivery(pair), at: due, in: &agenda)
     }
 
@@ -200,18 +204,36 @@ struct Outboxes: Sendable {
         return batches
     }
 
-    /// Returns `nil` if no event is cached. Those in the outbox table then get a delivery of their own.
+    /// Returns `nil` if no event is cached. Those in the outbox table are then read.
     private mutating func nextBatch(on pair: OutboxPair, in agenda: inout Agenda) -> EventBatch? {
         if let channel = channels[pair], !channel.kept.isEmpty {
             let events = channel.kept.prefix(Limits.eventsPerDelivery).fittingOneEntry
             return EventBatch(source: pair.source, first: channel.next, events: events)
         }
         if let numbers = undelivered(on: pair) {
-            agenda.start(StoredDelivery(pair: pair, numbers: numbers))
+            let read = OutboxRead(pair: pair, numbers: numbers)
+            unfinishedReads += 1
+            if unfinishedReads <= Limits.outboxReads { agenda.start(read) } else { waitingReads.append(read) }
         } else {
             update(pair) { $0.isDelivering = false }
         }
         return nil
+    }
+
+    /// Caches the events. The last ones of an outbox wait for a round, in which those of other sources arrive.
+    mutating func endRead(of pair: OutboxPair, with batch: EventBatch?, in agenda: inout Agenda) {
+        unfinishedReads -= 1
+        if let next = waitingReads.popFirst() { agenda.start(next) }
+        guard let batch else { return }
+
+        var mayWait = false
+        update(pair) { channel in
+            channel.isDelivering = false
+            guard channel.next == batch.first, channel.next <= channel.last else { return }
+            channel.kept = Deque(batch.events.prefix(Int(channel.last - channel.next + 1)))
+            mayWait = channel.drains.isEmpty && channel.next + UInt64(channel.kept.count) > channel.last
+        }
+        deliver(pair, inNextRoundOf: mayWait ? Limits.discoveryRound(shards: shards) : .zero, in: &agenda)
     }
 
     /// Records that the target has applied all events up to `through`, and no others. It is `nil` if the delivery failed.

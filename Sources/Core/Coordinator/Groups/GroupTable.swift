@@ -4,12 +4,12 @@ import HashRing
 struct GroupTable<Value: Sendable>: Sendable, Sequence {
     let keys: [GroupKey]
     private var values: [Value]
-    private let onRead: (@Sendable (_ values: Int) -> Void)?
+    private let onAccess: (@Sendable (_ values: Int) -> Void)?
 
-    init(shards: [ShardID], onRead: (@Sendable (_ values: Int) -> Void)? = nil, _ makeValue: (GroupKey) -> Value) {
+    init(shards: [ShardID], onAccess: (@Sendable (_ values: Int) -> Void)? = nil, _ makeValue: (GroupKey) -> Value) {
         keys = [.registry] + shards.map { .shard($0) }
         values = keys.map(makeValue)
-        self.onRead = onRead
+        self.onAccess = onAccess
     }
 
     /// Whether the cluster has this group. A key from a message or a request may name any.
@@ -17,10 +17,13 @@ struct GroupTable<Value: Sendable>: Sendable, Sequence {
 
     subscript(key: GroupKey) -> Value {
         _read {
-            onRead?(1)
+            onAccess?(1)
             yield values[Int(key.number)]
         }
-        _modify { yield &values[Int(key.number)] }
+        _modify {
+            onAccess?(1)
+            yield &values[Int(key.number)]
+        }
     }
 
     subscript(shard: ShardID) -> Value {
@@ -29,7 +32,7 @@ struct GroupTable<Value: Sendable>: Sendable, Sequence {
     }
 
     func makeIterator() -> IndexingIterator<[Value]> {
-        onRead?(values.count)
+        onAccess?(values.count)
         return values.makeIterator()
     }
 }

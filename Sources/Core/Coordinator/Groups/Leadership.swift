@@ -64,7 +64,7 @@ extension NodeState {
         duties[shard.index] = ShardDuties(shard)
         outboxes.forget(source: shard, in: &agenda)
         readiness.forget(shard)
-        copyingShards.remove(shard)
+        copyingShards[shard] = nil
         sources.end(shard)
     }
 

@@ -78,7 +78,7 @@ struct Peers: Sendable {
         outgoing[node, default: []].append(message)
     }
 
-    /// Queues a group's Raft messages. All Raft messages of a turn for one node are sent as one batch.
+    /// Queues a group's Raft messages. Those of a turn for one node are sent together.
     mutating func post(_ messages: [Consensus.Message], of key: GroupKey, registry: Registry) {
         for message in messages {
             guard let node = node(of: message.to, in: key, registry: registry), node != own,
@@ -91,10 +91,27 @@ struct Peers: Sendable {
     /// Sends the queued messages at the end of a turn, ordered by receiver.
     mutating func sendPosted(in agenda: inout Agenda) {
         guard !outgoing.isEmpty || !consensus.isEmpty else { return }
-        for (node, messages) in consensus { outgoing[node, default: []].append(.raft(messages)) }
+        for (node, messages) in consensus { outgoing[node, default: []] += Self.batches(of: messages) }
         for node in outgoing.keys.sorted() { agenda.emit(.send(node, outgoing[node] ?? [])) }
         outgoing = [:]
         consensus = [:]
+    }
+
+    /// A node that returns gets the missed entries of all groups in one turn, which may be more than a link's largest frame.
+    private static func batches(of messages: [GroupMessage]) -> [PeerMessage] {
+        var batches: [PeerMessage] = []
+        var (start, bytes) = (0, 0)
+        for place in messages.indices {
+            if bytes >= Limits.raftBatchBytes {
+                batches.append(.raft(Array(messages[start..<place])))
+                (start, bytes) = (place, 0)
+            }
+            if case .append(let append) = messages[place].message.body {
+                bytes += append.entries.reduce(0) { $0 + $1.cost }
+            }
+        }
+        batches.append(.raft(start == 0 ? messages : Array(messages[start...])))
+        return batches
     }
 
     // MARK: Addresses

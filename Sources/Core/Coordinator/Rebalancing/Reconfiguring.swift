@@ -76,7 +76,7 @@ extension NodeState {
         noteEndOfCopy(at: key)
         let step = nextStep(at: key)
         groups[key].take(step, registry: registry, commits: commits[key], successors: &successors, in: &agenda)
-        if case .register = step, case .shard(let shard) = key { copyingShards.insert(shard) }
+        if case .register = step, case .shard(let shard) = key { copyingShards[shard] = now.monotonic }
         groups[key].scheduleRebalancing(soon: step != .rest, in: &agenda)
     }
 
@@ -123,12 +123,12 @@ extension NodeState {
 
     private func mayCopy(_ key: GroupKey) -> Bool {
         guard case .shard(let shard) = key else { return true }
-        return copyingShards.count < Limits.copiesAtOnce || copyingShards.contains(shard)
+        return copyingShards.count < Limits.copiesAtOnce || copyingShards[shard] != nil
     }
 
     private mutating func noteEndOfCopy(at key: GroupKey) {
-        guard case .shard(let shard) = key, copyingShards.contains(shard), !isCopying(key) else { return }
-        copyingShards.remove(shard)
+        guard case .shard(let shard) = key, let began = copyingShards[shard] else { return }
+        if now.monotonic - began > Limits.copyTurn || !isCopying(key) { copyingShards[shard] = nil }
     }
 
     /// Whether a reachable node waits for its copy. A permanent learner may lag for ever, so it counts only while it is empty.

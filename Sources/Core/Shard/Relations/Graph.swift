@@ -90,7 +90,7 @@ final class Graph {
     func noteFirstTask(of service: ServiceName) throws {
         guard !isInUse, context.service(service)?.schema == .users else { return }
         try beginUse()
-        try sendToOthers(.listsInUse)
+        for shard in context.shards.prefix(relays) where shard != context.shard { try send(.listsInUse, to: shard) }
     }
 
     func beginUse() throws {
@@ -98,7 +98,13 @@ final class Graph {
         isInUse = true
         try context.store("lists", true)
         if !tombstones.isEmpty { try jobs.save(GraphJob(kind: .findReturnedUsers)) }
+        guard context.shard.index < relays else { return }
+        for shard in context.shards.dropFirst(relays) { try send(.listsInUse, to: shard) }
     }
+
+    /// Only the first shards hear of a first task, and tell the others. An import brings one to every shard at once, and
+    /// would otherwise cause an event for each pair.
+    private var relays: Int { context.version.includes(.sharedDeliveries) ? 16 : context.shards.count }
 
     /// What a new lease tells its holder about lists; `nil` for other schemas.
     func terms(of lease: Lease, in name: ServiceName, users: Int) throws -> ListTerms? {

@@ -140,6 +140,8 @@ package enum Recovery {
 
     /// Each recovered shard may have lost writes whose effects the other shards have kept.
     private static func reconcile(_ replicas: [SurvivingReplica], _ registry: Registry, _ folder: DataFolder) throws {
+        // All shards are open at once.
+        _ = ProcessLimits.prepare()
         var machines: [ShardID: ShardMachine] = [:]
         for replica in replicas {
             guard case .shard(let shard) = replica.key else { continue }

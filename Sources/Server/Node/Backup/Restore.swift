@@ -33,6 +33,9 @@ package struct RestoreReport: Codable, Hashable, Sendable {
 /// and tombstone key are kept, because the shards' contents depend on them. Services, settings, invites, users, tasks,
 /// verdicts and clients are kept too. Live leases continue until they end or expire.
 package enum Restore {
+    /// The page caches of all shards together.
+    private static let cachesKiB: Int = 32 << 10
+
     /// Restores into a folder that is empty or does not exist. O(size of the backup).
     ///
     /// A file is verified before anything is written. `node.db` is created last and atomically, so `dmcheck
@@ -41,6 +44,8 @@ package enum Restore {
     /// - Throws: an error whose `description` is the line to print. The folder is then unchanged.
     package static func run(_ file: String, into path: String) throws -> RestoreReport {
         PrivateFile.makePrivateByDefault()
+        // All shards will be open at once.
+        _ = ProcessLimits.prepare()
         // A pipe can be read only once. It is verified as it is extracted.
         var kind = stat()
         if file != "-", stat(file, &kind) == 0, kind.st_mode & S_IFMT == S_IFREG { _ = try BackupReader.check(file) }
@@ -147,6 +152,7 @@ package enum Restore {
             let machine = try ShardMachine(
                 path: folder.shard(shard, generation: 1), shard: shard, keys: keys,
                 cluster: registry.cluster, creating: false)
+            try machine.file.limitCache(toKiB: max(64, cachesKiB / registry.shardCount))
             try machine.checkFile()
             try machine.adopt(by: cluster)
             try census.add(machine)

@@ -55,7 +55,7 @@ extension Endpoints {
     /// The platforms that have users, each with its service for `dm`. The first is left out only if others have some.
     private func platformsWithUsers(for call: Call) async throws -> [(Platform, ServiceName)] {
         func hasUsers(_ service: ServiceName) async throws -> Bool {
-            let counts: ShardCounts = try await call.run(CountsCall(service: service))
+            let counts: ShardCounts = try await call.run(QueryCall.counts(of: service))
             return counts.unmarked + counts.pending + counts.bucketed + counts.leased + counts.done + counts.failed > 0
         }
         let registry: Registry = try await call.run(RegistryReadCall())

@@ -119,7 +119,7 @@ struct ShapeRun {
     private func awaitDiscovery(of expected: Int) async throws {
         var found: Run.Counts.Discovery?
         try await wait(for: "the end of the crawl") {
-            found = try? await operating { try await run.counts($0, service: FollowLists.service).discovery }
+            found = try await operating { try await run.counts($0, service: FollowLists.service).discovery }
             return found?.underWay == 0
         }
         guard found?.discovered == expected else {

@@ -90,6 +90,30 @@ struct DiscoveryTests {
         #expect([counts.discovered, counts[.dailyBudget], counts[.alreadyMarked], counts.underWay] == [50, 40, 70, 0])
     }
 
+    @Test("every shard learns that there are lists, without an event for each pair")
+    func firstTasks() throws {
+        let crawl = try Crawl(shards: 48)
+        let last = crawl.shards.ids[47]
+        try crawl.shards.apply(
+            .addUsers([UserReference(screenName: name("a"))], mark: Marking(service: .followings, lane: .normal)),
+            to: last)
+        #expect(crawl.shards.machine(last).channels.heads.count == 16)
+        try crawl.settle()
+        for id in crawl.shards.ids {
+            #expect(try crawl.shards.query(.user(name("nobody"), asOf: nil), of: id) == .refused(.possiblyListed))
+        }
+    }
+
+    @Test("a log of an earlier version replays with a claim for each event", arguments: [(UInt32(12), 2), (13, 1)])
+    func claims(version: UInt32, expected: Int) throws {
+        let shards = try Crawl(shards: 2, stateVersion: version).shards
+        let origin = GraphEvent.Origin(list: ListID(owner: OwnerID(rawValue: 1), number: 0), isRepeated: false)
+        let events = ["a", "b"].map { [UserReference(screenName: name($0))] }
+            .map { OutboxEvent.graph(.found([.init(origin: origin, service: .followings, depth: 1, users: $0)])) }
+        try shards.apply(.inbox(source: shards.ids[0], first: 1, events: events), to: shards.ids[1])
+        #expect(shards.machine(shards.ids[1]).channels.heads.map { Int($0.last - $0.first) + 1 } == [expected])
+    }
+
     @Test("an operator continues from the stored lists, with a greater depth or the next day's budget")
     func continued() throws {
         let crawl = try Crawl { ($0.dailyBudget, $0.discoverFor) = (10, [.dmcheck]) }
