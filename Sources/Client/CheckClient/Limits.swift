@@ -63,7 +63,7 @@ package enum Limits {
     /// A program is at fault itself once it has failed on this many different accounts in a row. Fewer may be those that
     /// other volunteers have given back, which a cluster hands out first.
     static let accountsBeforeBlame: Int = 20
-    /// Failures in a row of a checker at fault, after which it rests. An account that has caused as many is given back.
+    /// Failures in a row of a checker at fault, after which it rests. Also the usual attempts at one account.
     package static let checkerFailures = 3
     /// Failures in a row after which the lease is given back. With the rests between them, they take two minutes.
     static let checkerFailuresBeforeRelease: Int = 6

@@ -43,6 +43,16 @@ struct FailingAccountTests {
         #expect(simulation.timeline.findings == [])
     }
 
+    @Test("an idle volunteer soon asks only once an hour about an account that always fails")
+    func idle() {
+        var plan = plan(accounts: 6)
+        plan.accounts[5].addedAt = 30
+        plan.accounts[5].quirk = .crashesChecker
+        let simulation = VolunteerSimulation(plan)
+        simulation.run { simulation.seconds > 4 * 3600 }
+        #expect(simulation.checker.lookUps["user5"] == 11)
+    }
+
     @Test(
         "a checker that never works fails within seconds, also if the list or the limit is short", arguments: [3, 100],
         [8, nil])

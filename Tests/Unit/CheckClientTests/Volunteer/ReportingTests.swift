@@ -111,6 +111,7 @@ struct ReportingTests {
             world.endRun("a", failure: "exit status 127")
             world.pass(20)
         }
+        world.grantNothing()
         #expect(world.waitingCalls.contains(.giveBack(lease: "a")))
         world.answer(.givenBack)
         guard case .failed(let message) = world.outcome else {

@@ -6,8 +6,9 @@ struct CheckerHealth: Sendable {
     private(set) var failures = 0
     /// Those among them that may have cost money.
     private(set) var chargedFailures = 0
-    private(set) var lastResultAt: Double = -.infinity
-    /// The accounts on which a program has failed since then, as far as they matter.
+    /// The start of the latest run that has given a result. A late result of an older run says nothing about the present.
+    private(set) var workedAt: Double = -.infinity
+    /// The accounts on which a program has failed since its last result, as far as they matter.
     private var failedOn: Set<UserReference> = []
     private var lastFailure: String?
     /// No run starts before this time.
@@ -16,7 +17,10 @@ struct CheckerHealth: Sendable {
     private var results = 0
 
     /// Whether it has given any result since the program started.
-    var hasWorked: Bool { lastResultAt.isFinite }
+    var hasWorked: Bool { workedAt.isFinite }
+
+    /// Whether a program has failed since its last result.
+    var hasJustFailed: Bool { !failedOn.isEmpty }
 
     /// Whether a program has failed on too many accounts for them to be the cause.
     var isAtFault: Bool { failedOn.count >= Limits.accountsBeforeBlame }
@@ -37,8 +41,9 @@ struct CheckerHealth: Sendable {
         }
     }
 
-    mutating func succeeded(now: Double) {
-        (failures, chargedFailures, lastResultAt, failedOn) = (0, 0, now, [])
+    mutating func succeeded(inRunOf start: Double) {
+        (failures, chargedFailures, failedOn) = (0, 0, [])
+        workedAt = max(workedAt, start)
         results += 1
     }
 

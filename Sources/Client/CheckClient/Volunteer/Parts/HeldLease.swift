@@ -257,6 +257,8 @@ extension HeldLease {
         suspects.noteFailure(leaving: users, of: run, now: now)
     }
 
+    mutating func recallSuspect(_ user: UserReference, now: Double) { suspects.recall(user, now: now) }
+
     mutating func noteHang() { hasHung = true }
 
     mutating func endRun(nextAt time: Double) { run = .none(notBefore: time) }

@@ -62,7 +62,9 @@ struct RunSchedule: Sendable {
     private func nextOfProgram(from choice: RunChoice, in agenda: inout Agenda) -> RunPlan? {
         guard runs.count < configuration.workers else { return nil }
         let now = agenda.now
-        for lease in choice.leases where now < lease.deadline && runs[lease.id] == nil {
+        // After a failure, only a user that has not failed yet can show whether the checker works.
+        let order = choice.leases.sorted { checker.hasJustFailed && !$0.hasOnlySuspects && $1.hasOnlySuspects }
+        for lease in order where now < lease.deadline && runs[lease.id] == nil {
             guard let start = lease.nextRun(of: checker), agenda.isDue(max(start, checker.restUntil)) else { continue }
             let wanted = min(lease.sizeOfNextRun, checker.largestRun, choice.available)
             let count = min(wanted, window.available(now: now))
@@ -178,7 +180,7 @@ struct RunSchedule: Sendable {
     /// Runs that fail together count as one failure.
     func isFirstToFail(_ run: Run) -> Bool { checker.failures <= run.earlierFailures }
 
-    mutating func noteSuccess(now: Double) { checker.succeeded(now: now) }
+    mutating func noteSuccess(of name: String, now: Double) { checker.succeeded(inRunOf: runs[name]?.startedAt ?? now) }
     mutating func note(_ failure: String, on user: UserReference?) { checker.note(failure, on: user) }
     mutating func noteChargedFailure() { checker.noteChargedFailure() }
     mutating func backOff(now: Double) { checker.backOff(now: now) }

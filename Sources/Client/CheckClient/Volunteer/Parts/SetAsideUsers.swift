@@ -2,7 +2,7 @@
 /// platform again would only cost time or money.
 struct SetAsideUsers: Sendable {
     /// By service and name.
-    private var periods: [[String]: (seconds: Double, end: Double)] = [:]
+    private var periods: [[String]: (seconds: Double, end: Double, isInDoubt: Bool)] = [:]
     /// Grants in a row that had no other users.
     private var emptyGrants: Int = 0
 
@@ -13,16 +13,20 @@ struct SetAsideUsers: Sendable {
         for name in lease.unanswerable where periods.count < Limits.rememberedUsers {
             let key = [lease.service, name]
             let ifInDoubt = min(periods[key].map { 4 * $0.seconds } ?? Limits.doubtSeconds, Limits.memorySeconds)
-            let seconds = lease.inDoubt.contains(name) ? ifInDoubt : Limits.memorySeconds
-            periods[key] = (seconds, now + seconds)
+            let isInDoubt = lease.inDoubt.contains(name)
+            let seconds = isInDoubt ? ifInDoubt : Limits.memorySeconds
+            periods[key] = (seconds, now + seconds, isInDoubt)
         }
     }
 
-    /// Leaves them unanswered in a new lease.
+    /// Leaves them unanswered in a new lease, unless their time is over.
     func apply(to lease: inout HeldLease, now: Double) {
         guard !periods.isEmpty else { return }
         let service = lease.service
-        lease.leaveOut { periods[[service, $0.screenName]]?.end ?? now > now }
+        lease.leaveOut { user in periods[[service, user.screenName]].map { now < $0.end } ?? false }
+        for user in lease.waiting where periods[[service, user.screenName]]?.isInDoubt == true {
+            lease.recallSuspect(user, now: now)
+        }
     }
 
     /// The seconds to wait after a grant. They grow while grants bring nothing else, slowly at first, because the next

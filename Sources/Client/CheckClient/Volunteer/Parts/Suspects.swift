@@ -11,7 +11,7 @@ struct Suspects: Sendable {
         fileprivate var lastAt: Double
 
         /// Whether the checker may have been down all the time.
-        func isInDoubt(_ checker: CheckerHealth) -> Bool { checker.lastResultAt <= firstAt }
+        func isInDoubt(_ checker: CheckerHealth) -> Bool { checker.workedAt < firstAt }
 
         /// `nil` after the last attempt.
         func nextAttempt(_ checker: CheckerHealth) -> Double? {
@@ -28,6 +28,12 @@ struct Suspects: Sendable {
     func sizeOfNextRun(from waiting: ArraySlice<UserReference>) -> Int {
         guard !largestRun.isEmpty, let first = waiting.first else { return waiting.count }
         return waiting.prefix(largestRun[first] ?? .max).prefix { largestRun[$0] == largestRun[first] }.count
+    }
+
+    /// A user that was given back before gets only its last attempt, at once.
+    mutating func recall(_ user: UserReference, now: Double) {
+        largestRun[user] = 1
+        failuresAlone[user] = Record(count: Limits.attemptPauses.inDoubt.count, firstAt: now, lastAt: -.infinity)
     }
 
     /// - Parameter unanswered: the users that the run has left without a result.

@@ -130,7 +130,7 @@ struct WaitNotices: Sendable {
 
 extension Grant {
     /// Why it is empty. For an older node, only the length of the pause tells a limit from a lack of work.
-    fileprivate var emptyReason: Reason {
+    var emptyReason: Reason {
         if let known = reason.flatMap(Reason.init) { return known }
         if outstanding >= cap { return .cap }
         return retryAfterSeconds ?? 0 > Limits.idleRetrySeconds ? .capability : .noWork

@@ -39,7 +39,7 @@ extension Volunteer {
         case .refused(let notice): remark(notice, on: lease)
         case .taken(let isPaged):
             // A checker that always crashes in the middle of a list does not work.
-            if result.isFinal { runs.noteSuccess(now: agenda.now) }
+            if result.isFinal { runs.noteSuccess(of: lease, now: agenda.now) }
             // A list that is never begun costs no page.
             if result.list != nil, !isPaged { counters.outlook.lists += 1 }
             if leases[lease]?.beingChecked.isEmpty == true { runs.noteLastResult(for: lease, now: agenda.now) }
@@ -92,8 +92,10 @@ extension Volunteer {
     private mutating func retry(_ users: [UserReference], of run: RunSchedule.Run, in id: String, after failure: String)
     {
         counters.crashes += 1
-        runs.note(failure, on: users.first)
         let record = leases.change(id) { $0.noteFailure(leaving: users, of: run, now: agenda.now) } ?? nil
+        let isRepeated = record.map { $0.count > 1 } ?? false
+        // Another failure on the same user says nothing new about the checker.
+        runs.note(failure, on: isRepeated ? nil : users.first)
         if let record, isLastAttempt(record) {
             return blame(users[0], in: id, for: failure, isInDoubt: record.isInDoubt(runs.checker))
         }
@@ -103,19 +105,17 @@ extension Volunteer {
             lease.retry(users)
             lease.endRun(nextAt: agenda.now + pause)
         }
-        let isRepeated = record?.count ?? 0 > 1
         agenda.say(.checkerFailed(isRepeated ? "\(failure), again on \(users[0].screenName)" : failure))
 
-        // Another failure on the same user says nothing new about the checker.
         if runs.checker.isAtFault, !isRepeated, runs.isFirstToFail(run) { runs.countFailure(in: &agenda) }
-        if runs.isCheckerBroken(now: agenda.now) { stopBrokenChecker(after: failure) }
+        if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(failure)) }
         if runs.checker.seemsDown { giveUp(id) }
     }
 
     /// At the cap, further attempts would keep the volunteer from the other users, which alone can end a doubt.
     private func isLastAttempt(_ record: Suspects.Record) -> Bool {
-        let isAtCap = leases.all.count >= requests.cap
-        return record.nextAttempt(runs.checker) == nil || isAtCap && record.count >= Limits.checkerFailures
+        if leases.all.count >= requests.cap, record.count >= Limits.checkerFailures { return true }
+        return record.nextAttempt(runs.checker) == nil
     }
 
     private mutating func blame(_ user: UserReference, in lease: String, for failure: String, isInDoubt: Bool = false) {
@@ -123,15 +123,13 @@ extension Volunteer {
         agenda.say(.failsOn(screenName: user.screenName, failure))
     }
 
-    /// Call it when no further user is to be had. Stops if the checker has failed on all so far.
-    mutating func endTrial() {
-        guard let failure = runs.checker.failureOfTrial, leases.all.allSatisfy(\.hasOnlySuspects) else { return }
-        stopBrokenChecker(after: failure)
+    /// How the volunteer ends if it can get no further user, and its checker has failed on all so far.
+    var failedTrial: VolunteerOutcome? {
+        leases.all.allSatisfy(\.hasOnlySuspects) ? runs.checker.failureOfTrial.map(Self.brokenChecker) : nil
     }
 
-    private mutating func stopBrokenChecker(after failure: String) {
-        guard !isStopping else { return }
-        stop(.failed("the checker does not give a single result: \(failure); try it by hand on one user"))
+    private static func brokenChecker(_ failure: String) -> VolunteerOutcome {
+        .failed("the checker does not give a single result: \(failure); try it by hand on one user")
     }
 
     // MARK: Runs that do not end
@@ -154,7 +152,7 @@ extension Volunteer {
             }
             counters.crashes += 1
             runs.countFailure(in: &agenda)
-            if runs.isCheckerBroken(now: agenda.now) { stopBrokenChecker(after: silence) }
+            if runs.isCheckerBroken(now: agenda.now) { stop(Self.brokenChecker(silence)) }
         }
     }
 

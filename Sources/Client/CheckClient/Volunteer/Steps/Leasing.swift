@@ -61,7 +61,7 @@ extension Volunteer {
         } else if let pause {
             let isAtCap = grant.outstanding >= grant.cap
             requests.pause(pause, untilLeaseEnds: isAtCap && runs.kind.isConcurrent, now: agenda.now)
-            if !isAtCap { endTrial() }
+            if let failedTrial, grant.emptyReason == .noWork, !isStopping { stop(failedTrial) }
             guard leases.isEmpty, !isStopping else { return }
             waits.announceNoGrant(
                 grant, from: services.names, pause: pause, clockOffset: leases.clockOffset, in: &agenda)
@@ -183,8 +183,7 @@ extension Volunteer {
 
         if spending.isUsedUp {
             guard leases.isEmpty, !requests.isUnderWay else { return }
-            endTrial()
-            if case .stopping(_, let outcome) = phase { return finish(outcome) }
+            if let failedTrial { return finish(failedTrial) }
             agenda.say(.limitReached(users: configuration.limit ?? spending.lookUps))
             finish(.stopped)
         } else if let reopening = spending.reopening(now: agenda.now) {

@@ -15,7 +15,7 @@ extension Volunteer {
         let id = runs.takeLease(of: folded, from: run)
         guard let user = leases[id]?.beingChecked[folded] else { return }
 
-        runs.noteSuccess(now: agenda.now)
+        runs.noteSuccess(of: run, now: agenda.now)
         switch step {
         case .account(let account, let size, let name, let profile):
             let position = ListProgress.Position(
