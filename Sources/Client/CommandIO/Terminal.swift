@@ -52,12 +52,12 @@ package enum Terminal {
     private static let isPipeClosed: Atomic<Bool> = Atomic(false)
 
     /// Runs a job to its end even if the reader of its output leaves early, as `head` does. Only then does the closed
-    /// pipe end the program.
+    /// pipe end the program, unless the job has failed.
     package static func finishingDespiteClosedPipe(_ job: () async throws -> Void) async rethrows {
         signal(SIGPIPE, SIG_IGN)
         outlastsPipe.store(true, ordering: .relaxed)
-        defer { if isPipeClosed.load(ordering: .relaxed) { leave(after: EPIPE) } }
         try await job()
+        if isPipeClosed.load(ordering: .relaxed) { leave(after: EPIPE) }
     }
 
     /// Writes all bytes, however many calls that takes. Returns the system's error number, if there is one.

@@ -54,7 +54,9 @@ struct Dmcheck: AsyncParsableCommand {
             let arguments = Array(CommandLine.arguments.dropFirst())
             try CommandSuggestion.refuseUnknownCommand(in: arguments)
             var command = try await asyncParseAsRoot()
-            for warning in ArgumentWarnings(arguments).all { Terminal.printError("dmcheck: warning: \(warning)") }
+            if (command as? CheckCommand)?.writesJSONToStandardError != true {
+                for warning in ArgumentWarnings(arguments).all { Terminal.printError("dmcheck: warning: \(warning)") }
+            }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

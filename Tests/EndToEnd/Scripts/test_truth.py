@@ -49,7 +49,7 @@ class Truth(unittest.TestCase):
             **os.environ, "DMCHECK_BLUESKY_URL": self.url, "DMCHECK_X_URL": self.url, "DMCHECK_BLUESKY_RATE": "1000",
             "no_proxy": "*", "XDG_STATE_HOME": str(self.folder / "state"),
         }
-        command = [built_program(), "check", *words, "--from", "me.example"]
+        command = [built_program(), "check", "--from", "me.example", *words]
         return subprocess.run(command, cwd=self.folder, env=environment, stdout=stdout, stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
 
     def check(self, *words):
@@ -78,7 +78,15 @@ class Truth(unittest.TestCase):
         self.assertRegex(self.run_check().stderr, "going on: .* began 3 d.* ago; --fresh")
 
     def test_an_ignored_sender_is_named(self):
-        self.assertIn("write --from you.example,me.example", self.run_check("--from", "you.example").stderr)
+        self.assertIn("write --from me.example,you.example", self.run_check("--from", "you.example").stderr)
+
+    def test_a_json_summary_stays_alone(self):
+        summary = json.loads(self.run_check("--json", "--only", "dm", "--only", "non_dm").stderr)
+        self.assertIn("--only dm,non_dm", summary["closingWarnings"][0])
+
+    def test_a_hidden_sender_is_told_of_the_setting(self):
+        hidden = next(account for account in self.truth() if account["why"] == "optedOut")
+        self.assertIn("Logged-out visibility", self.run_check("--from", hidden["accountID"]).stderr)
 
     def test_a_file_with_accounts_as_people_type_them(self):
         accounts = self.truth()

@@ -1,4 +1,4 @@
-"""The commands repeat an upload that a node has refused for a moment, if that is safe."""
+"""The commands repeat an upload that a node has refused for a moment, if that is safe, and say what is wrong with a file."""
 
 import json
 import tempfile
@@ -65,3 +65,21 @@ class RefusedUploads(unittest.TestCase):
             run = self.upload("unknown", command, "add")
             self.assertEqual(run.returncode, 1)
             self.assertIn("busy", run.stderr)
+
+
+class WordsAboutTheFile(unittest.TestCase):
+    def add(self, text):
+        with tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node:
+            file = Path(folder, "people.csv")
+            file.write_text(text)
+            return dmcheck("dataset", "add", file, "--data", node.data)
+
+    def test_an_empty_file_is_refused_with_only_the_cause(self):
+        errors = self.add("").stderr
+        self.assertIn("it is empty", errors)
+        self.assertNotIn("screenName", errors)
+
+    def test_unused_contacts_are_a_warning(self):
+        run = self.add("handle,Contacted at\nann.example,2026-03-04\n")
+        self.assertEqual(run.returncode, 0)
+        self.assertRegex(run.stderr, "warning: .*--contacted-column .Contacted at")

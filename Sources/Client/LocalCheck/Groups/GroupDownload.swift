@@ -37,6 +37,8 @@ final class GroupDownload {
 
     let roster: GroupRoster
     private(set) var exclusions: Exclusions
+    /// The announcement that it goes on with saved pages, if it does.
+    private(set) var resumption: String?
 
     /// What is left of `--limit`, if there is one and the platform charges.
     var limit: Int? { source.limit == nil ? nil : reading.allowance.map { max(0, $0) } }
@@ -167,8 +169,11 @@ final class GroupDownload {
         let start: [GroupProgress] = await Self.progress(of: excepted + parts)
         let saved: Int = start.map(\.members).reduce(0, +)
         if saved > 0 {
-            let remedy = purpose == .dataset && !parts.isEmpty ? "" : "; --fresh starts again"
-            progress.tell(kept.announcement(of: "\(saved) members are read") + remedy)
+            // Only `check` has --fresh. It reads the groups of --except in the form of a dataset.
+            let isForCheck = purpose != .dataset || !excepted.isEmpty
+            let text = kept.announcement(of: "\(saved) members are read", offersFreshStart: isForCheck)
+            progress.tell(text)
+            resumption = text
         }
         if let agreed = try await confirmCost() { reading.allowance = agreed }
         progress.begin(at: start)

@@ -28,6 +28,8 @@ package struct SourceFile: Sendable {
     private(set) var exclusions = Exclusions()
     /// With `--except`, the user's file is read first, because the exclusions may cost money. One for each column.
     private(set) var inputs: [CheckInput] = []
+    /// See ``GroupDownload/resumption``.
+    private(set) var resumption: String?
     private var kept: KeptWork?
     /// The pages of `--except`, if the rows come from no group.
     private var keptExceptions: [KeptWork] = []
@@ -92,6 +94,7 @@ package struct SourceFile: Sendable {
 
     private mutating func take(_ download: GroupDownload) {
         exclusions = download.exclusions
+        resumption = download.resumption ?? resumption
         if let limit = download.limit { source.limit = limit }
     }
 

@@ -155,10 +155,9 @@ struct CheckRun: Sendable {
         let crew = try await CheckCrew(
             plan, columns: file.source.origin.isFile ? columns.map(\.input.heading) : [], socket: node.socket,
             datasets: datasets, progress: progress)
-        if !plan.json, progress.accounts(where: \.isDone) > 0 {
-            let done = "\(progress.accounts(where: \.isDone)) accounts are answered"
-            Terminal.printError(kept.announcement(of: done) + "; --fresh starts again")
-        }
+        let done = progress.accounts(where: \.isDone)
+        let resumption = done > 0 ? kept.announcement(of: "\(done) accounts are answered") : nil
+        if let resumption, !plan.json { Terminal.printError(resumption) }
         // Ask before the signal handler is installed, so that Ctrl-C still ends the prompt.
         try crew.confirmCost()
         return try await StopSignals.cancelling(or: CommandFailure.interrupted) {
@@ -167,7 +166,8 @@ struct CheckRun: Sendable {
             if let reason = ending.unreachable, !file.isPaidFor, await !hasAnswers(node) {
                 throw CommandFailure("nothing was checked, and nothing is written: \(reason)")
             }
-            let summary: CheckSummary = try await write(from: datasets, after: ending)
+            var summary: CheckSummary = try await write(from: datasets, after: ending)
+            if let text = file.resumption ?? resumption, plan.json { summary.closingWarnings.append(text) }
             // The next run reuses the verdicts. It reuses ties only after an interruption.
             for column in datasets where !summary.isAnswered { try await column.forgetTies() }
             return summary

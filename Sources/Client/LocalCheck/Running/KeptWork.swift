@@ -53,11 +53,12 @@ final class KeptWork: Sendable {
     deinit { close(lock) }
 
     /// Tells the user that a run goes on with this work, of which `done` says how far it has come.
-    func announcement(of done: String) -> String {
+    func announcement(of done: String, offersFreshStart: Bool = true) -> String {
         let began =
             try? FileManager.default.attributesOfItem(atPath: "\(path)/\(Self.marker)")[.modificationDate] as? Date
         let age = Wording.duration(seconds: max(1, Date().timeIntervalSince(began ?? Date())))
         return "going on: \(done) already, by a run that began \(age) ago"
+            + (offersFreshStart ? "; --fresh starts again" : "")
     }
 
     func remove() { try? FileManager.default.removeItem(atPath: path) }

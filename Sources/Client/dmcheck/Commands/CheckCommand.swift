@@ -231,9 +231,13 @@ struct CheckCommand: AsyncParsableCommand {
         }
     }
 
+    /// A program parses that stream then, so warnings stand only in the summary.
+    var writesJSONToStandardError: Bool { writing.json && [nil, "-"].contains(again.update ?? writing.output) }
+
     func run() async throws {
         var plan: CheckPlan = try plan()
         plan.warnings = warningsAboutExcept(in: CommandLine.arguments)
+        if writing.json { plan.warnings += ArgumentWarnings(Array(CommandLine.arguments.dropFirst())).all }
         // Otherwise the finished work would stay, and the next run would repeat its old answers.
         try await Terminal.finishingDespiteClosedPipe(plan.run)
     }

@@ -61,7 +61,7 @@ package struct DatasetUpload: Sendable {
                         ?? ContactImport(
                             of: layout, contactedColumn: contactedColumn, replacing: replaced, version: version,
                             with: access)
-                    try await take(contacts?.add(rows) ?? [])
+                    try await take(contacts?.add(rows, of: layout) ?? [])
                 }
                 guard hasAccount else { throw TableError.noAccount(in: layout) }
                 while let rows = try contacts?.release() { try await take(rows) }

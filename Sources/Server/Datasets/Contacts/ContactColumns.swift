@@ -79,14 +79,13 @@ package struct ContactColumns: Sendable {
     }
 
     /// The columns that `check` reads as contacts, but an upload does not.
-    func unusedHeadings(in layout: TableLayout) -> [String] {
+    func unusedColumns(in layout: TableLayout) -> [Int] {
         layout.columns(headed: "contactedAt").filter { ![layout.accountColumn, pair?.time, ticks].contains($0) }
-            .map { layout.headings[$0] }
     }
 
     /// A heading that seems to say who was contacted, to offer as `contactedColumn`.
     package func suggestion(in layout: TableLayout) -> String? {
-        if let heading = unusedHeadings(in: layout).first { return heading }
+        if let column = unusedColumns(in: layout).first { return layout.headings[column] }
         return layout.headings.enumerated().first { column, heading in
             let words = Set(heading.lowercased().split { !$0.isLetter }.map(String.init))
             return column != layout.accountColumn && column != pair?.time && !words.isDisjoint(with: Self.tickWords)

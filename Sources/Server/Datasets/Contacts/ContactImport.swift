@@ -25,6 +25,10 @@ final class ContactImport {
     private var longNote: Int?, unclearTime: Int?
     private var tally = DatasetTally()
     private var marks: Int = 0
+    /// Whether the owner's column of ticks is headed `contactedAt`, in which `NA` and the like count as empty.
+    private let ticksAreTimes: Bool
+    /// The unused columns that have had a contact which no other column has.
+    private var columnsWithLostContacts: Set<Int> = []
 
     /// - Parameter version: the state version in force. Before contacts came, the pair stays the owner's.
     init(
@@ -35,6 +39,7 @@ final class ContactImport {
         self.replaced = replaced
         columns = try ContactColumns(of: layout, contactedColumn: contactedColumn)
         headings = layout.headings
+        ticksAreTimes = columns.ticks.map(layout.columns(headed: "contactedAt").contains) ?? false
         now = access.environment.now()
         takesPair = columns.pair != nil && version >= StateVersion.contacts
         let tables: String = """
@@ -45,17 +50,22 @@ final class ContactImport {
     }
 
     /// Returns the rows that can be stored at once.
-    func add(_ rows: [TableRow]) async throws -> [UploadRow] {
+    func add(_ rows: [TableRow], of layout: TableLayout) async throws -> [UploadRow] {
         let tickColumns: [Int] = [columns.ticks, takesPair ? columns.pair?.time : nil].compactMap(\.self)
         try ContactedCells(in: tickColumns, headings: headings).requireValues(in: rows)
         let read: [UploadRow] = rows.map { UploadRow($0, contact: contact(in: $0)) }
+        for column in columns.unusedColumns(in: layout) {
+            let cells = ContactedCells(in: [column], headings: layout.headings)
+            let isLost = zip(rows, read).contains { cells.showContact(in: $0) && $1.contact.note.contactedAt == nil }
+            if isLost { columnsWithLostContacts.insert(column) }
+        }
         guard let waiting else { return counted(read) }
         if longNote == nil { try await findLongNote(in: read, lines: rows.map(\.line), waiting) }
         for row in read { try waiting.run("INSERT INTO rows VALUES(NULL, ?)", row.encoded()) }
         return []
     }
 
-    /// After the last ``add(_:)``: the next of the rows that have waited; `nil` at their end.
+    /// After the last ``add(_:of:)``: the next of the rows that have waited; `nil` at their end.
     func release() throws -> [UploadRow]? {
         var rows: [UploadRow] = []
         var bytes: Int = 0
@@ -75,7 +85,8 @@ final class ContactImport {
 
     /// Takes the columns out of the file's layout, and says what was done.
     func finish(_ layout: inout TableLayout) {
-        layout.notes.hints += columns.unusedHeadings(in: layout).map(TableError.quoted).map {
+        let lost = columnsWithLostContacts.sorted().map { TableError.quoted(layout.headings[$0]) }
+        layout.notes.hints += lost.map {
             "the column \($0) is not read as contacts, so those people will be offered again; to take them from it, "
                 + "add the file with --replace --contacted-column \($0)"
         }
@@ -98,7 +109,8 @@ final class ContactImport {
         let pair: (time: Int, note: Int?)? = takesPair ? columns.pair : nil
         let tick = ContactColumns.Tick(ContactColumns.text(of: row, in: pair?.time).answerText)
         if tick == .unclear { unclearTime = unclearTime ?? row.line }
-        let own = ContactColumns.Tick(ContactColumns.text(of: row, in: columns.ticks))
+        let ownText = ContactColumns.text(of: row, in: columns.ticks)
+        let own = ContactColumns.Tick(ticksAreTimes ? ownText.answerText : ownText)
         var note = RowNote(contactedAt: tick.time(now: now) ?? own.time(now: now))
         note.merge(text: ContactColumns.text(of: row, in: pair?.note))
         return FiledContact(note: note, isMarked: row.lasting.marks.contains(.doNotContact), author: access.author)

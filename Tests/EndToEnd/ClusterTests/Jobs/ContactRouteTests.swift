@@ -193,6 +193,10 @@ struct ContactRouteTests {
                 #expect(!added["reading"]["hints"].description.contains("--contacted-column"))
             }
 
+            let rows = ["h1.example,did:plc:person0,2026-03-04", "h2.example,did:plc:person1,NA"]
+            let named = try await office.add("r?contactedColumn=contactedAt", rows, header: "handle,did,contactedAt")
+            #expect(named["contacted"] == 1)
+
             let own = try await office.add("own", ["h1.example,2026-03-04"], header: "handle,Contacted at")
             let both = try await office.add(
                 "both", [Self.answered(1) + ",,2026-03-04"], header: Self.answerHeader + ",contactedAt,Contacted at")
