@@ -1,5 +1,7 @@
 """A volunteer waits while a proxy answers for a node that restarts."""
 
+import hashlib
+import ssl
 import tempfile
 import threading
 import unittest
@@ -10,12 +12,12 @@ from nodes import Node, succeed
 
 
 class Gateway(BaseHTTPRequestHandler):
-    """Answers one registration with each of the server's `statuses`, for longer than a single call is repeated."""
+    """Answers the first calls of each method with the server's `statuses`, for longer than a single call is repeated."""
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if self.command == "PUT" and self.server.statuses:
-            return self.send_error(self.server.statuses.pop())
+        if statuses := self.server.statuses.get(self.command):
+            return self.send_error(statuses.pop())
         answer, content = self.server.node.exchange(self.command, self.path, body, dict(self.headers))
         self.send_response(answer.status)
         self.send_header("Content-Length", len(content))
@@ -34,12 +36,16 @@ class RestartBehindProxy(unittest.TestCase):
             tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
             ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as proxy,
         ):
-            proxy.node, proxy.statuses = node, [502, 503, 521, 502, 503] * 2
+            proxy.node, proxy.statuses = node, {"GET": [502, 503], "PUT": [502, 503, 521, 502, 503] * 2}
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(node.data / "certs/node.pem", node.data / "certs/node.key")
+            proxy.socket = tls.wrap_socket(proxy.socket, server_side=True)
             threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
             self.addCleanup(proxy.shutdown)
             node.call("POST", "/v1/users", {"users": [{"screenName": "ada"}], "mark": {}})
             invite = node.call("POST", "/v1/invites", {"uses": 1, "expiresInSeconds": 600})["invite"]
-            link = f"http://127.0.0.1:{proxy.server_port}/volunteer#invite={invite}"
+            fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert((node.data / "certs/ca.pem").read_text())).hexdigest()
+            link = f"https://127.0.0.1:{proxy.server_port}/volunteer#invite={invite},ca={fingerprint}"
 
             run = succeed("work", link, "--checker", "builtin:demo", "--limit", "1", "--speed", "1000")
             self.assertIn("a proxy in front of the node answers 5", run.stdout + run.stderr)
