@@ -123,7 +123,7 @@ groups:
           severity: ticket
         annotations:
           summary: "the clock of {{ $labels.instance }} is {{ $value }} s off its peers' median"
-          description: "Beyond 0.5 s the node leads nothing."
+          description: "Beyond 0.5 s the node leads only the shards that no other node can lead."
           runbook: a-clock-is-wrong
 
       - alert: DmcheckAuthorityEnds
