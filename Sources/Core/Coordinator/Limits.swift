@@ -6,6 +6,8 @@ package enum Limits {
     static let bytesPerCommand: Int = 128 * 1024
     /// Commands of one fan-out that are under way in one shard: keeps the log busy and the memory small.
     static let commandsPerShard = 2
+    /// The same for all shards together. A thousand at once would delay the heartbeats behind them.
+    static let commandsPerFanOut: Int = 128
     /// Pending requests on this node. Each has a few hundred bytes of state.
     static let requestsUnderWay = 8192
 
@@ -226,6 +228,9 @@ package enum Limits {
     /// The timeout and polling interval for the digests of all replicas.
     static let digestTimeout = Duration.seconds(5)
     static let digestRetry = Duration.milliseconds(50)
+    /// Shards that are asked for their digests at the same time, and how long the followers of the last ones may lag.
+    static let digestsAtOnce: Int = 32
+    static let digestLag: Duration = .seconds(2)
 
     /// A batch of Raft messages ends once its entries have this size.
     static let raftBatchBytes: Int = 1 << 20

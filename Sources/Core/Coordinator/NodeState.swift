@@ -25,6 +25,7 @@ struct NodeState: ClusterFacts, Sendable {
     var commits: GroupTable<CommitHistory>
     /// Whether all its replicas have caught up once since the start.
     var hasCaughtUp: Bool = false
+    var hasDigestRound: Bool = false
     var registryReplica = RegistryReplica()
     var snapshots = Snapshots()
     /// The shards led here for which this node has registered a replica that has not caught up yet, and when.
@@ -214,6 +215,7 @@ struct NodeState: ClusterFacts, Sendable {
             groups[key].scheduleRebalancing(soon: true, in: &agenda)
         case .successorAsked(let node, let report):
             for key in successors.takeReady(at: node, by: report) { transferToReadySuccessor(of: key) }
+        case .digestRound(let isUnderWay): hasDigestRound = isUnderWay
         case .surveyed(let survey):
             noteProgress(in: survey)
             handleSurvey(survey)

@@ -92,6 +92,7 @@ enum DutyResult {
     case replicaRegistered(GroupKey)
     /// The report is `nil` if the node did not answer.
     indirect case successorAsked(NodeID, NodeReport?)
+    case digestRound(isUnderWay: Bool)
     case surveyed(ReportSurvey)
     case operatorUseLost(SecretHash)
     case talliesSent([SourceTally], areCounted: Bool)

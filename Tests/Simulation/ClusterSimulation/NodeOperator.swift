@@ -53,7 +53,6 @@ package final class NodeOperator: SimulatedActor {
     package var tasks: [Task]
     private(set) var step = Step.idle
     private var pending: RequestID?
-    private var lastNodeNumber = 1
     private var switchedOff: SimulatedNode?
     /// The most recently fetched view of the cluster.
     package private(set) var view: ClusterView?
@@ -183,8 +182,8 @@ package final class NodeOperator: SimulatedActor {
     }
 
     private func newNode(in cluster: SimulatedCluster) -> SimulatedNode {
-        lastNodeNumber += 1
-        return cluster.addNode(name: "n\(lastNodeNumber)") { _ in SimulatedDisk() }
+        let names = Set(cluster.nodes.map(\.identity.name))
+        return cluster.addNode(name: "n\(names.count + 1)") { _ in SimulatedDisk() }
     }
 
     private func finishRestart(of node: SimulatedNode, by end: Duration, in cluster: SimulatedCluster) {

@@ -56,6 +56,20 @@ struct ManyShardsTests {
         #expect((1_000_000...1_300_000).contains(largest))
     }
 
+    @Test("the digests of many shards are taken a few at a time, and are pending until all are there", .longComputation)
+    func pacedDigests() throws {
+        let nodes = try ThreeNodes(seed: 1, shards: 100)
+        let call = ClusterCall(digest: true).by(ThreeNodes.caller)
+        nodes.cluster.latencies.turn = 2000...2000
+        let first = try nodes.answer(to: call, at: nodes.node("n1")).get().shards.flatMap(\.replicas)
+        #expect(first.count(where: \.isDigesting) == 300)
+        #expect((1...3 * 64).contains(first.count { $0.digest != nil }))
+
+        try nodes.cluster.run(for: .seconds(15))
+        let last = try nodes.answer(to: call.stale, at: nodes.node("n2")).get().answer.shards.flatMap(\.replicas)
+        #expect(last.count { $0.digest != nil && !$0.isDigesting } == 300)
+    }
+
     @Test("a node that joins creates only a few files at a time", .longComputation)
     func boundedCopies() throws {
         let cluster = try ThreeNodes(seed: 1, shards: 128).cluster

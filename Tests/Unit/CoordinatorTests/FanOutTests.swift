@@ -132,6 +132,25 @@ struct FanOutTests {
         #expect(field == "cursor")
     }
 
+    @Test("an import reaches many shards a part at a time")
+    func manyShards() throws {
+        let test = try TestNode(shards: 160)
+        test.script.onCommand = { command, _ in
+            guard case .addUsers(let users, _, _) = command else { return nil }
+            var tally = UserTally()
+            tally.added = users.count
+            return .added(tally)
+        }
+        test.node.cluster.latencies.slowWrite = 1...1
+        test.node.cluster.latencies.turn = 1000...1000
+        let users = (0..<3000).compactMap { ScreenName("u\($0)") }.map { UserReference(screenName: $0) }
+        let request = try #require(test.node.submit(AddUsersCall(users, mark: nil).by(test.operatorCaller)))
+        try test.node.run(for: .milliseconds(1900))
+        #expect(test.script.exchange.count == 128)
+        try test.node.run(for: .seconds(5))
+        #expect(try test.node.takeAnswer(to: request)?.get().added == 3000)
+    }
+
     @Test("counts of all shards are added up")
     func counts() throws {
         let test = try TestNode()

@@ -8,7 +8,7 @@ import Values
 /// If digests are requested, a log command makes all replicas of a shard compute one at the same index. Reports are
 /// polled until all digests are present. Digests from other indexes are not shown.
 ///
-/// Large shards take longer than a call. While any is being read, a call begins no other digest and waits for those. A
+/// Large shards, and many small ones, take longer than a call. While any is being read, a call begins no other digest and waits for those. A
 /// stale read shows the latest digests and never begins one.
 package struct ClusterCall: OperatorCall {
     package typealias Answer = ClusterView
@@ -71,8 +71,13 @@ package struct ClusterCall: OperatorCall {
         if node.readsStale, wantsDigest {
             return finish(node.view(from: survey, digested: Set(node.shards)), in: &node)
         }
-        if taken == nil, survey.reports.values.contains(where: { !$0.condition.digesting.isEmpty }) {
+        if taken == nil, survey.isAnyDigesting {
             taken = Set(node.shards)
+        }
+        if taken == nil, node.shards.count > Limits.digestsAtOnce {
+            taken = Set(node.shards)
+            node.start(DigestRound(waiting: node.shards[...]))
+            return node.wake(after: Limits.digestRetry, then(.rested))
         }
         guard let taken else {
             self.taken = []
@@ -80,7 +85,8 @@ package struct ClusterCall: OperatorCall {
             for shard in node.shards { node.admit(.digest, to: shard, then(.digested(shard))) }
             return
         }
-        if !taken.allSatisfy(hasAllDigests), node.now.monotonic < patience {
+        let isPending = wantsDigest && survey.isAnyDigesting
+        if isPending || !taken.allSatisfy(hasAllDigests), node.now.monotonic < patience {
             return node.wake(after: Limits.digestRetry, then(.rested))
         }
         finish(node.view(from: survey, digested: taken), in: &node)

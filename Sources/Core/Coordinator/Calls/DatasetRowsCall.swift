@@ -16,8 +16,7 @@ package struct DatasetRowsCall: OperatorCall {
     /// The key of the source that has listed them, if the dataset has several.
     private let group: Int?
     /// The commands of each shard that are not sent yet.
-    private var unsent: [ShardID: Deque<DatasetCommand>] = [:]
-    private var outstanding: Int = 0
+    private var window: FanOutWindow<DatasetCommand> = FanOutWindow()
 
     package init(
         dataset: DatasetID, rows: [DatasetRow], asMembersIn reading: (begunAt: Timestamp, client: ClientID)? = nil,
@@ -46,6 +45,7 @@ package struct DatasetRowsCall: OperatorCall {
             row.knownUser?.shard ?? row.user.map { node.shard(of: $0.screenName) }
                 ?? node.shards[row.number % node.shards.count]
         }
+        var unsent: [ShardID: Deque<DatasetCommand>] = [:]
         for (shard, rows) in byShard {
             let pieces: [[DatasetRow]] =
                 Self.pieces(of: rows.filter { $0.knownUser == nil && $0.writtenName == nil })
@@ -56,23 +56,18 @@ package struct DatasetRowsCall: OperatorCall {
             unsent[shard] = Deque(pieces.map(command) + filings)
         }
         rows = []
-        for shard in unsent.keys.sorted() {
-            for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
-        }
-        if outstanding == 0 { finish(in: &node) }
+        window = FanOutWindow(unsent)
+        goOn(after: nil, in: &node)
     }
 
     mutating func resume(at shard: ShardID, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         guard case .dataset = try reply.ifLost(.unknown).outcome() else { throw .unexpectedReply }
-        outstanding -= 1
-        sendNext(to: shard, in: &node)
-        if outstanding == 0 { finish(in: &node) }
+        goOn(after: shard, in: &node)
     }
 
-    private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
-        guard let command = unsent[shard]?.popFirst() else { return }
-        outstanding += 1
-        node.admit(.dataset(command), to: shard, then(shard))
+    private mutating func goOn(after answered: ShardID?, in node: inout NodeContext) {
+        for (shard, command) in window.next(after: answered) { node.admit(.dataset(command), to: shard, then(shard)) }
+        if window.isDone { finish(in: &node) }
     }
 
     private func command(for rows: [DatasetRow]) -> DatasetCommand {

@@ -44,9 +44,7 @@ private struct RowFanOut<Call: RowsCall>: Operation {
 
     let call: Call
     var sum: Answer
-    /// Parts of each shard that are not sent yet.
-    var unsent: [ShardID: Deque<Part>] = [:]
-    var outstanding: Int = 0
+    var window: FanOutWindow<Part> = FanOutWindow()
 
     var delivery: DeliveryOutcome { .unknown }
     /// The remaining parts could undo the caller's next request.
@@ -54,19 +52,18 @@ private struct RowFanOut<Call: RowsCall>: Operation {
 
     mutating func begin(in node: inout NodeContext) {
         split(in: &node)
-        finishIfDone(in: &node)
+        goOn(after: nil, in: &node)
     }
 
     mutating func resume(at part: Part, with reply: Reply, in node: inout NodeContext) throws(Refusal) {
         // Other parts may have been applied. The whole request is safe to repeat.
         try call.add(reply.ifLost(.unknown).outcome(), of: part.rows, to: &sum)
-        outstanding -= 1
-        sendNext(to: part.shard, in: &node)
-        finishIfDone(in: &node)
+        goOn(after: part.shard, in: &node)
     }
 
     private mutating func split(in node: inout NodeContext) {
         let names: [ScreenName] = call.names
+        var unsent: [ShardID: Deque<Part>] = [:]
         for (shard, rows) in Array(names.indices).grouped(by: { node.shard(of: names[$0]) }) {
             for start in stride(from: 0, to: rows.count, by: CommonLimits.rowsPerEntry) {
                 unsent[shard, default: []].append(
@@ -76,19 +73,14 @@ private struct RowFanOut<Call: RowsCall>: Operation {
         if call.reachesAllShards, !names.isEmpty {
             for shard in node.shards where unsent[shard] == nil { unsent[shard] = [Part(shard: shard, rows: [])] }
         }
-        for shard in unsent.keys.sorted() {
-            for _ in 0..<Limits.commandsPerShard { sendNext(to: shard, in: &node) }
+        window = FanOutWindow(unsent)
+    }
+
+    private mutating func goOn(after answered: ShardID?, in node: inout NodeContext) {
+        for (shard, part) in window.next(after: answered) {
+            node.admit(call.command(for: part.rows), to: shard, then(part))
         }
-    }
-
-    private mutating func sendNext(to shard: ShardID, in node: inout NodeContext) {
-        guard let part = unsent[shard]?.popFirst() else { return }
-        outstanding += 1
-        node.admit(call.command(for: part.rows), to: shard, then(part))
-    }
-
-    private mutating func finishIfDone(in node: inout NodeContext) {
-        guard outstanding == 0 else { return }
+        guard window.isDone else { return }
         call.sort(&sum)
         finish(sum, in: &node)
     }

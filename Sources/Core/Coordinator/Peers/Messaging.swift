@@ -153,7 +153,8 @@ extension NodeState {
         report.condition.isDiskStalled = groups.isDiskStalled
         report.condition.isAtCapacity = requests.load.leases.isPacing
         if report.condition.isAtCapacity { requests.load.history.describe(in: &report.condition) }
-        report.condition.digesting = groups.filter { $0.digests.running != nil }.map(\.key)
+        report.condition.digesting =
+            hasDigestRound ? groups.keys : groups.filter { $0.digests.running != nil }.map(\.key)
         report.condition.findings = findings
         report.condition.bytesOnDisk = bytesOnDisk
         report.condition.load = databaseLoad

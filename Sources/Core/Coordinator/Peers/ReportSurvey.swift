@@ -60,8 +60,12 @@ struct ReportSurvey: Sendable {
     }
 
     func isDigesting(_ group: GroupKey, at node: NodeID) -> Bool {
-        reports[node]?.condition.digesting.contains(group) == true
+        // Only a node with a `DigestRound` names the registry. That round is for the replicas of all nodes.
+        reports.values.contains { $0.condition.digesting.first == .registry }
+            || reports[node]?.condition.digesting.contains(group) == true
     }
+
+    var isAnyDigesting: Bool { reports.values.contains { !$0.condition.digesting.isEmpty } }
 
     /// The leader's view of the group. If several nodes claim to lead, the highest term wins.
     func leadership(of group: GroupKey) -> NodeReport.Leadership? { leader(of: group)?.leadership }

@@ -14,6 +14,7 @@ struct ShapeRun {
     }
 
     private static let clientsPerNode: Int = 5
+    private static let namesPerImport: Int = 100_000
     private static let patience: Duration = .seconds(900)
 
     private let shape: ClusterShape
@@ -156,10 +157,19 @@ struct ShapeRun {
         }
     }
 
+    /// The nodes share the cores, so one may seem silent for a moment. A refused part is sent again, as the node advises.
     private func add(_ names: [String], for service: String) async throws {
-        let list = Array((["screenName"] + names).joined(separator: "\n").utf8)
-        _ = try await operating {
-            try await $0.call("POST", "/v1/users?service=\(service)", type: "text/csv", body: list)
+        for first in stride(from: 0, to: names.count, by: Self.namesPerImport) {
+            let part = ["screenName"] + names[first...].prefix(Self.namesPerImport)
+            try await wait(for: "an import") {
+                let answer = try await operating {
+                    try await $0.call(
+                        "POST", "/v1/users?service=\(service)", type: "text/csv",
+                        body: Array(part.joined(separator: "\n").utf8), expecting: [200, 503, 504])
+                }
+                if answer.status != 200 { run.note("\(shape): an import was refused: \(answer.text)") }
+                return answer.status == 200
+            }
         }
     }
 

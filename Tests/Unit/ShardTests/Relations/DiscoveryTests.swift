@@ -100,7 +100,9 @@ struct DiscoveryTests {
         #expect(crawl.shards.machine(last).channels.heads.count == 16)
         try crawl.settle()
         for id in crawl.shards.ids {
-            #expect(try crawl.shards.query(.user(name("nobody"), asOf: nil), of: id) == .refused(.possiblyListed))
+            let counts: ShardCounts? =
+                if case .counts(let found) = try crawl.shards.query(.counts(.followings), of: id) { found } else { nil }
+            #expect(counts?.discovery != nil)
         }
     }
 
