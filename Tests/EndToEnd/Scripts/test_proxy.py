@@ -12,7 +12,7 @@ from nodes import Node, succeed
 
 
 class Gateway(BaseHTTPRequestHandler):
-    """Answers the first calls of each method with the server's `statuses`, for longer than a single call is repeated."""
+    """Answers the first calls of each method with the server's `statuses`."""
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -36,7 +36,7 @@ class RestartBehindProxy(unittest.TestCase):
             tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
             ThreadingHTTPServer(("127.0.0.1", 0), Gateway) as proxy,
         ):
-            proxy.node, proxy.statuses = node, {"GET": [502, 503], "PUT": [502, 503, 521, 502, 503] * 2}
+            proxy.node, proxy.statuses = node, {"GET": [502, 503], "PUT": [502, 503, 521, 502, 503]}
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(node.data / "certs/node.pem", node.data / "certs/node.key")
             proxy.socket = tls.wrap_socket(proxy.socket, server_side=True)

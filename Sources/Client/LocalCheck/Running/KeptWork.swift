@@ -1,4 +1,4 @@
-import API
+import CheckClient
 import CommandIO
 import Cryptography
 import Foundation

@@ -79,7 +79,9 @@ struct VolunteerSimulationTests {
         plan.failsAtEnd = true
         for place in stride(from: 7, to: 180, by: 18) { plan.accounts[place].quirk = .crashesChecker }
         let simulation = VolunteerSimulation(plan)
-        simulation.run { simulation.seconds > 180 }
+        // No result follows the failures on the last account, so that one is tried for two minutes.
+        simulation.run { simulation.seconds > 240 }
+        #expect(!simulation.notices.contains { if case .resting = $0 { true } else { false } })
         #expect(simulation.notices.count { if case .failsOn = $0 { true } else { false } } == 10)
         #expect(simulation.cluster.answered.count == 170)
     }

@@ -206,7 +206,7 @@ struct PaceKeepingTests {
         world.check("a", 1)
         world.endRun("a")
         var pauses: [Int] = []
-        for _ in 0..<3 {
+        for _ in 0..<9 {
             world.answer(.received(Receipt(accepted: 0, remaining: 1, state: "released")))
             pauses.append(0)
             while world.leaseRequests.isEmpty, pauses[pauses.count - 1] < 100 {
@@ -217,6 +217,7 @@ struct PaceKeepingTests {
             again.users.removeFirst()
             world.answer(world.grant(again))
         }
-        #expect(world.begun == ["a"] && pauses == [0, 1, 3] && world.reports.first?.report.release == true)
+        #expect(pauses == [0, 1, 1, 1, 2, 4, 8, 10, 10])
+        #expect(world.begun == ["a"] && world.reports.first?.report.release == true)
     }
 }
