@@ -60,12 +60,14 @@ enum Disk {
             throw failure(folder)
         }
         defer { closedir(stream) }
+        guard let nameOffset = MemoryLayout<dirent>.offset(of: \.d_name) else {
+            preconditionFailure("a C structure stores its fields")
+        }
         var names: [String] = []
         while let entry = readdir(stream) {
-            names.append(
-                withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                    String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-                })
+            // An entry ends with its name. A copy of the whole field could read beyond the stream's buffer.
+            let name = UnsafeRawPointer(entry) + nameOffset
+            names.append(String(cString: name.assumingMemoryBound(to: UInt8.self)))
         }
         return names.filter { $0 != "." && $0 != ".." }.sorted()
     }

@@ -206,4 +206,16 @@ struct ShardFolderTests {
         try ShardFolder.discard(shard: 1, generation: 2, in: folder.path)
         #expect(try folder.names == kept.filter { !["0001-2.db", "0001-2.db-wal"].contains($0) }.sorted())
     }
+
+    /// The names fill the buffer of `readdir` several times, so Address Sanitizer finds a read beyond its end.
+    @Test("a folder with the files of 1,024 shards is read whole")
+    func largeFolder() throws {
+        let folder = try ScratchFolder("large")
+        let databases = (UInt16(1)...1024).map { ShardFolder.name(shard: $0, generation: 1) }
+        let names = databases.flatMap { [$0, "\($0)-shm", "\($0)-wal"] }
+        for name in names { try Data().write(to: URL(fileURLWithPath: folder.file(name))) }
+
+        #expect(try ShardFolder.discard(in: folder.path, keeping: [:]) == names)
+        #expect(try folder.names.isEmpty)
+    }
 }
