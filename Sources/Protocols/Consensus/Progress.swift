@@ -91,7 +91,9 @@ package struct Progress: Sendable {
         }
         switch mode {
         case .probe:
-            // Even an old acknowledgement proves that the logs are equal through `match`.
+            // An answer to the probe reaches at least `match`. If each older one ended the probe too, the whole window
+            // would be sent again for each, and reordered messages would multiply.
+            guard index == match else { break }
             next = match.next
             mode = .replicate(Inflight())
         case .replicate(var inflight):
