@@ -60,6 +60,14 @@ struct RegressionTests {
         }
     }
 
+    /// It needs the seed's own settings, so a file cannot name it.
+    @Test("reordered acknowledgements cause no storm of appends")
+    func oldAcknowledgements() {
+        var simulation = Simulation(Plan(seed: 33_670_298_332_721))
+        let violation = simulation.run()
+        #expect(violation == nil)
+    }
+
     /// Finds, minimises and writes one file for each fault that the simulation notices.
     @Test(
         "can be regenerated",
