@@ -153,7 +153,7 @@ struct ShapeRun {
     /// It asks rarely, because each answer involves every shard.
     private func wait(for what: String, until holds: () async throws -> Bool) async throws {
         guard try await poll(within: Self.patience, every: .seconds(2), until: holds) else {
-            throw LocalFailure("\(shape): waited in vain for \(what)")
+            throw LocalFailure("\(shape): timed out waiting for \(what)")
         }
     }
 
