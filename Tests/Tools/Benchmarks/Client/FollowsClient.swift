@@ -81,11 +81,7 @@ struct FollowsClient {
             let body = lists.report(page: page, of: lease.users.map(\.screenName))
             var receipt: String?
             while receipt == nil {
-                if .now - renewed > Self.renewalInterval,
-                    try await post("", to: "/v1/leases/\(lease.id)/renew", connection) != nil
-                {
-                    renewed = .now
-                }
+                if .now - renewed > Self.renewalInterval, try await renew(lease, connection) { renewed = .now }
                 receipt = try await post(body, to: "/v1/leases/\(lease.id)/results", connection)
             }
             guard receipt?.contains(#""rejected":[]"#) == true else {
@@ -93,6 +89,12 @@ struct FollowsClient {
             }
             lists.accepted.add(lease.users.count * FollowLists.usersPerPage, ordering: .relaxed)
         }
+    }
+
+    /// The lease is gone if its last report was stored, but the answer was lost. Repeating that report gets the receipt.
+    private func renew(_ lease: Grant.Lease, _ connection: OperatorConnection) async throws -> Bool {
+        let path = "/v1/leases/\(lease.id)/renew"
+        return try await connection.call("POST", path, body: [], expecting: [200, 410, 429, 503, 504]).status == 200
     }
 
     /// After a refusal that may pass, it waits as long as it is told, and returns `nil`.
