@@ -74,6 +74,8 @@ struct Router: Sendable {
     }
 
     private var open: [CallID: Call] = [:]
+    /// Hundreds of leaders may change at once, and each change must not search all calls.
+    private var openByGroup: [GroupKey: Set<CallID>] = [:]
     private var lastID: UInt64 = 0
 
     var hasRoom: Bool { open.count < Limits.callsUnderWay }
@@ -88,53 +90,59 @@ struct Router: Sendable {
         var sent = call
         sent.node = node
         sent.attempts += 1
-        open[call.id] = sent
+        insert(sent)
         peers.post(.call(call.id, call.body), to: node)
     }
 
     /// Keeps a call until its group has a leader.
     mutating func park(_ call: Call, in agenda: inout Agenda) {
-        open[call.id] = call
+        insert(call)
         open[call.id]?.node = nil
         agenda.schedule(.parkedCall(call.id), after: Limits.leaderWait)
     }
 
     /// Gives a former leader a short time to report the outcome of a command.
     mutating func keep(_ call: Call, in agenda: inout Agenda) {
-        open[call.id] = call
+        insert(call)
         guard let node = call.node else { return }
         agenda.schedule(.abandonedCall(call.id, at: node), after: Limits.proposalOutcomeTimeout)
     }
 
-    mutating func take(_ id: CallID) -> Call? { open.removeValue(forKey: id) }
+    private mutating func insert(_ call: Call) {
+        open[call.id] = call
+        if let key = call.body.group { openByGroup[key, default: []].insert(call.id) }
+    }
+
+    mutating func take(_ id: CallID) -> Call? {
+        let call = open.removeValue(forKey: id)
+        if let key = call?.body.group { openByGroup[key]?.remove(id) }
+        return call
+    }
 
     /// Removes and returns the call if it was last sent to `node`. With `nil`: if it is parked.
     mutating func take(_ id: CallID, at node: NodeID?) -> Call? { open[id]?.node == node ? take(id) : nil }
 
     /// Removes and returns the calls that wait for a leader of the group, in order.
     mutating func takeParked(at key: GroupKey) -> [Call] {
-        take { $0.node == nil && $0.body.group == key }
+        take(calls(to: key).filter { $0.node == nil })
     }
 
     /// Removes and returns the calls sent to `node`, in order.
-    mutating func take(at node: NodeID) -> [Call] { take { $0.node == node } }
+    mutating func take(at node: NodeID) -> [Call] { take(open.values.filter { $0.node == node }) }
 
     /// Removes and returns the calls sent to `node` as a group's leader, in order.
     mutating func takeForGroups(at node: NodeID) -> [Call] {
-        take { $0.node == node && $0.body.group != nil }
+        take(open.values.filter { $0.node == node && $0.body.group != nil })
     }
 
     /// Removes and returns the group's calls that were sent to other nodes than `node`, in order.
     mutating func take(for key: GroupKey, butNotAt node: NodeID) -> [Call] {
-        take { $0.body.group == key && $0.node != nil && $0.node != node }
+        take(calls(to: key).filter { $0.node != nil && $0.node != node })
     }
 
-    private mutating func take(where belongs: (Call) -> Bool) -> [Call] {
-        guard !open.isEmpty else { return [] }
-        let taken = open.values.filter(belongs).sorted { $0.id < $1.id }
-        for call in taken { open[call.id] = nil }
-        return taken
-    }
+    private func calls(to key: GroupKey) -> [Call] { openByGroup[key]?.compactMap { open[$0] } ?? [] }
+
+    private mutating func take(_ calls: [Call]) -> [Call] { calls.map(\.id).sorted().compactMap { take($0) } }
 }
 
 /// Executes another node's call on this node.
