@@ -95,6 +95,8 @@ package enum Limits {
     /// The rounds of so many targets begin together, and share writes and messages. The next targets follow after an eighth
     /// of a round, so that no turn of the coordinator takes long.
     static let targetsInStep: Int = 128
+    /// Deliveries of rounds that are under way at the same time. With commits of 20 ms, that allows 3,200 a second.
+    static let deliverySlots: Int = 64
     /// Outboxes that are read at the same time. A node that takes over hundreds of shards may find one for each pair.
     static let outboxReads: Int = 256
     /// The round in which failed deliveries are repeated.
@@ -231,6 +233,8 @@ package enum Limits {
     /// Shards that are asked for their digests at the same time, and how long the followers of the last ones may lag.
     static let digestsAtOnce: Int = 32
     static let digestLag: Duration = .seconds(2)
+    /// How often a shard is asked in such a round. The pauses between the attempts outlast an election.
+    static let digestAttempts: Int = 3
 
     /// A batch of Raft messages ends once its entries have this size.
     static let raftBatchBytes: Int = 1 << 20

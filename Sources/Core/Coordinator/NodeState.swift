@@ -225,6 +225,7 @@ struct NodeState: ClusterFacts, Sendable {
             for tally in tallies { sources.note(tally, budget: sourceBudget, in: &agenda) }
         case .deliveryEnded(let pair, let through):
             if outboxes.endDelivery(pair, through: through, in: &agenda) { acknowledgeEvents(of: pair.source) }
+        case .deliverySlotFreed: outboxes.freeDeliverySlot(in: &agenda)
         case .outboxRead(let pair, let events): outboxes.endRead(of: pair, with: events, in: &agenda)
         case .barrierPassed(let waiter): outboxes.finishDrain(of: waiter, in: &agenda)
         }

@@ -98,6 +98,7 @@ enum DutyResult {
     case talliesSent([SourceTally], areCounted: Bool)
     /// The target has applied the pair's events up to this number; `nil` if it did not answer.
     case deliveryEnded(OutboxPair, through: UInt64?)
+    case deliverySlotFreed
     /// The batch is `nil` if the outbox does not have the events that the target needs next.
     indirect case outboxRead(OutboxPair, EventBatch?)
     /// A home shard has applied the proposals that this operation waits for.

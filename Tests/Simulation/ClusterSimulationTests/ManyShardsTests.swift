@@ -70,6 +70,23 @@ struct ManyShardsTests {
         #expect(last.count { $0.digest != nil && !$0.isDigesting } == 300)
     }
 
+    @Test("a node that pauses during a round of digests leaves no shard without one", .longComputation)
+    func digestsDespitePause() throws {
+        let nodes = try ThreeNodes(seed: 1, shards: 100)
+        let (asked, paused) = try (nodes.node("n1"), nodes.node("n3"))
+        let call = ClusterCall(digest: true).by(ThreeNodes.caller)
+        nodes.cluster.latencies.turn = 1000...1000
+        _ = nodes.cluster.submit(call, at: asked)
+        try nodes.cluster.run(for: .milliseconds(500))
+        paused.pause()
+        try nodes.cluster.run(for: .seconds(3))
+        try paused.resume()
+
+        try nodes.cluster.run(for: .seconds(30))
+        let replicas = try nodes.answer(to: call.stale, at: asked).get().answer.shards.flatMap(\.replicas)
+        #expect(replicas.count { $0.digest != nil } == 300)
+    }
+
     @Test("a node that joins creates only a few files at a time", .longComputation)
     func boundedCopies() throws {
         let cluster = try ThreeNodes(seed: 1, shards: 128).cluster

@@ -8,10 +8,12 @@ struct Delivery: Duty {
     typealias Step = [ShardID]
 
     let target: ShardID
+    /// See ``DeliveryQueue``.
+    let holdsSlot: Bool
 
     func begin(in node: inout NodeContext) {
         let batches = node.takeBatches(toward: target)
-        guard !batches.isEmpty else { return node.end() }
+        guard !batches.isEmpty else { return end(in: &node) }
         // A client that has reported asks for its next lease at once. Its home then takes both commands together.
         let mayWait = batches.allSatisfy {
             $0.events.allSatisfy(\.followsEveryReport) && !node.isAwaited(OutboxPair(source: $0.source, target: target))
@@ -25,6 +27,11 @@ struct Delivery: Duty {
             let pair = OutboxPair(source: source, target: target)
             node.note(.deliveryEnded(pair, through: watermarks.popFirst()?.through))
         }
+        end(in: &node)
+    }
+
+    private func end(in node: inout NodeContext) {
+        if holdsSlot { node.note(.deliverySlotFreed) }
         node.end()
     }
 }
@@ -77,9 +84,9 @@ extension OutboxEvent {
     func round(amongShards shards: Int) -> Duration {
         guard case .graph(let event) = self else { return isRoutine ? Limits.routineDelay : .zero }
         return switch event {
-        case .found, .budgetGranted, .settled: Limits.discoveryRound(shards: shards)
+        case .found, .budgetGranted, .settled, .listsInUse: Limits.discoveryRound(shards: shards)
         // All claims go to one shard, so they share entries without waiting.
-        case .budgetAsked, .listsInUse, .names: .zero
+        case .budgetAsked, .names: .zero
         }
     }
 

@@ -49,8 +49,7 @@ struct Outboxes: Sendable {
     private var channels: [OutboxPair: Channel] = [:]
     /// The sources that have undelivered events for a target.
     private var sources: [ShardID: Set<ShardID>] = [:]
-    /// By target: the sources whose batches the next ``Delivery`` takes.
-    private var dueSources: [ShardID: Deque<ShardID>] = [:]
+    private var queue: DeliveryQueue = DeliveryQueue()
     private var waitingReads: Deque<OutboxRead> = []
     /// Those, and the ones under way.
     private var unfinishedReads: Int = 0
@@ -162,20 +161,26 @@ struct Outboxes: Sendable {
     }
 
     mutating func handleTimer(of pair: OutboxPair, in agenda: inout Agenda) {
-        if channels[pair]?.timer.fire(at: agenda.now.monotonic) == true { deliver(pair, in: &agenda) }
+        guard channels[pair]?.timer.fire(at: agenda.now.monotonic) == true else { return }
+        if makeDue(pair) { queue.add(pair, in: &agenda) }
     }
 
-    /// Makes all events of the pair due. At most one batch of a pair is in flight.
+    mutating func freeDeliverySlot(in agenda: inout Agenda) { queue.freeSlot(in: &agenda) }
+
     private mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
+        // A pair that needs no new delivery may be waiting for a slot.
+        queue.deliverNow(from: makeDue(pair) ? [pair.source] : [], to: pair.target, in: &agenda)
+    }
+
+    /// Makes all events of the pair due. Returns whether they need a new delivery: a pair has at most one at a time.
+    private mutating func makeDue(_ pair: OutboxPair) -> Bool {
         var begins = false
         update(pair) { channel in
             channel.lastDue = channel.last
             begins = !channel.isDelivering && channel.next <= channel.last
             if begins { channel.isDelivering = true }
         }
-        guard begins else { return }
-        if dueSources[pair.target] == nil { agenda.start(Delivery(target: pair.target)) }
-        dueSources[pair.target, default: []].append(pair.source)
+        return begins
     }
 
     /// The numbers of the events that the target has not confirmed; `nil` if there are none.
@@ -185,7 +190,7 @@ struct Outboxes: Sendable {
 
     /// Takes the due batches that fit one log entry, and starts other deliveries for the rest.
     mutating func takeBatches(toward target: ShardID, atMost limit: Int, in agenda: inout Agenda) -> [EventBatch] {
-        var waiting = dueSources.removeValue(forKey: target) ?? []
+        var waiting = queue.takeSources(of: target)
         var batches: [EventBatch] = []
         var rows = 0
         while batches.count < limit, let source = waiting.first {
@@ -197,10 +202,7 @@ struct Outboxes: Sendable {
             waiting.removeFirst()
         }
 
-        if !waiting.isEmpty {
-            dueSources[target] = waiting
-            agenda.start(Delivery(target: target))
-        }
+        queue.deliverNow(from: waiting, to: target, in: &agenda)
         return batches
     }
 
