@@ -5,7 +5,7 @@
 
 extension RaftGroup {
     /// Campaigns without waiting for the election timeout, for example when the leader's connection closes. A sole
-    /// voter becomes the leader at once. Any other voter starts a pre-vote.
+    /// voter elects itself. Any other voter starts a pre-vote.
     ///
     /// Does nothing on a leader, on a non-voter, or while a committed configuration is not applied.
     package mutating func campaign(now: Duration) {
@@ -117,10 +117,13 @@ extension RaftGroup {
 extension RaftGroup {
     /// Starts an election in the next term. This replica's own vote counts once it is on disk, like any other.
     mutating func startElection(isTransfer: Bool, now: Duration) {
+        // A new group of one has never had another voter. Later, a former one could still win this term, if a crash made
+        // this replica forget its vote.
+        let hasNoRival = isOnlyVoter && term == .none
         term = term.next
         vote = id
         hardStateChanged()
-        if isOnlyVoter {
+        if hasNoRival {
             becomeLeader(now: now)
             return
         }

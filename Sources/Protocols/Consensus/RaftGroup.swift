@@ -191,6 +191,9 @@ extension RaftGroup {
         switch role {
         case .follower(let follower):
             configuration.isVoter(id) ? follower.electionDeadline : nil
+        case .candidate where isOnlyVoter:
+            // It waits only for its disk, however slow that is.
+            nil
         case .preCandidate(let candidate), .candidate(let candidate):
             candidate.deadline
         case .leader(let leader):

@@ -94,6 +94,10 @@ struct SingleVoterTests {
         let committed = try take(&group).committed
         #expect(committed.map(\.index) == [LogIndex(2)])
         group.campaign(now: .zero)
+        let vote = try persist(&group)
+        #expect(group.status.role == .candidate)
+        #expect(group.nextDeadline == nil, "a slow disk must not end the campaign")
+        group.persisted(vote.id, now: .zero)
         let persist = try persist(&group)
         group.persisted(persist.id, now: .zero)
         let rest = try take(&group).committed

@@ -68,6 +68,13 @@ struct RegressionTests {
         #expect(violation == nil)
     }
 
+    @Test("a term that the only voter forgets in a crash has no second leader")
+    func forgottenTerm() {
+        var simulation = Simulation(Plan(seed: 33_486_481_651_291))
+        let violation = simulation.run()
+        #expect(violation == nil)
+    }
+
     /// Finds, minimises and writes one file for each fault that the simulation notices.
     @Test(
         "can be regenerated",
