@@ -117,8 +117,8 @@ extension RaftGroup {
 extension RaftGroup {
     /// Starts an election in the next term. This replica's own vote counts once it is on disk, like any other.
     mutating func startElection(isTransfer: Bool, now: Duration) {
-        // A new group of one has never had another voter. Later, a former one could still win this term, if a crash made
-        // this replica forget its vote.
+        // The exception is a newly founded group of one, which leads at once. In any other group, a removed voter could
+        // win this term if a crash loses the vote.
         let hasNoRival = isOnlyVoter && term == .none
         term = term.next
         vote = id

@@ -185,8 +185,8 @@ extension RaftGroup {
 // MARK: - Time
 
 extension RaftGroup {
-    /// The time at which ``tick(now:)`` is next due. `nil` on a leader without followers and on a follower that is not
-    /// a voter.
+    /// The time at which ``tick(now:)`` is next due. `nil` on a leader without followers, on a follower that is not
+    /// a voter, and on a candidate that is the only voter.
     package var nextDeadline: Duration? {
         switch role {
         case .follower(let follower):

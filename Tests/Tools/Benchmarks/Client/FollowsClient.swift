@@ -91,7 +91,8 @@ struct FollowsClient {
         }
     }
 
-    /// The lease is gone if its last report was stored, but the answer was lost. Repeating that report gets the receipt.
+    /// Returns whether the lease is renewed. It is gone (410) if its last report was stored, but the answer was lost.
+    /// Repeating that report gets the receipt.
     private func renew(_ lease: Grant.Lease, _ connection: OperatorConnection) async throws -> Bool {
         let path = "/v1/leases/\(lease.id)/renew"
         return try await connection.call("POST", path, body: [], expecting: [200, 410, 429, 503, 504]).status == 200
