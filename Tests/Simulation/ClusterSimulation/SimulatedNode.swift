@@ -61,6 +61,8 @@ package final class SimulatedNode {
     /// Whether it leads the shard and serves requests, as far as it knows.
     package func serves(_ shard: ShardID) -> Bool { process?.coordinator.serves(shard) ?? false }
 
+    package func machine(of shard: ShardID) -> (any SimulatedShard)? { process?.appliers[shard]?.machine }
+
     /// How many groups it leads, as far as it knows.
     package var leaderships: Int { process?.coordinator.leaderships ?? 0 }
 

@@ -1,6 +1,7 @@
 import ClusterSimulation
 import Coordinator
 import HashRing
+import ShardMessages
 import TestConditions
 import Testing
 import Values
@@ -35,6 +36,28 @@ struct LostShardTests {
             let cause = try nodes.answer(to: call.by(caller), at: node).unavailability
             #expect(cause == (lost.contains(shard) ? .noLeader(.shard(shard)) : nil))
         }
+    }
+
+    @Test("events reach the other shards although more are lost than deliveries may be under way")
+    func I23_manyLostShards() throws {
+        let nodes = try ThreeNodes(seed: 1, shards: 176, spare: 1)
+        let shards = try nodes.view(at: nodes.node("n1")).shards
+        let victims = try [nodes.node("n3"), nodes.node("n4")]
+        let lost = shards.filter { Set($0.target).isSuperset(of: victims.map(\.identity.node)) }.map(\.id)
+        for victim in victims { victim.crash() }
+        try nodes.cluster.run(for: .seconds(10))
+
+        // Each of the first 16 shards passes this event on to all later ones.
+        let relay = try #require(shards.prefix(16).first { !lost.contains($0.id) }).id
+        let event = Command.inbox(source: shards[16].id, first: 1, events: [.graph(.listsInUse)])
+        let leader = try nodes.leader(of: relay)
+        try nodes.answer(to: CommandCall(event, to: .shard(relay)).by(caller), at: leader).get()
+        try nodes.cluster.run(for: .seconds(5))
+
+        let answer = try leader.machine(of: relay)?.query(.openWork, at: nil)
+        guard case .openWork(let work) = answer else { throw ThreeNodes.Unexpected(answer: String(describing: answer)) }
+        #expect(work.outbox.count > 64)
+        #expect(work.outbox.map(\.target) == lost.filter { $0.index >= 16 })
     }
 
     @Test("a refusal names the registry, and a node without most shards is not even partly ready")

@@ -84,7 +84,7 @@ struct ManyShardsTests {
 
         try nodes.cluster.run(for: .seconds(30))
         let replicas = try nodes.answer(to: call.stale, at: asked).get().answer.shards.flatMap(\.replicas)
-        #expect(replicas.count { $0.digest != nil } == 300)
+        #expect(replicas.count { $0.digest != nil && !$0.isDigesting } == 300)
     }
 
     @Test("a node that joins creates only a few files at a time", .longComputation)

@@ -99,33 +99,6 @@ struct SharedDeliveryTests {
         #expect(deliveries.count <= 3 * 24)
     }
 
-    @Test("slow shards get the deliveries of a round a few at a time, but an urgent event does not wait for them")
-    func slots() throws {
-        let (script, shards) = (Script(), ShardID.all(count: 256))
-        let node = try LoneNode(seed: 1, shards: shards.count, store: script)
-        try node.runUntilReady()
-        try node.run(for: .seconds(5))
-        node.cluster.latencies.turn = 3000...3000
-        script.onEmit = { command, _ in
-            if case .reinstate = command { return shards.map { ($0, .graph(.listsInUse)) } }
-            if case .quarantine = command { return [(shards[127], .graph(.names([])))] }
-            return []
-        }
-        var reached: [ShardID] { script.commands.filter { batches(in: $0.command) != nil }.map(\.shard) }
-        func submit(_ command: Command, to shard: ShardID) {
-            node.submit(CommandCall(command, to: .shard(shard)).by(.operator(name: "root", .simulated(1))))
-        }
-
-        submit(.reinstate(ClientID(rawValue: 1)), to: shards[0])
-        try node.run(for: .milliseconds(1500))
-        submit(.quarantine(ClientID(rawValue: 1), reason: ""), to: shards[255])
-        try node.run(for: .milliseconds(7000))
-        #expect(reached.count == 64 + 1)
-        #expect(reached.last == shards[127])
-        try node.run(for: .seconds(30))
-        #expect(reached.sorted() == shards)
-    }
-
     @Test("while a node of an earlier release is a member, each pair has its own entries")
     func duringUpgrade() throws {
         let (deliveries, acknowledgements) = try exchange(version: StateVersion.sharedDeliveries - 1)

@@ -84,7 +84,9 @@ extension OutboxEvent {
     func round(amongShards shards: Int) -> Duration {
         guard case .graph(let event) = self else { return isRoutine ? Limits.routineDelay : .zero }
         return switch event {
-        case .found, .budgetGranted, .settled, .listsInUse: Limits.discoveryRound(shards: shards)
+        case .found, .budgetGranted, .settled: Limits.discoveryRound(shards: shards)
+        // It goes to every shard at once, so it needs a slot. But a shard's deletions search the lists only after it.
+        case .listsInUse: min(Limits.discoveryRound(shards: shards), .milliseconds(1))
         // All claims go to one shard, so they share entries without waiting.
         case .budgetAsked, .names: .zero
         }

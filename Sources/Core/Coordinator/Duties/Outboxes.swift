@@ -26,6 +26,8 @@ struct Outboxes: Sendable {
         var kept = Deque<OutboxEvent>()
         /// The events after this one wait for `timer`.
         var lastDue: UInt64 = 0
+        /// The events up to this one wait for no slot, also when their delivery is repeated.
+        var lastUrgent: UInt64 = 0
         var timer: EarliestTimer = EarliestTimer()
         /// A delivery is under way.
         var isDelivering = false
@@ -162,25 +164,27 @@ struct Outboxes: Sendable {
 
     mutating func handleTimer(of pair: OutboxPair, in agenda: inout Agenda) {
         guard channels[pair]?.timer.fire(at: agenda.now.monotonic) == true else { return }
-        if makeDue(pair) { queue.add(pair, in: &agenda) }
+        deliver(pair, urgently: false, in: &agenda)
     }
 
     mutating func freeDeliverySlot(in agenda: inout Agenda) { queue.freeSlot(in: &agenda) }
 
-    private mutating func deliver(_ pair: OutboxPair, in agenda: inout Agenda) {
-        // A pair that needs no new delivery may be waiting for a slot.
-        queue.deliverNow(from: makeDue(pair) ? [pair.source] : [], to: pair.target, in: &agenda)
-    }
-
-    /// Makes all events of the pair due. Returns whether they need a new delivery: a pair has at most one at a time.
-    private mutating func makeDue(_ pair: OutboxPair) -> Bool {
-        var begins = false
+    /// Makes all events of the pair due. A pair has at most one delivery at a time.
+    private mutating func deliver(_ pair: OutboxPair, urgently: Bool = true, in agenda: inout Agenda) {
+        var (begins, hasUrgentEvents) = (false, false)
         update(pair) { channel in
             channel.lastDue = channel.last
+            if urgently { channel.lastUrgent = channel.last }
+            hasUrgentEvents = channel.next <= channel.lastUrgent
             begins = !channel.isDelivering && channel.next <= channel.last
             if begins { channel.isDelivering = true }
         }
-        return begins
+        if hasUrgentEvents {
+            // If the pair already waits for a slot, this sends it now.
+            queue.deliverNow(from: repeatElement(pair.source, count: begins ? 1 : 0), to: pair.target, in: &agenda)
+        } else if begins {
+            queue.add(pair, in: &agenda)
+        }
     }
 
     /// The numbers of the events that the target has not confirmed; `nil` if there are none.
@@ -188,7 +192,8 @@ struct Outboxes: Sendable {
         channels[pair].flatMap { $0.next <= $0.last ? $0.next...$0.last : nil }
     }
 
-    /// Takes the due batches that fit one log entry, and starts other deliveries for the rest.
+    /// Takes the due batches that fit one log entry, and starts other deliveries for the rest. Those take no
+    /// slot, because they may have urgent events.
     mutating func takeBatches(toward target: ShardID, atMost limit: Int, in agenda: inout Agenda) -> [EventBatch] {
         var waiting = queue.takeSources(of: target)
         var batches: [EventBatch] = []
@@ -234,6 +239,7 @@ struct Outboxes: Sendable {
             guard channel.next == batch.first, channel.next <= channel.last else { return }
             channel.kept = Deque(batch.events.prefix(Int(channel.last - channel.next + 1)))
             mayWait = channel.drains.isEmpty && channel.next + UInt64(channel.kept.count) > channel.last
+            if mayWait { channel.lastUrgent = 0 }
         }
         deliver(pair, inNextRoundOf: mayWait ? Limits.discoveryRound(shards: shards) : .zero, in: &agenda)
     }
@@ -258,7 +264,7 @@ struct Outboxes: Sendable {
             wasAcknowledgementDue = exchange(&channel.acknowledgementDue, with: true)
         }
         for operation in drained { finishDrain(of: operation, in: &agenda) }
-        if hasDueEvents { deliver(pair, in: &agenda) }
+        if hasDueEvents { deliver(pair, urgently: false, in: &agenda) }
         if !wasAcknowledgementDue { planAcknowledgement(of: pair, in: &agenda) }
         return isFull
     }
