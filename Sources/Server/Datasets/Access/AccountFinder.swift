@@ -15,7 +15,8 @@ struct AccountFinder: Sendable {
     /// What the checks of all users with one id have last found.
     struct Account: Sendable {
         let users: [UserAddress]
-        let mention: Mention
+        /// The last name that each user was seen under. An older one still shows that its previous owner has lost it.
+        let mentions: [Mention]
         /// The time of the last check, if that found it gone or opted out.
         let absentAt: Timestamp?
     }
@@ -54,11 +55,11 @@ struct AccountFinder: Sendable {
             let users: [(address: UserAddress, state: UserState)] = found.users.filter {
                 $0.state.mention.account == id
             }
-            guard let mention = users.map(\.state.mention).max(by: { $0.at < $1.at }),
-                let last = users.map(\.state).max(by: { $0.checkedAt ?? .never < $1.checkedAt ?? .never })
+            guard let last = users.map(\.state).max(by: { $0.checkedAt ?? .never < $1.checkedAt ?? .never })
             else { continue }
             accounts[id] = Account(
-                users: users.map(\.address), mention: mention, absentAt: last.isAbsent ? last.checkedAt : nil)
+                users: users.map(\.address), mentions: users.map(\.state.mention),
+                absentAt: last.isAbsent ? last.checkedAt : nil)
         }
         return accounts
     }

@@ -53,6 +53,7 @@ package struct DatasetChanges: Sendable {
                 guard !row.users.isEmpty, try changes.isFirstRow(of: number) else { continue }
                 members.append(Member(number: number, platform: answer.user.screenName.platform, row: row))
             }
+            try await addNamesOfAliases(of: members, to: changes.directory)
             let histories: [AccountHistory] = try await finder.histories(
                 of: members.map(\.row.users), since: period.start)
             for (member, history) in zip(members, histories) { try await addChanges(of: member, history, to: changes) }
@@ -162,7 +163,7 @@ package struct DatasetChanges: Sendable {
             finder.accounts(Array(Set(found.compactMap(\.other.account)))))
         let histories: [AccountID: AccountHistory] = try await Dictionary(
             uniqueKeysWithValues: zip(others.map(\.key), finder.histories(of: others.map(\.value.users), since: start)))
-        for (_, other) in others { try changes.directory.add(other.mention) }
+        for mention in others.flatMap(\.value.mentions) { try changes.directory.add(mention) }
         for (other, change) in found where other.account.flatMap({ histories[$0] })?.explains(change) != true {
             let number: Int = try changes.directory.add(other)
             try changes.add(
@@ -170,6 +171,11 @@ package struct DatasetChanges: Sendable {
                 between: question == .followings ? (member.number, number) : (number, member.number),
                 at: change.period.upperBound)
         }
+    }
+
+    private func addNamesOfAliases(of members: [Member], to directory: AccountDirectory) async throws {
+        let ids: [AccountID] = members.filter { $0.row.users.count > 1 }.compactMap(\.row.answer?.user.accountID)
+        for mention in try await finder.accounts(ids).values.flatMap(\.mentions) { try directory.add(mention) }
     }
 
     /// Any of the dataset's lists may show an account's new name, or a name's new owner.

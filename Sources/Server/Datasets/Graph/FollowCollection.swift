@@ -89,8 +89,8 @@ final class FollowCollection {
                 accounts.compactMap(\.id), asOf: asOf)
             for (id, isDeclared) in accounts {
                 guard let account = id.flatMap({ found[$0] }) else { continue }
-                let mention: Int = try directory.add(account.mention)
-                guard let at = account.absentAt?.milliseconds else { continue }
+                let numbers: [Int] = try account.mentions.map(directory.add)
+                guard let mention = numbers.first, let at = account.absentAt?.milliseconds else { continue }
                 try sql.run("INSERT INTO absences VALUES(?, ?)", mention, isDeclared && rowsDecide ? Int64.max : at)
             }
         }

@@ -211,6 +211,28 @@ struct SharedAccountTests {
         }
     }
 
+    @Test("an account does not get a lost name back when another dataset sees the new owner give it up")
+    func lostName() async throws {
+        try await run { office, sky in
+            let loser = sky.people[1].id
+            try await office.add("mine?ask=dm,followers", [sky.people[0].id, loser], header: "did")
+            try await office.add("theirs?ask=dm", ["h1.example"])
+            try await office.work(in: &sky)
+            sky.people[1].isOpen = false
+            sky.rename(1, to: nil)
+            sky.rename(0, to: "h2.example")
+            try await recheck("mine", office, &sky)
+            sky.rename(0, to: "later.example")
+            try await recheck("theirs", office, &sky)
+
+            let (before, graph) = (office.now, try await office.graph("mine"))
+            #expect(graph.ids["id:\(loser)"] == loser)
+            #expect(try await changes(office).contains("id:\(loser) verdict dm non_dm"))
+            try await recheck("theirs", office, &sky)
+            #expect(try await office.graph("mine", "?asOf=\(before)") == graph)
+        }
+    }
+
     @Test("an earlier graph has no name that an account only had later")
     func earlierNames() async throws {
         try await run { office, sky in

@@ -13,7 +13,8 @@ struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
         try await Seeds.each(
-            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1, failedOnce: [113, 125, 3_957_098_016, 4_083_659_987]
+            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1,
+            failedOnce: [113, 125, 3_059_896_343, 3_957_098_016, 4_083_659_987]
         ) {
             let seen = try await live(months: 12, seed: $0).seen
             let wanted: Set = ["verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers"]
@@ -250,10 +251,12 @@ private struct Year {
         let all = zip(found, found.dropFirst()).map { (old: $0, new: $1) }
         guard byDefault else { return all.filter { $0.new.month == sky.month } }
         let months = Array(dataset.checkedIn.suffix(2))
+        // A look-up that found nobody under the row's name has answered that check too.
+        let misses = dataset.rows.filter { $0.person == person }.flatMap { sky.missesByName[person]?[$0.cell] ?? [] }
+        let lookUps = found + checks(of: person) + misses
         let answers = months.map { month in
             questions.map { question in
-                (found + checks(of: person)).filter { $0.question == question && $0.month >= month }.map(\.number).min()
-                    ?? .max
+                lookUps.filter { $0.question == question && $0.month >= month }.map(\.number).min() ?? .max
             }.max() ?? 0
         }
         return all.filter { ($0.new.number > answers[0] || $0.new.month >= months[1]) && $0.new.number <= answers[1] }
