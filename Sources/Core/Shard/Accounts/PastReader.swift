@@ -125,7 +125,11 @@ struct PastReader: UsesUsers, UsesTasks, UsesObservations, UsesDatasets, UsesGra
                 let times: [Timestamp] = try history.relations(to: other, as: key)
                     .flatMap { [$0.validFrom, $0.validTo] }.compactMap(\.self)
                 guard isWanted(times) else { continue }
-                let mention = Mention(name: try history.name(of: other)?.name, account: other.account)
+                var mention = Mention(name: nil, account: other.account)
+                if let (name, list) = try history.name(of: other) {
+                    mention.name = name
+                    mention.at = try history.start(of: list) ?? .never
+                }
                 found.append(ListedPeriods(other: mention, times: times))
             }
             next = chunk.number + 1

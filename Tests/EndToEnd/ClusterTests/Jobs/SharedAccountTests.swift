@@ -211,6 +211,21 @@ struct SharedAccountTests {
         }
     }
 
+    @Test("a follow by an account with a broken handle is not shown under a name that another has now")
+    func followWithBrokenHandle() async throws {
+        try await run { office, sky in
+            try await office.add("mine?ask=followers", ["h1.example"])
+            try await office.work(in: &sky)
+            sky.people[1].follows = []
+            try await recheck("mine", office, &sky)
+            sky.people[1].follows = [0]
+            sky.rename(1, to: nil)
+            sky.rename(2, to: "h2.example")
+            try await recheck("mine", office, &sky)
+            #expect(try await changes(office) == ["h1.example follow id:\(sky.people[1].id) h1.example"])
+        }
+    }
+
     @Test("an account does not get a lost name back when another dataset sees the new owner give it up")
     func lostName() async throws {
         try await run { office, sky in

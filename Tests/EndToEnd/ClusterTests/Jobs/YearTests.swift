@@ -14,7 +14,7 @@ struct YearTests {
     func I14_year() async throws {
         try await Seeds.each(
             Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1,
-            failedOnce: [113, 125, 3_059_896_343, 3_957_098_016, 4_083_659_987]
+            failedOnce: [113, 125, 715_679_475, 1_265_180_092, 3_059_896_343, 3_957_098_016, 4_083_659_987]
         ) {
             let seen = try await live(months: 12, seed: $0).seen
             let wanted: Set = ["verdict", "name", "follow", "unfollow", "renamed", "asOf", "return", "foundByOthers"]
