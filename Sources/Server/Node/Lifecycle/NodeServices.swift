@@ -43,6 +43,7 @@ struct NodeServices: ServiceLifecycle.Service {
         let log = try LogWriter(
             opening: { try NodeLog(path: logPath) }, in: folder, on: threads.log, observer: observer,
             crashPoints: crashPoints)
+        let memory = MemoryBudget(configuration, replicas: found.identity.shards, logger: logger)
         var appliers: [ShardID: ShardApplier] = [:]
         var summaries: [ShardID: ShardSummary] = [:]
         var damage: [FoundDamage] = []
@@ -55,7 +56,7 @@ struct NodeServices: ServiceLifecycle.Service {
             let applier = ShardApplier(
                 shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
                 on: threads.applier(ofShard: number), observer: observer, crashPoints: crashPoints,
-                rules: configuration.rules, cacheKiB: configuration.cacheKiB(ofEach: found.identity.shards))
+                rules: configuration.rules, memory: memory)
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }
             logger.noteRepairs(of: folder.shard(shard, generation: group.generation))
@@ -82,8 +83,7 @@ struct NodeServices: ServiceLifecycle.Service {
         restored.replacedLog = found.replacedLog
         let host = CoordinatorHost(
             restored: restored, clock: clock, log: log, appliers: appliers, folder: folder, network: network,
-            observer: observer, rules: configuration.rules,
-            memoryWarning: MemoryWarning(memory: configuration.memory, logger: logger),
+            observer: observer, rules: configuration.rules, memory: memory,
             random: BufferedRandom(replacement: configuration.seededRandom))
         let ordered = appliers.keys.sorted().compactMap { appliers[$0] }
         for applier in ordered { await applier.connect(host.post) }

@@ -39,9 +39,9 @@ package actor CoordinatorHost: CallPerforming {
     private let observer: RuntimeObserver
     private let folder: DataFolder
     private let network: ClusterNetwork
+    private let memory: MemoryBudget
     private var coordinator: Coordinator
     private var random: BufferedRandom
-    private var memoryWarning: MemoryWarning
     private var waiting: [RequestID: CheckedContinuation<Answer, Never>] = [:]
     private var alarm: (deadline: Duration, cancel: @Sendable () -> Void)?
     private var handedOver: [CheckedContinuation<Void, Never>] = []
@@ -54,9 +54,9 @@ package actor CoordinatorHost: CallPerforming {
     init(
         restored: RestoredNode, clock: any NodeClock, log: LogWriter, appliers: [ShardID: ShardApplier],
         folder: DataFolder, network: ClusterNetwork, observer: RuntimeObserver, rules: any NodeRules,
-        memoryWarning: MemoryWarning, random: consuming BufferedRandom
+        memory: MemoryBudget, random: consuming BufferedRandom
     ) {
-        self.memoryWarning = memoryWarning
+        self.memory = memory
         self.folder = folder
         self.network = network
         self.clock = clock
@@ -204,7 +204,7 @@ package actor CoordinatorHost: CallPerforming {
                 LogRepair.remember(Array(peers.values), in: folder)
             case .registryChanged:
                 network.carryOut(effect)
-                memoryWarning.note(replicas: coordinator.replicaCount)
+                memory.note(replicas: coordinator.replicaCount)
             case .send, .datagram, .silent: network.carryOut(effect)
             case .openShard(let shard, let generation): appliers[shard]?.put(.open(generation: generation))
             case .dropShard(let shard): appliers[shard]?.put(.drop)

@@ -49,7 +49,9 @@ actor ShardApplier {
     private let observer: RuntimeObserver
     private let crashPoints: CrashPoints
     private let rules: any ShardRules
-    private let cacheKiB: Int
+    private let memory: MemoryBudget
+    /// The share of `memory` that the open file's page cache is limited to.
+    private var cacheKiB: Int
     /// `nil` once it is closed.
     private var machine: ShardMachine?
     private var post: (@Sendable (Input) -> Void)?
@@ -73,7 +75,7 @@ actor ShardApplier {
     /// An applier without a file.
     init(
         shard: ShardID, folder: DataFolder, keys: ShardKeys, cluster: String, on loop: any EventLoop,
-        observer: RuntimeObserver, crashPoints: CrashPoints, rules: any ShardRules, cacheKiB: Int
+        observer: RuntimeObserver, crashPoints: CrashPoints, rules: any ShardRules, memory: MemoryBudget
     ) {
         self.shard = shard
         self.folder = folder
@@ -83,7 +85,8 @@ actor ShardApplier {
         self.observer = observer
         self.crashPoints = crashPoints
         self.rules = rules
-        self.cacheKiB = cacheKiB
+        self.memory = memory
+        cacheKiB = memory.cacheKiB
     }
 
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
@@ -158,7 +161,16 @@ actor ShardApplier {
         }
     }
 
+    /// Follows the budget as the node gains and loses replicas. Even an idle shard gets jobs, from the ``Checkpointer``.
+    private func resizeCache() throws {
+        let share = memory.cacheKiB
+        guard share != cacheKiB else { return }
+        cacheKiB = share
+        try machine?.file.limitCache(toKiB: share)
+    }
+
     private func perform(_ job: Job) throws {
+        try resizeCache()
         switch job {
         case .apply(let entries): try apply(entries)
         case .query(let id, let query, let moment):
