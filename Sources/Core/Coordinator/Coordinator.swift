@@ -80,10 +80,13 @@ package struct Coordinator: Sendable {
     /// How many groups this node leads, the registry's among them, as far as it knows.
     package var leaderships: Int { context.node.groups.count { $0.leads } }
 
-    /// How many shards the registry has placed on this node.
-    package var replicaCount: Int {
+    /// The shards that the registry has placed on this node.
+    package var heldShards: [ShardID] {
         let own = context.node.identity.node
-        return registry.replicas.count { $0.node == own && $0.group != .registry }
+        return registry.replicas.compactMap { replica in
+            guard replica.node == own, case .shard(let shard) = replica.group else { return nil }
+            return shard
+        }
     }
 
     /// The type of each operation under way, by its number. The simulation checks that every one ends.

@@ -72,10 +72,8 @@ package struct NodeConfiguration: Sendable {
     /// What a replica needs beside its page cache, in KiB: its schema, its statements and its group's state.
     package static let replicaKiB: Int = 400
 
-    /// The page cache of each replica, in KiB. A tenth of its memory is left for SQLite's bookkeeping.
-    package func cacheKiB(ofEach replicas: Int) -> Int {
-        max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / replicas)
-    }
+    /// The page cache of each shard, in KiB. A tenth of its memory is left for SQLite's bookkeeping.
+    package func cacheKiB(ofEach shards: Int) -> Int { max(64, (memory - Self.fixedMemory) * 1024 * 9 / 10 / shards) }
 
     /// The most that the logs keep for absent replicas. A busy node's logs grow to nearly half the size of its caches
     /// between checkpoints anyway, so a third needs no more memory.

@@ -43,7 +43,8 @@ struct NodeServices: ServiceLifecycle.Service {
         let log = try LogWriter(
             opening: { try NodeLog(path: logPath) }, in: folder, on: threads.log, observer: observer,
             crashPoints: crashPoints)
-        let memory = MemoryBudget(configuration, replicas: found.identity.shards, logger: logger)
+        let memory = MemoryBudget(
+            configuration, shards: found.identity.shards, threads: NodeThreads.applierCount, logger: logger)
         var appliers: [ShardID: ShardApplier] = [:]
         var summaries: [ShardID: ShardSummary] = [:]
         var damage: [FoundDamage] = []
@@ -55,7 +56,7 @@ struct NodeServices: ServiceLifecycle.Service {
             guard let shard = UInt16(exactly: number).flatMap(ShardID.init(rawValue:)) else { continue }
             let applier = ShardApplier(
                 shard: shard, folder: folder, keys: found.keys.forShards, cluster: found.identity.cluster,
-                on: threads.applier(ofShard: number), observer: observer, crashPoints: crashPoints,
+                on: threads.applier(of: shard), observer: observer, crashPoints: crashPoints,
                 rules: configuration.rules, memory: memory)
             appliers[shard] = applier
             guard let group = held.first(where: { $0.group.rawValue == shard.rawValue }) else { continue }

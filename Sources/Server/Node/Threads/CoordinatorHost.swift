@@ -204,7 +204,7 @@ package actor CoordinatorHost: CallPerforming {
                 LogRepair.remember(Array(peers.values), in: folder)
             case .registryChanged:
                 network.carryOut(effect)
-                memory.note(replicas: coordinator.replicaCount)
+                memory.note(held: coordinator.heldShards)
             case .send, .datagram, .silent: network.carryOut(effect)
             case .openShard(let shard, let generation): appliers[shard]?.put(.open(generation: generation))
             case .dropShard(let shard): appliers[shard]?.put(.drop)

@@ -1,3 +1,4 @@
+import HashRing
 import NIOCore
 import NIOPosix
 
@@ -24,7 +25,9 @@ struct NodeThreads: Sendable {
         appliers = (0..<Self.applierCount).map { _ in disks.next() }
     }
 
-    func applier(ofShard number: Int) -> any EventLoop { appliers[number % appliers.count] }
+    static func applierIndex(of shard: ShardID, among threads: Int) -> Int { Int(shard.rawValue) % threads }
+
+    func applier(of shard: ShardID) -> any EventLoop { appliers[Self.applierIndex(of: shard, among: appliers.count)] }
 
     func stop() async { try? await disks.shutdownGracefully() }
 }

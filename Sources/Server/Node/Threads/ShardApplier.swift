@@ -86,7 +86,7 @@ actor ShardApplier {
         self.crashPoints = crashPoints
         self.rules = rules
         self.memory = memory
-        cacheKiB = memory.cacheKiB
+        cacheKiB = memory.cacheKiB(of: shard)
     }
 
     /// Switches to the file of `generation`, deletes the previous one, and returns the shard's summary.
@@ -163,7 +163,7 @@ actor ShardApplier {
 
     /// Follows the budget as the node gains and loses replicas. Even an idle shard gets jobs, from the ``Checkpointer``.
     private func resizeCache() throws {
-        let share = memory.cacheKiB
+        let share = memory.cacheKiB(of: shard)
         guard share != cacheKiB else { return }
         cacheKiB = share
         try machine?.file.limitCache(toKiB: share)
