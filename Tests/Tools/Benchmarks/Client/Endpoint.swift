@@ -42,13 +42,15 @@ struct Endpoint: Sendable {
 
     /// The bytes of a request. The token is the whole `ID.SECRET`.
     func request(
-        _ method: String, _ path: String, token: String?, type: String = "application/json", body: [UInt8] = []
+        _ method: String, _ path: String, token: String?, type: String = "application/json", body: [UInt8] = [],
+        idempotencyKey: String? = nil
     )
         -> ByteBuffer
     {
         var buffer = ByteBuffer()
         buffer.writeString("\(method) \(path) HTTP/1.1\r\nHost: \(host):\(port)\r\n")
         if let token { buffer.writeString("Authorization: Bearer \(token)\r\n") }
+        if let idempotencyKey { buffer.writeString("Idempotency-Key: \(idempotencyKey)\r\n") }
         if !body.isEmpty { buffer.writeString("Content-Type: \(type)\r\n") }
         buffer.writeString("Content-Length: \(body.count)\r\n\r\n")
         buffer.writeBytes(body)

@@ -65,9 +65,12 @@ struct FollowsClient {
         defer { connection.abandon() }
         let request = #"{"service":"\#(FollowLists.service)","leaseSeconds":60}"#
         var wasEmpty = false
+        // A request is repeated under its key. Otherwise a lease whose answer was lost would block its lists until it expires.
+        var key = UUID().uuidString
         while goesOn(wasEmpty) {
             if wasEmpty { try await Task.sleep(for: .seconds(1)) }
-            guard let answer = try await post(request, to: "/v1/leases", connection) else { continue }
+            guard let answer = try await post(request, to: "/v1/leases", key: key, connection) else { continue }
+            key = UUID().uuidString
             let leases = try JSONDecoder().decode(Grant.self, from: Data(answer.utf8)).leases
             wasEmpty = leases.isEmpty
             for lease in leases { try await report(lease, connection) }
@@ -99,8 +102,11 @@ struct FollowsClient {
     }
 
     /// After a refusal that may pass, it waits as long as it is told, and returns `nil`.
-    private func post(_ body: String, to path: String, _ connection: OperatorConnection) async throws -> String? {
-        let answer = try await connection.call("POST", path, body: Array(body.utf8), expecting: [200, 429, 503, 504])
+    private func post(_ body: String, to path: String, key: String? = nil, _ connection: OperatorConnection)
+        async throws -> String?
+    {
+        let answer = try await connection.call(
+            "POST", path, body: Array(body.utf8), idempotencyKey: key, expecting: [200, 429, 503, 504])
         guard answer.status != 200 else { return answer.text }
         let problem = try? JSONDecoder().decode(Problem.self, from: Data(answer.text.utf8))
         try await Task.sleep(for: .seconds((problem?.retryAfterSeconds ?? 1) * .random(in: 1...1.25)))

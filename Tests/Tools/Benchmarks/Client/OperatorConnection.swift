@@ -31,9 +31,10 @@ struct OperatorConnection: Sendable {
     @discardableResult
     func call(
         _ method: String, _ path: String, type: String = "application/json", body: [UInt8] = [],
-        expecting: Set<Int> = [200], patience: TimeAmount? = nil
+        idempotencyKey: String? = nil, expecting: Set<Int> = [200], patience: TimeAmount? = nil
     ) async throws -> HTTPResponse {
-        let request = endpoint.request(method, path, token: token, type: type, body: body)
+        let request = endpoint.request(
+            method, path, token: token, type: type, body: body, idempotencyKey: idempotencyKey)
         let answer = Exchange<ResponseParser>.send(request, on: channel)
         let silence = patience.map { channel.eventLoop.scheduleTask(in: $0) { answer.fail(Failure.silent) } }
         defer { silence?.cancel() }
