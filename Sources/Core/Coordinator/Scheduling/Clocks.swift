@@ -11,7 +11,11 @@ struct Clocks: Sendable {
     /// The registry's current era.
     var era: Int = 0
     private var reading: Moment
-    private var peers: [NodeID: PeerClock] = [:]
+    private var peers: [NodeID: PeerClock] = [:] {
+        didSet { sortedOrigins = peers.values.map(\.origin).sorted() }
+    }
+    /// Those of `peers`. Stored, because every turn of the coordinator needs the median.
+    private var sortedOrigins: [Int64] = []
     /// The clocks of peers whose link has broken. A busy machine loses links, and their first messages are late too.
     private var disconnected: [NodeID: PeerClock] = [:]
     /// The peers whose last announcement did not fit the other clocks.
@@ -37,9 +41,11 @@ struct Clocks: Sendable {
     var ownOffset: Int64 {
         if peers.isEmpty || peers.count == 1 && isConfirmed { return 0 }
         let own: Int64 = reading.origin
-        if let only = peers.values.first, peers.count == 1 { return own - only.origin }
-        let all = (peers.values.map(\.origin) + [own]).sorted()
-        return own - all[(all.count - 1) / 2]
+        if peers.count == 1 { return own - sortedOrigins[0] }
+
+        // The own clock is the median if it lies between the two middle peers. Otherwise the nearer of them is.
+        let middle = sortedOrigins.count / 2
+        return own - min(max(own, sortedOrigins[middle - 1]), sortedOrigins[middle])
     }
 
     /// Whether this node's clock skew is so large that another node should lead.
