@@ -12,6 +12,8 @@ struct ShardDuties: Sendable {
     /// A durable job is being stepped.
     private var isStepping = false
     private var awaitingJobs: [Ticket] = []
+    /// Whether a ``JobCall`` has started a job since the shard last had none.
+    private var hasAwaitedJob: Bool = false
     private var firstPurge: Duration?
     private var lastPurge: Duration?
     private var purgeTimer = EarliestTimer()
@@ -58,6 +60,19 @@ struct ShardDuties: Sendable {
 
     /// Completes the ticket when the shard's jobs have ended, here or at another leader.
     mutating func awaitJobs(_ ticket: Ticket) { awaitingJobs.append(ticket) }
+
+    /// Returns whether a job that a ``JobCall`` has started here is over, with all others. The call may wait for that on
+    /// another node. After a change of leader, it waits for a regular announcement.
+    ///
+    /// Only that is worth an announcement out of turn. A crawl runs a job for each list, and announcing those would make
+    /// a list cost more with every node.
+    mutating func noteJobs(in batch: AppliedBatch) -> Bool {
+        for applied in batch.outcomes {
+            if case .jobStarted = applied.outcome { hasAwaitedJob = true }
+        }
+        guard !batch.summary.jobs else { return false }
+        return exchange(&hasAwaitedJob, with: false)
+    }
 
     mutating func finishJobs(in agenda: inout Agenda) {
         for ticket in awaitingJobs.takeAll() { agenda.complete(ticket, with: .done) }

@@ -88,16 +88,9 @@ extension NodeState {
         for case .leaseEnded in batch.credentials { requests.load.leases.makeRoom(for: 1, in: &agenda) }
         if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }
         readiness.note(batch.summary.ready, of: shard, in: &agenda)
-        if needsAnnouncement(batch.summary, after: before) { announce(.shard(shard)) }
+        announceNewWork(in: shard, ready: batch.summary.ready, after: before?.ready ?? [])
+        if duties[shard.index].noteJobs(in: batch) { announce(.shard(shard)) }
         if groups[shard].leaderState.leadership != nil { scheduleUpkeep(shard) }
-    }
-
-    /// Whether to announce immediately: an empty lane has work, or jobs started or ended.
-    private func needsAnnouncement(_ summary: ShardSummary, after before: ShardSummary?) -> Bool {
-        guard let before, summary.jobs == before.jobs else { return true }
-        return summary.ready.contains { ready in
-            !before.ready.contains { $0.service == ready.service && $0.lane == ready.lane }
-        }
     }
 
     /// Handles the writes that have become durable.

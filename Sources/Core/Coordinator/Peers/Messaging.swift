@@ -115,6 +115,20 @@ extension NodeState {
         if let lead = lead(key) { announce([lead], to: peers.nodes) }
     }
 
+    /// Announces the shard immediately if a lane that was empty has work.
+    ///
+    /// A peer wakes its long polls only when a hint rises, and it may not have heard that the lane had become empty. So
+    /// the earlier state comes first in the same message.
+    mutating func announceNewWork(
+        in shard: ShardID, ready: [ShardSummary.Readiness], after before: [ShardSummary.Readiness]
+    ) {
+        let hasNewLane = ready.contains { new in !before.contains { $0.service == new.service && $0.lane == new.lane } }
+        guard hasNewLane, let current = lead(.shard(shard)) else { return }
+        var earlier = current
+        earlier.ready = before
+        announce([earlier, current], to: peers.nodes)
+    }
+
     private mutating func announce(_ leads: [Announcement.LedGroup], to nodes: [NodeID]) {
         for node in nodes { peers.post(.leading(Announcement(wall: agenda.clocks.wall, leads: leads)), to: node) }
     }

@@ -56,7 +56,7 @@ package struct Announcement: Sendable, PackedRecord {
 
     /// The sender's wall clock.
     package var wall: Timestamp
-    /// The groups that changed, or all groups that the sender leads.
+    /// The groups that changed, or all groups that the sender leads. If one is named twice, the later state is current.
     package var leads: [LedGroup]
     package init(wall: Timestamp, leads: [LedGroup]) {
         self.wall = wall
