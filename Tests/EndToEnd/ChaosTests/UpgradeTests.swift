@@ -25,6 +25,8 @@ final class UpgradeTests {
         try await MixedCluster.run(in: #require(folder), oldProgram: #require(oldProgram)) { cluster in
             let heldLease = try await fill(cluster)
             let followers = oldStateVersion >= StateVersion.reach ? try await MixedFollowers(in: cluster) : nil
+            let crawl = oldStateVersion >= StateVersion.relationsAndTrust ? try await MixedCrawl(in: cluster) : nil
+            try await crawl?.advance(at: 1)
             try await cluster.replace(1, with: .new)
             // This comes before the other datasets on Bluesky, which must stay unchecked.
             try await followers?.nextMonth(by: .new, at: 2)
@@ -33,6 +35,7 @@ final class UpgradeTests {
                 (1, .old), (4, .new), (1, .new), (2, .new), (5, .old), (3, .new),
             ]
             for (number, version) in steps {
+                try await crawl?.advance(at: min(number, cluster.nodes.count))
                 if number > cluster.nodes.count {
                     try await cluster.join(number, with: version)
                 } else {
@@ -40,8 +43,10 @@ final class UpgradeTests {
                 }
                 try await checkMixed(cluster)
             }
+            try await crawl?.advance(at: 5)
             try await cluster.replace(5, with: .new)
             try await checkUpgraded(cluster, heldLease: heldLease)
+            try await crawl?.finish(at: 5)
             try await checkNewFeatures(cluster)
             try await checkDatasets(cluster)
             try await followers?.nextMonth(by: .old, at: 3)

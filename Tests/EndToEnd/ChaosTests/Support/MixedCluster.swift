@@ -176,9 +176,12 @@ extension MixedCluster {
             }
         }
 
-        func register(_ client: Int, name: String = "tester", invite: JSON? = nil) async throws {
+        func register(_ client: Int, name: String = "tester", invite: JSON? = nil, capability: JSON? = nil)
+            async throws
+        {
             var body: [String: JSON] = ["screenName": .string(name), "secret": .string(Self.secret)]
             body["invite"] = invite
+            body["capability"] = capability
             try await call(.PUT, "/v1/clients/\(client)", .object(body), status: [200, 201])
         }
 
