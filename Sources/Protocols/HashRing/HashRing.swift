@@ -115,7 +115,7 @@ package enum Limits {
     /// node's load.
     package static let shards = 1024
 
-    /// Maximum number of members: five times the largest cluster measured.
+    /// Maximum number of members: five times the largest ring whose balance is tested.
     package static let members = 1000
 
     /// Maximum replicas per shard. With more, a write waits for a fifth disk. etcd's FAQ advises the same limit.

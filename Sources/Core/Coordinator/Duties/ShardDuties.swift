@@ -61,12 +61,12 @@ struct ShardDuties: Sendable {
     /// Completes the ticket when the shard's jobs have ended, here or at another leader.
     mutating func awaitJobs(_ ticket: Ticket) { awaitingJobs.append(ticket) }
 
-    /// Returns whether a job that a ``JobCall`` has started here is over, with all others. The call may wait for that on
-    /// another node. After a change of leader, it waits for a regular announcement.
+    /// Returns whether this batch ends the shard's last job, and a ``JobCall`` has started one of them. The call may wait
+    /// for that on another node. After a change of leader, it waits for a regular announcement.
     ///
     /// Only that is worth an announcement out of turn. A crawl runs a job for each list, and announcing those would make
     /// a list cost more with every node.
-    mutating func noteJobs(in batch: AppliedBatch) -> Bool {
+    mutating func endsAwaitedJobs(_ batch: AppliedBatch) -> Bool {
         for applied in batch.outcomes {
             if case .jobStarted = applied.outcome { hasAwaitedJob = true }
         }

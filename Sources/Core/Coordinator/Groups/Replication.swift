@@ -89,7 +89,7 @@ extension NodeState {
         if leads(shard) { outboxes.noteEmitted(batch.emitted, by: shard, isServing: servesHere(shard), in: &agenda) }
         readiness.note(batch.summary.ready, of: shard, in: &agenda)
         announceNewWork(in: shard, ready: batch.summary.ready, after: before?.ready ?? [])
-        if duties[shard.index].noteJobs(in: batch) { announce(.shard(shard)) }
+        if duties[shard.index].endsAwaitedJobs(batch) { announce(.shard(shard)) }
         if groups[shard].leaderState.leadership != nil { scheduleUpkeep(shard) }
     }
 
