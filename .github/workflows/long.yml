@@ -234,6 +234,7 @@ jobs:
           - Scripts/dev/planted-faults
           - Scripts/dev/test-damage
           - Scripts/dev/test-damage --nodes 1
+          - DMCHECK_MANY_SHARDS=full Scripts/test --filter ShardLimitTests
           - Scripts/test --long 1800 --filter YearTests
           - Scripts/test --days-ahead 100
           - Scripts/test --days-ahead 4018

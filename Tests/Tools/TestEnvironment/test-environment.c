@@ -16,8 +16,9 @@ extern char **environ;
 // The variables that steer the tests themselves, without the prefix. All others with that prefix are removed.
 static const char prefix[] = "DMCHECK_";
 static const char *const kept[] = {
-    "BIN", "FIRST_SEED", "GRANTS", "KILLS", "MUTATIONS", "PLANTED_FAULT", "PREVIOUS_BIN", "RECORD", "REVERT_USERS",
-    "SCENARIO_SECONDS", "SEEDS", "SLOW_TESTS", "TRACE", "TRACES", "TRUST_SIMULATION", "UPGRADE_DIR", "WORLDS", "YEARS",
+    "BIN", "FIRST_SEED", "GRANTS", "KILLS", "MANY_SHARDS", "MUTATIONS", "PLANTED_FAULT", "PREVIOUS_BIN", "RECORD",
+    "REVERT_USERS", "SCENARIO_SECONDS", "SEEDS", "SLOW_TESTS", "TRACE", "TRACES", "TRUST_SIMULATION", "UPGRADE_DIR",
+    "WORLDS", "YEARS",
 };
 
 // Stands in for the user's folders, until this process ends.

@@ -36,7 +36,7 @@ extension RealNodes {
                     ["backup", "--out", backup, "--data", try cluster.process("n1").data], scratch: cluster.folder)
                 try #require(run.status == 0, "\(run.errorOutput)")
 
-                try await restore(backup) { restored in
+                try await withRestoredBackup(backup) { restored in
                     let listed = try await restored.operate(.GET, "/v1/datasets").json["items"].array
                     #expect(listed.map { $0.without("waitingFor") } == [shown])
                     #expect(try await restored.operate(.GET, "/v1/datasets/people/export").text == table)
@@ -107,32 +107,6 @@ extension RealNodes {
                 #expect(try file.number("SELECT count(*) FROM lists") == 6000)
                 #expect(try file.number("SELECT count(*) FROM related_names") == 0)
             }
-        }
-
-        /// Runs `body` against a new node that has the contents of the backup. Then audits a new dataset there.
-        private func restore(_ backup: String, _ body: (API) async throws -> Void) async throws {
-            let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
-            let node = NodeProcess(1, in: folder, basePort: try Ports.freeBase(for: 1))
-            try FileManager.default.createDirectory(atPath: node.folder, withIntermediateDirectories: true)
-            defer { try? FileManager.default.removeItem(atPath: folder) }
-            let run = try await CommandRun.of(["restore", backup, "--data", node.data], scratch: folder)
-            try #require(run.status == 0, "\(run.errorOutput)")
-            try node.launch()
-            defer { node.kill() }
-            try await node.waitUntilFounded(within: .seconds(30))
-            let http = HTTPClient(configuration: try HTTPClient.Configuration(authority: node.authority))
-            defer { http.shutdown { _ in } }
-            let api = API(http: http, base: node.base, operatorToken: try node.token())
-            try await node.wait(until: "ready", within: .seconds(30)) {
-                (try? await api.call(.GET, "/readyz"))?.status == 200
-            }
-            try await body(api)
-
-            let lines: [String] = (0..<30).map { "fresh\($0),cell \($0)" }
-            try await api.addDataset("fresh", ["screenName,own"] + lines)
-            let table: String = try await api.operate(.GET, "/v1/datasets/fresh/export?format=csv").text
-            let rows: [Substring] = table.split(whereSeparator: \.isNewline)
-            #expect(rows.dropFirst().map { $0.split(separator: ",").prefix(2).joined(separator: ",") } == lines)
         }
     }
 }

@@ -12,26 +12,36 @@ package final class TestCluster: Sendable {
     let http: HTTPClient
     let operatorToken: String
     let basePort: Int
+    /// How long a new node may take to serve.
+    private let startLimit: Duration
     /// Every node that has been started here, member or not, by its number.
     let nodes: Mutex<[NodeProcess]>
 
-    private init(folder: String, http: HTTPClient, operatorToken: String, basePort: Int, founder: NodeProcess) {
+    private init(
+        folder: String, http: HTTPClient, operatorToken: String, basePort: Int, startLimit: Duration,
+        founder: NodeProcess
+    ) {
         self.folder = folder
         self.http = http
         self.operatorToken = operatorToken
         self.basePort = basePort
+        self.startLimit = startLimit
         nodes = Mutex([founder])
     }
 
     /// Runs `body` with a settled cluster, and then cleans up.
     ///
-    /// - Parameter spare: how many nodes may be added to it later.
+    /// - Parameters:
+    ///   - spare: how many nodes may be added to it later.
+    ///   - startLimit: how long a new node may take to serve.
     package static func run(
-        nodes: Int = 3, spare: Int = 0, shards: Int = 16, _ body: (TestCluster) async throws -> Void
+        nodes: Int = 3, spare: Int = 0, shards: Int = 16, startLimit: Duration = .seconds(30),
+        _ body: (TestCluster) async throws -> Void
     ) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("dmcheck-\(UUID().uuidString)").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let cluster = try await found(in: folder, basePort: try Ports.freeBase(for: nodes + spare), shards: shards)
+        let cluster = try await found(
+            in: folder, basePort: try Ports.freeBase(for: nodes + spare), shards: shards, startLimit: startLimit)
         let outcome: Result<Void, any Error>
         do {
             try await cluster.add(nodes - 1)
@@ -47,16 +57,18 @@ package final class TestCluster: Sendable {
         try outcome.get()
     }
 
-    private static func found(in folder: String, basePort: Int, shards: Int) async throws -> TestCluster {
+    private static func found(in folder: String, basePort: Int, shards: Int, startLimit: Duration) async throws
+        -> TestCluster
+    {
         let founder = NodeProcess(1, in: folder, basePort: basePort)
         try founder.launch(["--shards", String(shards)])
         do {
-            try await founder.waitUntilFounded(within: .seconds(30))
+            try await founder.waitUntilFounded(within: startLimit)
             let settings = try HTTPClient.Configuration(authority: founder.authority)
             let cluster = TestCluster(
                 folder: folder, http: HTTPClient(eventLoopGroupProvider: .singleton, configuration: settings),
-                operatorToken: try founder.token(), basePort: basePort, founder: founder)
-            try await cluster.waitUntilReady("n1")
+                operatorToken: try founder.token(), basePort: basePort, startLimit: startLimit, founder: founder)
+            try await cluster.waitUntilReady("n1", within: startLimit)
             return cluster
         } catch {
             founder.kill()
@@ -94,7 +106,7 @@ package final class TestCluster: Sendable {
             for node in added { try node.launch(options) }
             return added.map(\.name)
         }
-        for name in added { try await waitUntilReady(name) }
+        for name in added { try await waitUntilReady(name, within: startLimit) }
         return added
     }
 
@@ -165,12 +177,14 @@ package final class TestCluster: Sendable {
     }
 
     /// Checks that the replicas of every shard are identical (I8).
-    package func checkReplicas(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    package func checkReplicas(
+        within limit: Duration = .seconds(30), sourceLocation: SourceLocation = #_sourceLocation
+    ) async throws {
         try await waitUntilSettled()
         // An entry that is applied during the request makes the indexes differ, and a change of leader leaves a shard
         // without digests. Then ask again.
         var shards: [ClusterView.Shard] = []
-        try await eventually(within: .seconds(30), "the replicas of each shard show a digest at one index") {
+        try await eventually(within: limit, "the replicas of each shard show a digest at one index") {
             shards = try await answeredView(digest: true)?.shards ?? []
             let hasDigests = !shards.isEmpty && shards.flatMap(\.replicas).allSatisfy { $0.digest != nil }
             return hasDigests && shards.allSatisfy { Set($0.replicas.map(\.applied)).count == 1 }
