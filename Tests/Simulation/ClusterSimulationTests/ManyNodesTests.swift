@@ -64,22 +64,27 @@ struct ManyNodesTests {
 
     @Test("a long poll gets new work although its node has not heard that the lane was empty")
     func refilledLane() throws {
-        let nodes = try ThreeNodes(seed: 1, shards: 1)
-        let leader = try nodes.leader(of: ShardID(index: 0))
-        let entry = try #require(nodes.cluster.nodes.first { $0 !== leader })
-        let request = try nodes.register(ClientID(rawValue: 1), waitSeconds: 10)
+        let nodes = try ThreeNodes(seed: 1, shards: 4)
+        let client = ClientID(rawValue: 1)
+        let request = try nodes.register(client, waitSeconds: 10)
+        // A poll waits at the leader of its client's home shard. The work must be on another node.
+        let placement = nodes.cluster.nodes[0].identity.placement
+        let entry = try nodes.leader(of: placement(.client(client)))
+        let shard = try #require(ShardID.all(count: 4).first { !entry.serves($0) })
+        let work = try users("user", count: 100).filter { placement(.user($0.screenName)) == shard }.prefix(8)
+        try #require(work.count == 8)
         func add(_ user: UserReference) throws {
-            _ = try nodes.answer(to: AddUsersCall([user], mark: Self.marking).by(ThreeNodes.caller), at: leader).get()
+            _ = try nodes.answer(to: AddUsersCall([user], mark: Self.marking).by(ThreeNodes.caller), at: entry).get()
         }
 
         // Each poll takes the only bucket. The next one waits, mostly before a regular announcement says so.
-        for user in try users("user", count: 8) {
+        for user in work {
             let poll = try #require(nodes.cluster.submit(request, at: entry))
             try nodes.cluster.run(for: .milliseconds(150))
             try add(user)
             try nodes.cluster.run(for: .milliseconds(200))
-            let answer = try #require(nodes.cluster.takeAnswer(to: poll)).get()
-            #expect(answer.leases.flatMap(\.users).map(\.screenName) == [user.screenName])
+            let leased = try nodes.cluster.takeAnswer(to: poll)?.get().leases.flatMap(\.users).map(\.screenName)
+            try #require(leased == [user.screenName])
         }
     }
 
