@@ -20,7 +20,7 @@ final class MixedCrawl {
         try await node.call(.POST, "/v1/users", ["users": [["screenName": "walker0"]], "mark": ["service": "walk"]])
     }
 
-    /// Reads some lists. What they name is still on its way to other shards when this returns.
+    /// Reads some lists. It does not wait until the accounts in them have reached their shards.
     func advance(at node: Int) async throws { try await readLists(until: read.count + 50, at: cluster.node(node)) }
 
     func finish(at number: Int) async throws {

@@ -31,9 +31,11 @@ extension RealNodes {
 
                 try cluster.process("n3").kill()
                 let api = try cluster.api("n2", patience: .seconds(120))
-                try await api.addDataset("people", ["screenName,own"] + (0..<10_000).map { "user\($0),cell \($0)" })
+                let file = ["screenName,own"] + (0..<10_000).map { "user\($0),cell \($0)" }
+                try await api.addDataset("people", file)
                 let table = try await api.operate(.GET, "/v1/datasets/people/export").text
-                #expect(table.split(whereSeparator: \.isNewline).count == 10_001)
+                let rows = table.split(whereSeparator: \.isNewline).dropFirst()
+                #expect(rows.elementsEqual(file.dropFirst()) { $0.hasPrefix($1 + ",") })
                 try await cluster.start("n3", within: Self.limit)
 
                 try await grow(cluster, by: 1)
@@ -57,6 +59,7 @@ extension RealNodes {
                 repeat {
                     let time = try await ContinuousClock().measure { try await command(["node", "list"], in: cluster) }
                     slowest = max(slowest, time)
+                    // The pause leaves the processors to the nodes.
                     try? await Task.sleep(for: .seconds(3))
                 } while !Task.isCancelled
                 return slowest
