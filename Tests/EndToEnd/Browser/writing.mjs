@@ -32,6 +32,29 @@ async function checkFirstScreen() {
   assert.equal(await tab.evaluate("{ const rows = document.querySelector('#rows'); rows.scrollWidth - rows.clientWidth }"), 0);
 }
 
+/** Makes an element taller for a moment. Returns how many pixels that moves a row, in the page and in the window. */
+const shiftOfRow = (id, growing) =>
+  tab.evaluate(`(async () => {
+    const row = document.querySelector("${row(id)}");
+    const style = new CSSStyleSheet();
+    const untilDrawn = () => new Promise(resolve => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+    const topWith = async rule => {
+      style.replaceSync(rule);
+      await untilDrawn();
+      const { top } = row.getBoundingClientRect();
+      return { inPage: top + scrollY, inWindow: top };
+    };
+    document.adoptedStyleSheets = [style];
+    row.scrollIntoView({ block: "center" });
+    // After a small step, as of a wheel, the headings are in sight when the browser chooses its anchor.
+    await untilDrawn();
+    scrollBy(0, 10);
+    const before = await topWith("");
+    const after = await topWith("${growing} { height: 300px; }");
+    await topWith("");
+    return { inPage: after.inPage - before.inPage, inWindow: after.inWindow - before.inWindow };
+  })()`);
+
 step("the page opens on those to write to, with six rows on its first screen");
 const followers = (await steer("truth?from=me.example")).filter(one => one.isFollower);
 const people = followers.filter(one => one.canWrite === "yes").map(one => one.accountID);
@@ -45,7 +68,18 @@ await tab.shows("#found", new RegExp(`^${people.length} of ${followers.length} r
 await showsFirstPage(tab, people);
 await checkFirstScreen();
 
+step("a row stays under the pointer when the status or another row grows above the window");
+for (const width of [390, 1280]) {
+  await tab.resize(width, 800);
+  for (const growing of ["#status", row(people[0])]) {
+    const { inPage, inWindow } = await shiftOfRow(people[15], growing);
+    assert.ok(inPage > 50 && Math.abs(inWindow) <= 1, `${growing} at ${width}: ${inPage} in the page, ${inWindow} in the window`);
+  }
+}
+
 step("the name records nothing, and “Write” records each of twenty");
+// The first rows share the window with the status, so they move when its height changes.
+await tab.shows("#status", /waits for work/);
 await tab.point(`${row(people[0])} .account a`);
 await closeProfile(people[0]);
 assert.deepEqual(await contacted(), []);
