@@ -23,6 +23,7 @@ const openProfiles = async () => (await browser.send("Target.getTargets")).targe
 async function closeProfile(id) {
   const { targetId } = await until("the profile opens", async () => (await openProfiles()).find(({ url }) => url.endsWith(`/${id}`)));
   await browser.send("Target.closeTarget", { targetId });
+  await until("the profile has closed", async () => (await openProfiles()).every(open => open.targetId !== targetId));
   await tab.send("Page.bringToFront");
 }
 
