@@ -180,7 +180,7 @@ package final class TestCluster: Sendable {
     package func checkReplicas(
         within limit: Duration = .seconds(30), sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
-        try await waitUntilSettled()
+        try await waitUntilSettled(within: max(limit, .seconds(60)))
         // An entry that is applied during the request makes the indexes differ, and a change of leader leaves a shard
         // without digests. Then ask again.
         var shards: [ClusterView.Shard] = []
