@@ -8,6 +8,9 @@
 # To grow, raise "replicas" and add the new pods to DMCHECK_JOIN. To shrink, run "dmcheck node remove" for the last pod first,
 # and then delete its volume claim. That name returns only while the secret has a join.token (dmcheck join-token create).
 # To recover, to restore or to fetch a backup, see "On Kubernetes" in Runbooks.md.
+#
+# Change the pods' template, such as the image, only while all pods are ready, and drain no machine until the rollout has ended.
+# Before Kubernetes 1.37, a rollout stops a healthy pod even while another is down. With two of three down, the cluster does not serve.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -42,6 +45,7 @@ spec:
   ports:
     - {name: https, port: 7480, appProtocol: https}
 ---
+# Limits evictions, as by a drain. It does not limit a rollout.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -86,6 +90,13 @@ spec:
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: {app: dmcheck}
+        # The constraint above turns the scheduler's own spreading over zones off.
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          # DoNotSchedule would exclude every machine that has no zone.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: dmcheck}
       containers:
         - name: node
           image: localhost/dmcheck:latest
@@ -103,6 +114,10 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # Kubernetes 1.35 and later copy this label from the machine. Without it the value is empty, which means no zone.
+            - name: DMCHECK_ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
           ports:
             - {name: https, containerPort: 7480}
             - {name: peer, containerPort: 7481}

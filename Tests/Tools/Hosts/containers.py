@@ -5,10 +5,16 @@ import os
 import re
 import shutil
 import subprocess
+from collections import Counter
 from pathlib import Path
 
 from network import PROGRAM, ROOT, People, connect, dmcheck, expect, firewall, log, make_secrets, members, publish, run, start, use
 from runbooks import Runbook
+
+ZONE_LABEL = "topology.kubernetes.io/zone"
+# The shortest value of a label, a usual one, and the longest with every kind of character.
+ZONES = ["0", "eu-central-1a", "us_West.1-".ljust(63, "x")]
+PLACEMENTS = 30
 
 
 class Container:
@@ -47,13 +53,15 @@ def listed(kind: str) -> dict[str, dict]:
 def start_api_server() -> list[subprocess.Popen]:
     run("openssl", "genrsa", "-out", "accounts.key")
     Path("tokens.csv").write_text("secret,admin,admin,system:masters\n")
+    version = tuple(map(int, re.findall(r"\d+", run("kube-apiserver", "--version").stdout)))
+    zone_labels = ["--feature-gates=PodTopologyLabelsAdmission=true"] if version < (1, 35) else []
     servers = [
         start("etcd", "etcd", "--data-dir", "etcd"),
         start(
             "api", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", "--cert-dir=api",
             "--advertise-address=10.77.0.1", "--token-auth-file=tokens.csv", "--service-account-issuer=test",
             "--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
-            "--service-cluster-ip-range=10.78.0.0/24",
+            "--service-cluster-ip-range=10.78.0.0/24", *zone_labels,
         ),
     ]
     Path("kubeconfig").write_text(json.dumps({
@@ -73,56 +81,127 @@ def start_controller(program: str, *options: str) -> subprocess.Popen:
     return start(program, program, "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0", *options)
 
 
-def place_five_pods(template: dict) -> None:
-    """With the real scheduler, on three workers beside a tainted control plane."""
-    room = {"cpu": "8", "memory": "16Gi", "pods": "100"}
-    machines = [
-        {"kind": "Node", "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}}, "status": {"allocatable": room}}
-        for name in ("control", "w1", "w2", "w3")
-    ]
-    spec = {**template["spec"], "volumes": [*template["spec"]["volumes"], {"name": "data", "emptyDir": {}}]}
-    pods = [{"kind": "Pod", "metadata": {**template["metadata"], "name": f"p{number}"}, "spec": spec} for number in range(5)]
-    kubectl("create", "-f", "-", input="".join(json.dumps({"apiVersion": "v1", **item}) for item in machines + pods))
-    kubectl("taint", "node", "--all", "node.kubernetes.io/not-ready-")
-    kubectl("taint", "node", "control", "node-role.kubernetes.io/control-plane:NoSchedule")
-    scheduler = start_controller("kube-scheduler")
-    expect("five pods are placed", lambda: {pod["spec"].get("nodeName") for pod in listed("pods").values()} == {"w1", "w2", "w3"}, 60)
-    scheduler.kill()
+def create(items: list[dict]) -> None:
+    kubectl("create", "-f", "-", input="".join(json.dumps({"apiVersion": "v1", **item}) for item in items))
 
 
-def dry_run():
+def machine(name: str, zone: str | None) -> dict:
+    labels = {"kubernetes.io/hostname": name, **({ZONE_LABEL: zone} if zone else {})}
+    # With this much room, the pods of one placement do not influence the next.
+    room = {"cpu": "10000", "memory": "100Ti", "pods": "1000"}
+    return {"kind": "Node", "metadata": {"name": name, "labels": labels}, "status": {"allocatable": room}}
+
+
+class Scheduler:
+    """Lets the real scheduler place the template's pods many times, because it chooses at random among equal machines."""
+
+    def __init__(self, template: dict) -> None:
+        self.metadata = template["metadata"]
+        self.spec = {**template["spec"], "volumes": [*template["spec"]["volumes"], {"name": "data", "emptyDir": {}}]}
+        # A constraint counts only the pods of its own namespace.
+        self.namespaces = [f"placement-{number}" for number in range(PLACEMENTS)]
+        create([{"kind": "Namespace", "metadata": {"name": name}} for name in self.namespaces])
+        create([{"kind": "ServiceAccount", "metadata": {"name": "default", "namespace": name}} for name in self.namespaces])
+
+    def place(self, count: int, workers: dict[str, str | None]) -> list[list[dict]]:
+        """Returns the pods of each placement. `workers` has each machine's zone; a tainted control plane is added."""
+        create([machine(name, zone) for name, zone in {"control": None, **workers}.items()])
+        kubectl("taint", "node", "--all", "node.kubernetes.io/not-ready-")
+        kubectl("taint", "node", "control", "node-role.kubernetes.io/control-plane:NoSchedule")
+        create([
+            {"kind": "Pod", "metadata": {**self.metadata, "name": f"dmcheck-{number}", "namespace": namespace}, "spec": self.spec}
+            for namespace in self.namespaces
+            for number in range(count)
+        ])
+
+        scheduler = start_controller("kube-scheduler")
+        waiting = ["get", "pods", "--all-namespaces", "--field-selector=spec.nodeName=", "-o=name"]
+        expect(f"{count} pods are placed on {len(workers)} machines, {PLACEMENTS} times", lambda: not kubectl(*waiting).stdout, 120)
+        scheduler.kill()
+        scheduler.wait()
+
+        pods = json.loads(kubectl("get", "pods", "--all-namespaces", "-o=json").stdout)["items"]
+        kubectl("delete", "pods,nodes", "--all", "--all-namespaces", "--force", "--wait=false")
+        return [[pod for pod in pods if pod["metadata"]["namespace"] == namespace] for namespace in self.namespaces]
+
+    def expect_spread(self, what: str, zones: list[str | None], per_zone: list[int], per_machine: list[int]) -> list[dict]:
+        """`zones` has an entry for each machine. The wanted numbers of pods ascend. Returns the pods of one placement."""
+        workers = {f"w{number}": zone for number, zone in enumerate(zones)}
+        placements = self.place(sum(per_zone), workers)
+
+        def is_spread(pods: list[dict]) -> bool:
+            machines = [pod["spec"]["nodeName"] for pod in pods]
+            by_zone, by_machine = Counter(map(workers.get, machines)), Counter(machines)
+            return sorted(by_zone.values()) == per_zone and sorted(by_machine.values()) == per_machine
+
+        def knows_zone(pod: dict) -> bool:
+            variables = pod_variables(pod["metadata"], pod["spec"]["containers"][0])
+            return variables.get("DMCHECK_ZONE") == (workers[pod["spec"]["nodeName"]] or "")
+
+        spread = sum(map(is_spread, placements))
+        expect(f"{what}: {spread} of {PLACEMENTS} placements", lambda: spread == PLACEMENTS)
+        expect("DMCHECK_ZONE follows the machine's label", lambda: all(knows_zone(pod) for pods in placements for pod in pods))
+        return placements[0]
+
+
+def place_pods(template: dict) -> tuple[list[dict], list[dict]]:
+    """Returns three pods on machines without zones, and three in different zones."""
+    scheduler = Scheduler(template)
+    with_zones = scheduler.expect_spread("three zones get one pod each", ZONES * 2, per_zone=[1, 1, 1], per_machine=[1, 1, 1])
+    scheduler.expect_spread("two zones both get a pod", ZONES[:2] * 3, per_zone=[1, 2], per_machine=[1, 1, 1])
+    scheduler.expect_spread("one zone gets all pods", ZONES[:1] * 3, per_zone=[3], per_machine=[1, 1, 1])
+    scheduler.expect_spread("a machine without a zone is used too", [*ZONES[:2], None], per_zone=[1, 1, 1], per_machine=[1, 1, 1])
+    without_zones = scheduler.expect_spread("without zones, no two pods share a machine", [None] * 6, per_zone=[3], per_machine=[1, 1, 1])
+    scheduler.expect_spread("five pods share three machines", [None] * 3, per_zone=[5], per_machine=[1, 2, 2])
+    return without_zones, with_zones
+
+
+def dry_run() -> dict[tuple[str, str], dict]:
     """The manifest's objects by kind and name, as the API server would store them."""
-    servers = start_api_server()
     options = ["--dry-run=server", "--validate=strict", "--warnings-as-errors", "-o=json"]
     items = json.loads(kubectl("apply", *options, "-f", ROOT / "cluster/kubernetes.yml").stdout)["items"]
     expect("it takes all objects, under the restricted policy for pods", lambda: len(items) == 7)
-    place_five_pods(next(item for item in items if item["kind"] == "StatefulSet")["spec"]["template"])
-    for server in servers:
-        server.kill()
     return {(item["kind"], item["metadata"]["name"]): item for item in items}
 
 
-def pod_container(host: str, described: dict, settings: dict[str, str]) -> Container:
+def pod_variables(metadata: dict, described: dict) -> dict[str, str]:
+    """Fills a container's variables from its pod, as the kubelet does: a missing label gives an empty value."""
+
+    def value(path: str) -> str:
+        if label := re.fullmatch(r"metadata\.labels\['(.*)'\]", path):
+            return metadata.get("labels", {}).get(label[1], "")
+        return metadata[path.removeprefix("metadata.")]
+
+    return {entry["name"]: value(entry["valueFrom"]["fieldRef"]["fieldPath"]) for entry in described.get("env", [])}
+
+
+def pod_container(metadata: dict, described: dict, settings: dict[str, str]) -> Container:
+    host = metadata["name"]
     folders = {mount["mountPath"]: f"{host}-{mount['name']}" for mount in described["volumeMounts"]}
-    variables = {**settings, **{entry["name"]: host for entry in described.get("env", [])}}
+    variables = {**settings, **pod_variables(metadata, described)}
     return Container(host, described["args"], variables, {**folders, "/etc/dmcheck": "secrets"})
 
 
 def run_backup_job(cron_job: dict, settings: dict[str, str]) -> None:
     job = cron_job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     for step in job["initContainers"] + job["containers"]:
-        pod_container("job", step, settings).run()
+        pod_container({"name": "job"}, step, settings).run()
 
 
 def kubernetes():
     pods = [f"dmcheck-{number}" for number in range(3)]
     addresses = connect([*pods, "job"])
+    servers = start_api_server()
     objects = dry_run()
+    stateful = objects["StatefulSet", "dmcheck"]["spec"]
+    without_zones, with_zones = place_pods(stateful["template"])
+    for server in servers:
+        server.kill()
+
     make_secrets()
     settings = objects["ConfigMap", "dmcheck"]["data"]
-    stateful = objects["StatefulSet", "dmcheck"]["spec"]
     described = stateful["template"]["spec"]["containers"][0]
-    nodes = {pod: pod_container(pod, described, settings) for pod in pods}
+    nodes = {pod: pod_container(placed["metadata"], described, settings) for pod, placed in zip(pods, without_zones)}
     names = [f"{pod}.{stateful['serviceName']}" for pod in pods]
     processes = {pod: nodes[pod].start() for pod in reversed(pods)}
     # These hosts reach no name server.
@@ -153,6 +232,18 @@ def kubernetes():
     firewall(pods[1])
     expect("until it is open", lambda: "UDP" not in dmcheck("node", "list").stdout and members(), 90)
 
+    expect("an empty DMCHECK_ZONE gives no zone", lambda: "zone" not in dmcheck("node", "list").stdout)
+    before = members()
+    for pod, placed in zip(pods, with_zones):
+        processes[pod].terminate()
+        processes[pod].wait()
+        nodes[pod] = pod_container(placed["metadata"], described, settings)
+        processes[pod] = nodes[pod].start()
+        zone = placed["metadata"]["labels"][ZONE_LABEL]
+        expect(f"{pod} restarts with a zone", lambda: f"zone {zone}" in dmcheck("node", "list").stdout and members() == before, 90)
+    survival = "survives the loss of " + " or ".join(f"zone {zone}" for zone in ZONES)
+    expect("any zone may fail", lambda: survival in dmcheck("node", "list").stdout.splitlines(), 30)
+
     for pod in pods:
         before = members()
         processes[pod].kill()
@@ -169,7 +260,7 @@ def kubernetes():
 
     dmcheck("node", "remove", pods[2], "--compromised", "--wait", "--timeout", "2m")
     expect("the removed node ends with 0", lambda: processes[pods[2]].poll() == 0, 20)
-    newcomer = pod_container("job", described, settings).run(check=False)
+    newcomer = pod_container({"name": "job"}, described, settings).run(check=False)
     expect("--compromised ends the secret", lambda: newcomer.returncode == 1 and "secret was revoked" in newcomer.stderr)
     late = dmcheck("work", link, "--profile", "late.json", check=False)
     expect("and the invite links", lambda: late.returncode == 1 and "out of date" in late.stderr)
@@ -199,7 +290,7 @@ class Kubelet:
             os.makedirs(self.rescued, exist_ok=True)
             kubectl("patch", "pod", "rescue", "--subresource=status", "-p", '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}')
         for name in set(pods) - set(self.processes):
-            self.processes[name] = pod_container(name, pods[name]["spec"]["containers"][0], self.settings).start()
+            self.processes[name] = pod_container(pods[name]["metadata"], pods[name]["spec"]["containers"][0], self.settings).start()
         return len(self.processes)
 
     def run(self, line: str) -> str:
