@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -30,6 +31,9 @@ has_contacts: bool = "--keep-source" in subprocess.run([program, "dataset", "add
 has_eras: bool = "--shard" in subprocess.run([program, "shard", "recover", "--help"], capture_output=True, text=True).stdout
 # Whether it keeps the addresses of its peers' names, as it does since 0.6.0. That release also added this option.
 has_addresses: bool = "--state" in subprocess.run([program, "client", "list", "--help"], capture_output=True, text=True).stdout
+version: list[int] = list(map(int, re.findall(r"\d+", subprocess.run([program, "--version"], capture_output=True, text=True).stdout)))
+# Whether it has state version 13.
+has_shared_deliveries: bool = version >= [0, 8]
 
 
 def until(condition):
@@ -46,14 +50,14 @@ def until(condition):
 class Node:
     running = []
 
-    def __init__(self, work, number, *options, clock_error=0):
+    def __init__(self, work, number, *options, clock_error=0, crash_at=""):
         self.data, self.port = work / f"n{number}", first_port + 10 * number
         self.url = f"http://127.0.0.1:{self.port}"
         clock = [SHIFTED_CLOCK, str(clock_error)] if clock_error else []
         self.process = subprocess.Popen(
             [*clock, program, "start", "--data", self.data, "--name", f"n{number}", "--insecure-http", "--http",
              f"127.0.0.1:{self.port}", "--peer", f"127.0.0.1:{self.port + 1}", *options], stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL)
+            stderr=subprocess.DEVNULL, env={**os.environ, "DMCHECK_CRASH_AT": crash_at})
         Node.running.append(self.process)
         until(lambda: self.call("GET", "/readyz", token=""))
 

@@ -43,4 +43,13 @@ struct SeedSeriesTests {
         let run = try seeds(count: .max, seconds: seconds)
         #expect(run == [7] + Array(100...UInt64(last)))
     }
+
+    @Test("a sample has the kept cases, repeats with its seed, and reaches every case with other seeds")
+    func sample() {
+        func sample(_ seed: UInt64) -> [Int] { SeedSeries.sample(Array(1...20), drawing: 3, keeping: [7], seed: seed) }
+        let samples = (1...100).map(sample)
+        #expect(samples.allSatisfy { $0.count == 4 && $0.contains(7) })
+        #expect(samples[0] == sample(1))
+        #expect(Set(samples.joined()) == Set(1...20))
+    }
 }

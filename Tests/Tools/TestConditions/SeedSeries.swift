@@ -1,3 +1,5 @@
+import SeededRandom
+
 /// A run has exercised less than its floor.
 package struct TooLittleActivity: Error, CustomStringConvertible {
     private let counted: String
@@ -58,5 +60,16 @@ package struct SeedSeries {
         shortfalls = (shortfalls.upperBound == seed ? shortfalls.lowerBound : seed)..<nextSeed
         guard shortfalls.count < Self.shortfallsInARow else { throw shortfall }
         remaining += 1
+    }
+}
+
+extension SeedSeries {
+    /// The kept cases and `count` others, in their given order.
+    package static func sample<Case: Equatable>(_ cases: [Case], drawing count: Int, keeping kept: [Case], seed: UInt64)
+        -> [Case]
+    {
+        var random = SplitMix64(seed: seed)
+        let drawn = cases.filter { !kept.contains($0) }.shuffled(using: &random).prefix(count)
+        return cases.filter { kept.contains($0) || drawn.contains($0) }
     }
 }

@@ -54,6 +54,15 @@ package enum Seeds {
         return first..<first + size
     }
 
+    /// For a test that multiplies its cases: those to keep, such as the ones that once failed, and `count` others that the
+    /// seed draws. Without `DMCHECK_FIRST_SEED`, and in a long run, it returns all of them.
+    package static func sample<Case: Equatable>(_ cases: [Case], drawing count: Int, keeping kept: [Case] = [])
+        -> [Case]
+    {
+        guard let seed = number("DMCHECK_FIRST_SEED"), !isLongRun else { return cases }
+        return SeedSeries.sample(cases, drawing: count, keeping: kept, seed: seed)
+    }
+
     /// A floor on what a run has exercised, below which it proves too little. Check it after the run's guarantees.
     ///
     /// A fixed seed fails below the floor. A new seed may miss it by chance, so one more seed runs in its place.

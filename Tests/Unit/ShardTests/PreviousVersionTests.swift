@@ -66,7 +66,7 @@ struct PreviousVersionTests {
 
     @Test("all versions are recorded")
     func found() {
-        let released = ["1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633"]
+        let released = ["1d2dc0b", "2122aee", "655db8a", "3a332fa", "f487807", "38b482a", "8072633", "25915c2"]
         #expect(Set(RecordedVersion.all.map(\.commit)).isSuperset(of: released))
     }
 

@@ -6,6 +6,7 @@ import Node
 import PeerNetwork
 import ShardMessages
 import Synchronization
+import TestConditions
 import TestSupport
 import Testing
 import Values
@@ -14,10 +15,10 @@ extension RealNodes {
     /// `Tests/Fixtures/Releases/README.md` describes the recordings.
     @Suite("What each release stored and offered")
     final class ReleaseTests: Sendable {
-        private static let recordings = URL(filePath: #filePath).deletingLastPathComponent()
+        static let recordings = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../../Fixtures/Releases").standardized.path
-        private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: recordings)) ?? [])
-            .filter { FileManager.default.fileExists(atPath: "\(recordings)/\($0)/answers.tsv") }.sorted()
+        /// Oldest first.
+        static let releases = beforeContacts + ["3a332fa", "f487807", "38b482a", "8072633", "25915c2"]
         /// Those in which a dataset knew nothing of marks, of several groups, and of the ticks in other datasets.
         private static let beforeContacts = ["b5d8cf4", "1b3b64f", "84331f4", "2122aee", "655db8a"]
         private static let withContacts = releases.filter { !beforeContacts.contains($0) }
@@ -27,6 +28,11 @@ extension RealNodes {
         private static let secret = "recording-recording-recording-recording-recording"
         /// The output of `--help` for each command. Most releases list the same commands, so each is run only once.
         private static let helpTexts = Mutex<[String: String]>([:])
+
+        /// For what a release does after it has opened: the oldest one, the newest, and one that the seed draws.
+        private static func sample(_ releases: [String]) -> [String] {
+            Seeds.sample(releases, drawing: 1, keeping: Array(releases.prefix(1) + releases.suffix(1)))
+        }
 
         private let folder = URL.temporaryDirectory.appending(path: "dmcheck-\(UUID())").path
         private let basePort: Int
@@ -50,9 +56,10 @@ extension RealNodes {
         }
 
         @Test("all releases are recorded")
-        func recorded() {
-            let later = ["3a332fa", "f487807", "38b482a", "8072633"]
-            #expect(Set(Self.releases).isSuperset(of: Self.beforeContacts + later))
+        func recorded() throws {
+            let folders = try FileManager.default.contentsOfDirectory(atPath: Self.recordings)
+                .filter { FileManager.default.fileExists(atPath: "\(Self.recordings)/\($0)/answers.tsv") }
+            #expect(Set(folders) == Set(Self.releases))
         }
 
         /// A month later, the user `renamed` and those of the service `sampled` would have waited too long if the time between
@@ -76,7 +83,7 @@ extension RealNodes {
                     let rows = try await api.operate(.GET, "/v1/datasets/replaced/rows").json["items"].array
                     #expect(rows.map { $0["flags"].string?.contains("contactedElsewhere") } == [true, true, false])
                 }
-                if release == "8072633" {
+                if ["8072633", "25915c2"].contains(release) {
                     let service = try await api.operate(.GET, "/v1/services/own").json
                     #expect(service["ownChecker"] == true)
                 }
@@ -113,7 +120,7 @@ extension RealNodes {
 
         @Test(
             "its dataset's schedule of 90 days starts a recheck",
-            arguments: releases.filter { !["b5d8cf4", "1b3b64f", "84331f4"].contains($0) },
+            arguments: sample(releases.filter { !["b5d8cf4", "1b3b64f", "84331f4"].contains($0) }),
             ["folder.tar.gz", "backup.gz"])
         func schedule(release: String, file: String) async throws {
             try await unpack(file, of: release, daysLater: 91)
@@ -126,7 +133,7 @@ extension RealNodes {
 
         @Test(
             "its dataset's next month goes on with the senders, the source and the notes",
-            arguments: releases.filter { !["b5d8cf4", "1b3b64f", "84331f4", "2122aee"].contains($0) },
+            arguments: sample(releases.filter { !["b5d8cf4", "1b3b64f", "84331f4", "2122aee"].contains($0) }),
             ["folder.tar.gz", "backup.gz"])
         func nextMonth(release: String, file: String) async throws {
             try await unpack(file, of: release, daysLater: 31)
@@ -147,7 +154,7 @@ extension RealNodes {
 
         @Test(
             "its marks, and the ticks and notes of two datasets, hold a month later and in a new dataset",
-            arguments: withContacts, ["folder.tar.gz", "backup.gz"])
+            arguments: sample(withContacts), ["folder.tar.gz", "backup.gz"])
         func contacts(release: String, file: String) async throws {
             try await unpack(file, of: release, daysLater: 31)
             try await serve { api in
@@ -185,7 +192,7 @@ extension RealNodes {
 
         @Test(
             "its datasets of several groups know who is in which, and their next month reads them all",
-            arguments: withContacts, ["folder.tar.gz", "backup.gz"])
+            arguments: sample(withContacts), ["folder.tar.gz", "backup.gz"])
         func severalGroups(release: String, file: String) async throws {
             let (owner, likes) = ("https://bsky.app/profile/\(id("z"))", "likes of zoe.example.org/news")
             try await unpack(file, of: release, daysLater: 31)
@@ -215,7 +222,7 @@ extension RealNodes {
 
         /// The second result is from a clock that was 400 days ahead.
         @Test(
-            "its results keep their order across an era, and a new one follows them", arguments: withEras,
+            "its results keep their order across an era, and a new one follows them", arguments: sample(withEras),
             ["folder.tar.gz", "backup.gz"])
         func era(release: String, file: String) async throws {
             try await unpack(file, of: release, daysLater: 31)
@@ -260,7 +267,7 @@ extension RealNodes {
             }
         }
 
-        @Test("a new node joins its folder's node and gets the same contents", arguments: releases)
+        @Test("a new node joins its folder's node and gets the same contents", arguments: sample(releases))
         func join(release: String) async throws {
             try await unpack("folder.tar.gz", of: release)
             try await serve { api in
@@ -424,7 +431,7 @@ extension RealNodes {
         }
 
         /// A recorded client. The ids of the tests' volunteers begin at a million.
-        private static func client(_ id: Int, at api: API) -> Volunteer {
+        static func client(_ id: Int, at api: API) -> Volunteer {
             Volunteer(api, id - 1_000_000, secret: secret)
         }
 
@@ -449,7 +456,7 @@ extension RealNodes {
         }
 
         /// Makes the node's folder from a recorded folder or backup, and sets the nodes' clock to the recording's time.
-        private func unpack(_ file: String, of release: String, daysLater: Int = 0) async throws {
+        func unpack(_ file: String, of release: String, daysLater: Int = 0) async throws {
             // The recording began with this lease of a year, and took less than five minutes.
             let deadline = try #require(Int(try Self.table("lease.tsv", of: release)[0][1]))
             let time = deadline + 300 + (daysLater - 365) * 86_400
@@ -463,7 +470,7 @@ extension RealNodes {
         }
 
         /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
-        private func serve(atLeast version: UInt32 = StateVersion.newest, _ body: (API) async throws -> Void)
+        func serve(atLeast version: UInt32 = StateVersion.newest, _ body: (API) async throws -> Void)
             async throws
         {
             try node.launch(["--insecure-http"], command: program)
