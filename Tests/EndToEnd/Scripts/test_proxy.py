@@ -1,9 +1,11 @@
-"""A volunteer waits while a proxy answers for a node that restarts."""
+"""A volunteer and a backup wait while a proxy answers for a node that restarts."""
 
 import hashlib
+import json
 import ssl
 import tempfile
 import threading
+import time
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -50,3 +52,34 @@ class RestartBehindProxy(unittest.TestCase):
             run = succeed("work", link, "--checker", "builtin:demo", "--limit", "1", "--speed", "1000")
             self.assertIn("a proxy in front of the node answers 5", run.stdout + run.stderr)
             self.assertEqual(node.call("GET", "/v1/counts")["done"], 1)
+
+
+class ProblemGateway(Gateway):
+    """Answers the calls for snapshots as Cloudflare does, for twelve seconds from the first one."""
+
+    def do_POST(self):
+        self.server.back_at = self.server.back_at or time.monotonic() + 12
+        if time.monotonic() > self.server.back_at:
+            return self.forward()
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        problem = json.dumps({"type": "https://proxy.example/errors/502", "title": "Bad gateway", "status": 502, "retry_after": 60})
+        self.send_response(502)
+        self.send_header("Content-Type", "application/problem+json")
+        self.send_header("Content-Length", len(problem))
+        self.end_headers()
+        self.wfile.write(problem.encode())
+
+
+class ProxysOwnProblem(unittest.TestCase):
+    def test_backup_waits(self):
+        with (
+            tempfile.TemporaryDirectory() as folder, Node(Path(folder, "node"), "--insecure-http", "--shards", "1") as node,
+            ThreadingHTTPServer(("127.0.0.1", 0), ProblemGateway) as proxy,
+        ):
+            proxy.node, proxy.statuses, proxy.back_at = node, {}, None
+            threading.Thread(target=proxy.serve_forever, args=(0.02,), daemon=True).start()
+            self.addCleanup(proxy.shutdown)
+            access = ["--url", f"http://127.0.0.1:{proxy.server_port}", "--token-file", node.data / "operator.token"]
+            succeed("backup", "--out", Path(folder, "backup"), *access)
+            self.assertIsNotNone(proxy.back_at)
+            succeed("restore", "--check", Path(folder, "backup"))

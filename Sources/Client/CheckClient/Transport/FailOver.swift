@@ -137,7 +137,9 @@ package struct AttemptError: Error {
     package init(_ response: HTTPClientResponse, _ bytes: [UInt8]) {
         let status = Int(response.status.code)
         let header = response.headers.first(name: "retry-after").flatMap(Double.init)
-        var problem = try? JSONCoding.decode(Problem.self, from: bytes)
+        let document = try? JSONCoding.decode(Problem.self, from: bytes)
+        // Proxies write problem documents too. A node's has one of dmcheck's types, possibly of a later release.
+        var problem = document?.slug.isEmpty == false ? document : nil
         if problem?.retryAfterSeconds == nil { problem?.retryAfterSeconds = header }
         let error: ClientError =
             if let problem, problem.status == status {
@@ -148,6 +150,8 @@ package struct AttemptError: Error {
                         + "client_max_body_size 0), gzip the file, or give --url the node's own address")
             } else if Self.isTemporary(status) {
                 .unreachable("a proxy in front of the node answers \(status)")
+            } else if problem == nil, let title = document?.title {
+                .malformedAnswer("status \(status) from a proxy or another server (\(title))")
             } else {
                 .malformedAnswer("status \(status) without a problem document")
             }

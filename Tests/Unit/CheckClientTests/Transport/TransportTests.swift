@@ -1,6 +1,8 @@
+import AsyncHTTPClient
 import CheckClient
 import Foundation
 import NIOCore
+import NIOHTTP1
 import TestConditions
 import Testing
 
@@ -208,6 +210,26 @@ struct TransportTests {
                 }
             }
         }
+    }
+
+    @Test(
+        "a proxy's own problem document is no refusal by a node",
+        arguments: [
+            (502, ClientError.unreachable("a proxy in front of the node answers 502")),
+            (503, .unreachable("a proxy in front of the node answers 503")),
+            (524, .unreachable("a proxy in front of the node answers 524")),
+            (404, .malformedAnswer("status 404 from a proxy or another server (Not here)")),
+        ], [#""type":"https://proxy.example/errors","#, #""type":"about:blank","#])
+    func proxysProblem(expected: (status: Int, error: ClientError), type: String) throws {
+        let body = #"{\#(type)"title":"Not here","status":\#(expected.status),"retry_after":60}"#
+        let response = HTTPClientResponse(status: .init(statusCode: expected.status))
+        #expect(AttemptError(response, Array(body.utf8)).error == expected.error)
+    }
+
+    @Test("a kind of problem from a later release is a refusal")
+    func laterProblem() throws {
+        let body = #"{"type":"urn:dmcheck:problem:later","title":"Later","status":409}"#
+        #expect(AttemptError(HTTPClientResponse(status: .conflict), Array(body.utf8)).error.slug == "later")
     }
 
     @Test("a listing is read page by page to its end")
