@@ -2,8 +2,11 @@ import ArgumentParser
 import CheckClient
 import CommandIO
 import Cryptography
+import Node
 
 /// The command line: `dmcheck COMMAND`.
+///
+/// Every command gives its `commandName`. Deriving the names from the types would double the time of each start.
 @main
 struct Dmcheck: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -50,6 +53,7 @@ struct Dmcheck: AsyncParsableCommand {
     /// Parses and runs the command, and exits with the documented code.
     static func main() async {
         Libcrypto.skipCleanupAtExit()
+        SharedThreads.limit()
         do {
             let arguments = Array(CommandLine.arguments.dropFirst())
             try CommandSuggestion.refuseUnknownCommand(in: arguments)

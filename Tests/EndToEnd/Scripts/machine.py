@@ -70,3 +70,10 @@ class MachineTest(unittest.TestCase):
 
 def built_program():
     return os.environ.get("DMCHECK_BIN", "dmcheck")
+
+
+def on_many_cores(folder):
+    """The start of a command line that runs a program as on 224 cores, with the usual limit of open files."""
+    library = folder / "many-cores.so"
+    subprocess.run(["clang", "-shared", "-fPIC", "-o", library, ROOT / "Tests/Tools/ManyCores/many-cores.c"], check=True)
+    return ["bash", "-c", 'ulimit -n 1024 && LD_PRELOAD=$0 exec "$@"', library]

@@ -12,7 +12,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from machine import ROOT, built_program
+from machine import ROOT, built_program, on_many_cores
 
 sys.path.append(str(ROOT / "Tests/Tools/Damage"))
 from damage import PATIENCE_SECONDS, wait_until  # noqa: E402
@@ -28,7 +28,7 @@ class Truth(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
+        self.folder, self.launcher = Path(folder.name), []
         with socket.create_server(("127.0.0.1", 0)) as probe:
             port = probe.getsockname()[1]
         self.url = f"http://127.0.0.1:{port}"
@@ -49,7 +49,7 @@ class Truth(unittest.TestCase):
             **os.environ, "DMCHECK_BLUESKY_URL": self.url, "DMCHECK_X_URL": self.url, "DMCHECK_BLUESKY_RATE": "1000",
             "no_proxy": "*", "XDG_STATE_HOME": str(self.folder / "state"),
         }
-        command = [built_program(), "check", "--from", "me.example", *words]
+        command = [*self.launcher, built_program(), "check", "--from", "me.example", *words]
         return subprocess.run(command, cwd=self.folder, env=environment, stdout=stdout, stderr=subprocess.PIPE, text=True, timeout=PATIENCE_SECONDS)
 
     def check(self, *words):
@@ -62,6 +62,10 @@ class Truth(unittest.TestCase):
         followers = [account for account in self.truth() if account["isFollower"]]
         self.assertGreater(len(followers), 100)
         self.assertCountEqual(cells(self.check()), cells(followers))
+
+    def test_a_machine_with_many_cores(self):
+        self.launcher = on_many_cores(self.folder)
+        self.test_your_followers()
 
     def test_a_closed_pipe_leaves_no_old_answers(self):
         reader, writer = os.pipe()

@@ -3,9 +3,11 @@ import NIOCore
 import NIOPosix
 
 /// The threads of a node. There are few, because handing work to another thread costs more than most steps of a request.
+///
+/// Their number has a bound on every machine, because each event loop keeps three files open.
 struct NodeThreads: Sendable {
-    /// The event loops for HTTP. They get half of the cores.
-    static let network = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
+    /// The event loops for HTTP. They get half of the cores, up to eight, since all their requests pass one coordinator.
+    static let network = MultiThreadedEventLoopGroup(numberOfThreads: min(8, max(1, System.coreCount / 2)))
     /// The event loop that the coordinator shares with the links to other nodes. With few cores it serves HTTP too.
     static let coordinator = (System.coreCount < 4 ? network : MultiThreadedEventLoopGroup(numberOfThreads: 1)).next()
 
@@ -30,4 +32,13 @@ struct NodeThreads: Sendable {
     func applier(of shard: ShardID) -> any EventLoop { appliers[Self.applierIndex(of: shard, among: appliers.count)] }
 
     func stop() async { try? await disks.shutdownGracefully() }
+}
+
+/// The threads that SwiftNIO shares within a process. They serve a command's connections, and a node's work on whole files.
+package enum SharedThreads {
+    /// By default SwiftNIO starts an event loop and a thread for each core. Call this once, before any of them is used.
+    package static func limit() {
+        NIOSingletons.groupLoopCountSuggestion = min(4, System.coreCount)
+        NIOSingletons.blockingPoolThreadCountSuggestion = min(16, System.coreCount)
+    }
 }
