@@ -14,16 +14,6 @@ let packages: [String: String] = [
     "Subprocess": "swift-subprocess", "SystemPackage": "swift-system", "UnixSignals": "swift-service-lifecycle",
 ]
 
-/// The files of the pages, which are compiled into the program.
-let assets: [Resource] = [
-    "actions.js", "answers.js", "api.js", "backup.js", "bluesky.js", "changes.js", "checking.js", "client.js",
-    "columns.js", "common.js", "console.css", "console.js", "contacts.js", "curve.js", "dataset.css", "duties.js",
-    "followers.js", "group.js", "icon.svg", "identity.js", "layout.js", "lists.js", "live.js", "madeup.js",
-    "network.js", "notes.js", "picture.css", "picture.js", "private.js", "progress.js", "ring.css", "rows.js",
-    "senders.js", "style.css", "table.js", "tabs.js", "thanks.html", "thanks.js", "ticks.js", "ties.js", "timer.js",
-    "upload.js", "volunteer.html", "volunteer.js", "words.js",
-].map { .embedInCode("Assets/\($0)") }
-
 /// The system's C libraries, and small modules that know nothing of dmcheck.
 // swift-format-ignore
 let support: [Target] = layer("Support", [
@@ -80,8 +70,10 @@ let server: [Target] = layer("Server", [
         "Logging", "Metrics", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "ServiceLifecycle"]),
     module("HTTPServer", imports: ["API", "Coding", "Cryptography", "Networking", "Values", "Logging", "NIOCore",
         "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle"]),
+    .target(name: "PageFiles"),
     // It works once for a page, and never for each account.
-    module("Pages", imports: ["API", "Cryptography", "HTTPServer", "Values"], resources: assets).neverOptimised(),
+    module("Pages", imports: ["API", "Cryptography", "HTTPServer", "PageFiles", "Values"],
+        exclude: ["Assets"]).neverOptimised(),
     module("Datasets", imports: ["AnswerRules", "API", "Coding", "Coordinator", "HashRing", "HTTPServer", "Pages",
         "ShardMessages", "ShardStore", "Tables", "Values"]),
     module("Routes", imports: ["AnswerRules", "API", "Coding", "Coordinator", "Cryptography", "Datasets", "HashRing",
@@ -101,10 +93,12 @@ let client: [Target] = layer("Client", [
     module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
     module("LocalCheck", imports: ["AnswerRules", "CheckClient", "Coding", "CommandIO", "Cryptography", "Datasets",
         "Files", "Node", "Routes", "ShardMessages", "ShardStore", "Tables", "Values", "Logging"]),
-    module("LocalCluster"),
+    // It starts programs and waits for them.
+    module("LocalCluster").neverOptimised(),
+    // It parses options and prints. Work for each row or byte belongs in the modules before it.
     program("dmcheck", imports: ["AnswerRules", "CheckClient", "CommandIO", "Cryptography", "Datasets", "Files",
         "HTTPServer", "LocalCheck", "LocalCluster", "Node", "Pages", "Routes", "ShardMessages", "Tables", "Values",
-        "ArgumentParser", "Configuration", "Logging", "Subprocess"]),
+        "ArgumentParser", "Configuration", "Logging", "Subprocess"]).neverOptimised(),
 ])
 
 let product: [Target] = Array([support, protocols, model, core, server, client].joined())
@@ -113,7 +107,7 @@ let product: [Target] = Array([support, protocols, model, core, server, client].
 // swift-format-ignore
 let testTools: [Target] = [
     .target(name: "TestEnvironment", path: "Tests/Tools/TestEnvironment"),
-    module("TestConditions", in: "Tools/TestConditions"),
+    module("TestConditions", in: "Tools/TestConditions", imports: ["SeededRandom"]),
     module("Packing", in: "Tools/Packing", imports: ["CZlib"]),
     module("CrawlModel", in: "Tools/CrawlModel", imports: ["SeededRandom"]),
     module("ChaosChecker", in: "Tools/ChaosChecker", imports: ["CrawlModel"]),
@@ -166,8 +160,8 @@ let otherTests: [Target] = [
         "HashRing", "HTTPServer", "Networking", "Node", "Pages", "PeerNetwork", "Routes", "SeededRandom",
         "ShardMessages", "ShardStore", "Tables", "TestConditions", "Values", "Logging", "Metrics", "NIOCore",
         "NIOHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle"], exclude: ["Corpus"]),
-    tests("Unit/CheckClientTests", imports: ["CheckClient", "Invariants", "TestConditions", "Values", "NIOCore",
-        "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL"]),
+    tests("Unit/CheckClientTests", imports: ["CheckClient", "Invariants", "TestConditions", "Values", "AsyncHTTPClient",
+        "NIOCore", "NIOHTTP1", "NIOHTTP2", "NIOPosix", "NIOSSL"]),
     tests("Unit/dmcheckTests", imports: ["AnswerRules", "CheckClient", "CommandIO", "Coordinator", "dmcheck", "Node",
         "Pages", "ShardMessages", "Tables", "Values"]),
     tests("Unit/FuzzerTests", imports: ["FuzzedDecoders", "HashRing", "HTTPServer", "Routes", "ShardMessages",
@@ -226,6 +220,9 @@ if !names(in: "DMCHECK_OPTIMISED_MODULES").isEmpty {
     }
 }
 
+// CI compiles the benchmark, but never runs it.
+for name in names(in: "DMCHECK_UNOPTIMISED_MODULES") { _ = package[name].neverOptimised() }
+
 // libFuzzer needs to see which edges and comparisons an input reaches.
 if names(in: "DMCHECK_PART") == ["Fuzzer"] {
     package.targets.append(program("Fuzzer", in: "Tools/Fuzzers/Fuzzer", imports: ["FuzzedDecoders"]))
@@ -263,10 +260,10 @@ func system(_ name: String, pkgConfig: String, apt: String) -> Target {
 }
 
 func module(
-    _ name: String, in folder: String? = nil, imports: [String] = [], resources: [Resource]? = nil,
+    _ name: String, in folder: String? = nil, imports: [String] = [], exclude: [String] = [],
     packageAccess: Bool = true
 ) -> Target {
-    .target(name: name, path: folder.map { "Tests/\($0)" }, resources: resources, packageAccess: packageAccess)
+    .target(name: name, path: folder.map { "Tests/\($0)" }, exclude: exclude, packageAccess: packageAccess)
         .importing(imports)
 }
 

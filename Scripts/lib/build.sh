@@ -7,6 +7,7 @@
 #   quick      the least work that gives a program: for the first answer and the tests
 #   plain      that of `swift build`, file by file and for a debugger: for work on one suite
 #
+# DMCHECK_UNOPTIMISED_MODULES names targets that the optimised build compiles without optimisation.
 # DMCHECK_BUILD_SYSTEM=swiftbuild selects Swift Build. The default is the native build system while the toolchain offers it,
 # because it is faster.
 
@@ -19,8 +20,8 @@ simulated_modules=(
 )
 # The largest modules, with their shares of the quick and of the optimised build's time.
 module_shares=(
-    NIOCore:4:6 NIOPosix:3:6 NIOHTTP2:3:4 ArgumentParser:3:3 Tables:5:7 CheckClient:5:6 Pages:4:1 ShardMessages:3:5 Shard:5:14
-    Coordinator:5:12 Datasets:3:4 Routes:4:8 Node:3:7 LocalCheck:2:4 dmcheck:4:9
+    NIOCore:4:6 NIOPosix:3:6 NIOHTTP2:3:4 ArgumentParser:3:3 Tables:5:7 CheckClient:5:6 Pages:2:1 ShardMessages:3:5 Shard:5:14
+    Coordinator:5:12 Datasets:3:4 Routes:4:8 Node:3:7 LocalCheck:2:4 dmcheck:4:3
 )
 # The same for BoringSSL, and the number of its C++ files.
 boringssl_shares=(32 16) boringssl_files=280
@@ -95,9 +96,11 @@ swiftpm() {
     # gets none that change from run to run. Only tests need those of the program.
     for name in CI DMCHECK_BUILD_SYSTEM DMCHECK_LEFT_OUT DMCHECK_OPTIMISED OLDPWD PWD SHLVL _; do variables+=(-u "$name"); done
     [[ $command == test ]] || for name in "${!DMCHECK_@}"; do variables+=(-u "$name"); done
-    variables+=("DMCHECK_SLOW_TESTS=${slow_tests:-yes}")
+    # Swift Testing would otherwise record a backtrace for every error that any code throws.
+    variables+=("DMCHECK_SLOW_TESTS=${slow_tests:-yes}" SWT_SWIFT_ERROR_BACKTRACING_ENABLED=0)
     [[ ! -e $build_notes/quick-simulations ]] || optimised+=("${simulated_modules[@]}")
     [[ $kind != quick ]] || variables+=("DMCHECK_OPTIMISED_MODULES=${optimised[*]}")
+    [[ -z ${DMCHECK_UNOPTIMISED_MODULES:-} ]] || variables+=("DMCHECK_UNOPTIMISED_MODULES=$DMCHECK_UNOPTIMISED_MODULES")
     [[ -z ${swift_targets:-} ]] || variables+=("DMCHECK_PART=$swift_targets")
     # A plan that is kept from a build with `--product` would build every product of every dependency.
     "${swift_launcher[@]}" env "${variables[@]}" swift "$command" --package-path "$folder" --disable-build-manifest-caching \
@@ -131,6 +134,7 @@ build_tests() {
     touch "$note-tests.begun"
     swift_build "$1" --build-tests || return
     for product in dmcheck dmcheck-bench dmcheck-chaos; do
+        [[ " ${DMCHECK_UNOPTIMISED_MODULES:-} " != *" $product "* ]] || { rm -f "$note-$product.built" && continue; }
         [[ " ${swift_targets:-$product} " != *" $product "* ]] || touch -r "$note-tests.begun" "$note-$product.built"
     done
 }

@@ -1,62 +1,32 @@
 import API
 import HTTPServer
+import PageFiles
 
 /// The files in `Assets`, which are compiled into the program.
 package enum Assets {
+    /// What is served as it is, by the ending of its name. The HTML files are templates.
+    private static let contentTypes: [String: String] = [
+        ".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml",
+    ]
+
     package static func page(at path: RoutePath, _ summary: String) -> WebPage {
         WebPage(path: path, summary: summary, reply: .text("*/*", "A script, a style sheet or an image")) { visit in
-            guard let asset = all[visit.parameters[0]] else { throw HTTPProblem.notFound() }
-            return asset
+            let name = visit.parameters[0]
+            guard let type = contentTypes.first(where: { name.hasSuffix($0.key) })?.value, let text = find(name) else {
+                throw HTTPProblem.notFound()
+            }
+            return .text(200, type, Array(text.utf8))
         }
     }
 
-    private static let all: [String: Answer] = {
-        let script: String = "text/javascript; charset=utf-8"
-        let style: String = "text/css; charset=utf-8"
-        return [
-            "actions.js": .text(200, script, PackageResources.actions_js),
-            "answers.js": .text(200, script, PackageResources.answers_js),
-            "api.js": .text(200, script, PackageResources.api_js),
-            "backup.js": .text(200, script, PackageResources.backup_js),
-            "bluesky.js": .text(200, script, PackageResources.bluesky_js),
-            "changes.js": .text(200, script, PackageResources.changes_js),
-            "checking.js": .text(200, script, PackageResources.checking_js),
-            "client.js": .text(200, script, PackageResources.client_js),
-            "columns.js": .text(200, script, PackageResources.columns_js),
-            "common.js": .text(200, script, PackageResources.common_js),
-            "console.js": .text(200, script, PackageResources.console_js),
-            "contacts.js": .text(200, script, PackageResources.contacts_js),
-            "curve.js": .text(200, script, PackageResources.curve_js),
-            "duties.js": .text(200, script, PackageResources.duties_js),
-            "followers.js": .text(200, script, PackageResources.followers_js),
-            "group.js": .text(200, script, PackageResources.group_js),
-            "identity.js": .text(200, script, PackageResources.identity_js),
-            "layout.js": .text(200, script, PackageResources.layout_js),
-            "lists.js": .text(200, script, PackageResources.lists_js),
-            "live.js": .text(200, script, PackageResources.live_js),
-            "madeup.js": .text(200, script, PackageResources.madeup_js),
-            "network.js": .text(200, script, PackageResources.network_js),
-            "notes.js": .text(200, script, PackageResources.notes_js),
-            "picture.js": .text(200, script, PackageResources.picture_js),
-            "private.js": .text(200, script, PackageResources.private_js),
-            "progress.js": .text(200, script, PackageResources.progress_js),
-            "rows.js": .text(200, script, PackageResources.rows_js),
-            "senders.js": .text(200, script, PackageResources.senders_js),
-            "table.js": .text(200, script, PackageResources.table_js),
-            "tabs.js": .text(200, script, PackageResources.tabs_js),
-            "thanks.js": .text(200, script, PackageResources.thanks_js),
-            "ticks.js": .text(200, script, PackageResources.ticks_js),
-            "ties.js": .text(200, script, PackageResources.ties_js),
-            "timer.js": .text(200, script, PackageResources.timer_js),
-            "upload.js": .text(200, script, PackageResources.upload_js),
-            "volunteer.js": .text(200, script, PackageResources.volunteer_js),
-            "words.js": .text(200, script, PackageResources.words_js),
-            "icon.svg": .text(200, "image/svg+xml", PackageResources.icon_svg),
-            "console.css": .text(200, style, PackageResources.console_css),
-            "style.css": .text(200, style, PackageResources.style_css),
-            "dataset.css": .text(200, style, PackageResources.dataset_css),
-            "picture.css": .text(200, style, PackageResources.picture_css),
-            "ring.css": .text(200, style, PackageResources.ring_css),
-        ]
-    }()
+    /// The text of a file that the program itself names.
+    package static func text(of name: String) -> String {
+        guard let text = find(name) else { preconditionFailure("PageFiles.c lists \(name)") }
+        return text
+    }
+
+    private static func find(_ name: String) -> String? {
+        // C would take the name to end at a zero byte.
+        name.utf8.contains(0) ? nil : page_file(name).map(String.init(cString:))
+    }
 }

@@ -6,15 +6,13 @@ import Foundation
 package enum NetworkFile {
     package static func bytes(of network: DatasetNetwork) throws -> [UInt8] {
         // One script holds all modules, so their imports of each other are left out.
-        let modules: [Substring] = [PackageResources.words_js, PackageResources.layout_js, PackageResources.picture_js]
-            .flatMap { String(decoding: $0, as: UTF8.self).split(separator: "\n") }.filter { !$0.hasPrefix("import ") }
+        let modules: [Substring] = ["words.js", "layout.js", "picture.js"]
+            .flatMap { Assets.text(of: $0).split(separator: "\n") }.filter { !$0.hasPrefix("import ") }
         let script: String = """
             \(modules.joined(separator: "\n"))
             new Picture(document.getElementById("picture"), "follows").show(JSON.parse(document.getElementById("data").textContent));
             """
-        let style = String(
-            decoding: PackageResources.style_css + PackageResources.console_css + PackageResources.picture_css,
-            as: UTF8.self)
+        let style = ["style.css", "console.css", "picture.css"].map(Assets.text).joined()
         // Without `<`, no text can end the element.
         let json: [UInt8] = try JSONEncoder().encode(network).flatMap {
             $0 == UInt8(ascii: "<") ? Array(#"\u003c"#.utf8) : [$0]

@@ -17,16 +17,16 @@ package struct PublicSite: Sendable {
     package func pages(settings: @escaping @Sendable () -> ClusterSettings) -> [WebPage] {
         [
             WebPage(path: "/volunteer", summary: "The page for volunteers") { _ in
-                page(PackageResources.volunteer_html, settings())
+                page(Assets.text(of: "volunteer.html"), settings())
             },
             WebPage(path: "/thanks", summary: "Progress and volunteers") { _ in
-                page(PackageResources.thanks_html, settings())
+                page(Assets.text(of: "thanks.html"), settings())
             },
         ]
     }
 
     /// Fills the placeholders of the form `{{name}}`.
-    private func page(_ template: [UInt8], _ settings: ClusterSettings) -> Answer {
+    private func page(_ template: String, _ settings: ClusterSettings) -> Answer {
         let about: [HTML] = settings.publicAbout.split(whereSeparator: \.isNewline).map {
             "<p class=\"lead about\">\(String($0))</p>"
         }
@@ -35,7 +35,7 @@ package struct PublicSite: Sendable {
             "title": "\(settings.publicTitle.isEmpty ? "Lend us a browser tab" : settings.publicTitle)",
             "asker": settings.publicTitle.isEmpty ? "" : "<p class=\"lead about\">\(settings.publicTitle)</p>",
         ]
-        let text: String = String(decoding: template, as: UTF8.self).replacing(/\{\{(\w+)\}\}/) {
+        let text: String = template.replacing(/\{\{(\w+)\}\}/) {
             values[$0.1]?.markup ?? ""
         }
         return .text(200, "text/html; charset=utf-8", Array(text.utf8))

@@ -14,7 +14,8 @@ struct ClientCommand: AsyncParsableCommand {
         ])
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a client's statistics and reliability.")
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a client's statistics and reliability.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -25,7 +26,8 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Activity: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a client's activity log.")
+        static let configuration = CommandConfiguration(
+            commandName: "activity", abstract: "Show a client's activity log.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -41,6 +43,7 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Groups: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "groups",
             abstract: "List groups of clients that agree with each other and not with others.",
             discussion: """
                 Such clients may belong to one person, or share a faulty checker. If two groups contradict each other, both are \
@@ -65,6 +68,7 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Vouch: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "vouch",
             abstract: "Vouch for a client: its results count as correct, and other clients are compared with them.")
 
         @Argument(help: "The client's id.")
@@ -77,6 +81,7 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Unvouch: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "unvouch",
             abstract: "Stop vouching for a client. Its verdicts stay until you revert them.")
 
         @Argument(help: "The client's id.")
@@ -88,7 +93,8 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Quarantine: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Stop granting leases to a client.")
+        static let configuration = CommandConfiguration(
+            commandName: "quarantine", abstract: "Stop granting leases to a client.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -104,7 +110,8 @@ struct ClientCommand: AsyncParsableCommand {
     }
 
     struct Reinstate: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Let a client take leases again.")
+        static let configuration = CommandConfiguration(
+            commandName: "reinstate", abstract: "Let a client take leases again.")
 
         @Argument(help: "The client's id.")
         var id: String
@@ -116,6 +123,7 @@ struct ClientCommand: AsyncParsableCommand {
 
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "reset",
             abstract: "End a client's leases and let its id register with a new secret and screen name.")
 
         @Argument(help: "The client's id.")

@@ -12,6 +12,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Make a cluster secret and an operator's token, before there is a cluster.",
             discussion: """
                 Give the files to dmcheck start with --cluster-secret-file and --operator-token-file. Anyone with the \
@@ -51,6 +52,7 @@ struct ClusterSecretCommand: AsyncParsableCommand {
 
     struct Authority: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "authority",
             abstract: "Get the cluster's ca.pem from a node, which must prove that it knows the secret.",
             discussion: "The options may come from DMCHECK_JOIN and DMCHECK_CLUSTER_SECRET_FILE, as for dmcheck start.")
 

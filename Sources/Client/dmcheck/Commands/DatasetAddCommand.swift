@@ -14,6 +14,7 @@ import struct Values.DatasetName
 extension DatasetCommand {
     struct Add: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a file, groups or names as a dataset. Accounts without a recent answer are queued.",
             discussion: """
                 This command, and not a volunteer, fetches a group's members from the platform. --checker-token-file \

@@ -89,7 +89,8 @@ struct DatasetCommand: AsyncParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration: CommandConfiguration = CommandConfiguration(abstract: "List the datasets.")
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "list", abstract: "List the datasets.")
 
         @OptionGroup var cluster: ClusterOptions
 
@@ -104,6 +105,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show a dataset's progress, and why it waits.")
 
         @Argument(help: "The dataset.")
@@ -123,6 +125,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Export: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "export",
             abstract: "Write the dataset's rows with the answers beside them.")
 
         @Argument(help: "The dataset.")
@@ -194,6 +197,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Graph: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "graph",
             abstract: "Write who follows whom, using the follow lists of the dataset's accounts.",
             discussion: "An edge goes from the follower to the followed. GraphML opens in Gephi, igraph and networkx.")
 
@@ -242,6 +246,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Changes: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "changes",
             abstract: "Write what has changed: verdicts, names, follows and unfollows.",
             discussion:
                 "The columns are at, account, change, from, to and accountID. A follow goes from the follower to the followed."
@@ -276,6 +281,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Recheck: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "recheck",
             abstract: "Check the dataset's accounts again. Their answers stay until new ones come.")
 
         @Argument(help: "The dataset.")
@@ -296,6 +302,7 @@ struct DatasetCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "delete",
             abstract:
                 "Erase a dataset's rows, contact dates and notes, and cancel its waiting tasks. Accounts and results stay."
         )

@@ -8,6 +8,7 @@ import Values
 extension DatasetCommand {
     struct Note: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "note",
             abstract: "Record that an account was contacted or must not be contacted, or write a note about it.",
             discussion: """
                 The dataset's table then ends with the columns contactedAt and note. Without an option, the note is \
@@ -48,6 +49,7 @@ extension DatasetCommand {
 extension UsersCommand {
     struct MayContact: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "may-contact",
             abstract: "Remove \"do not contact\" from an account, even if it is in no dataset.")
 
         @Argument(help: TypedAccount.help)

@@ -8,6 +8,7 @@ struct InviteCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create an invite link, for dmcheck work or a browser.")
 
         @Option(help: "The number of registrations that it allows.")
@@ -95,6 +96,7 @@ struct InviteCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the open invites, and the latest ones that have ended.")
 
         @OptionGroup var cluster: ClusterOptions
@@ -110,6 +112,7 @@ struct InviteCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "Withdraw an invite. Those who have joined with it stay.")
 
         @Argument(help: "The invite's id (dmcheck invite list).")

@@ -9,6 +9,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the nodes with their state and health.",
             discussion: """
                 STATE is the membership state: joining, active, draining or lost. HEALTH comes from the failure \
@@ -30,6 +31,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     struct Wait: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "wait",
             abstract: "Wait until a node has its share of the shards.",
             discussion: """
                 Returns when all possible moves to the node are done. It lists the moves that are blocked by an \
@@ -59,6 +61,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "drain",
             abstract: "Move all replicas away from a node. It stays a member.",
             discussion: """
                 Use it before you replace a machine, for example. The command is refused if data would be lost. It \
@@ -81,7 +84,8 @@ struct NodeCommand: AsyncParsableCommand {
     }
 
     struct Undrain: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Give a drained node its share of the shards again.")
+        static let configuration = CommandConfiguration(
+            commandName: "undrain", abstract: "Give a drained node its share of the shards again.")
 
         @Argument(help: "The node's name.")
         var name: String
@@ -100,6 +104,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Drain a node and remove it from the cluster. Also works for a dead node.",
             discussion: """
                 A removed node exits. It can only join again with an empty folder and a new token. Removing the founding node \
@@ -136,6 +141,7 @@ struct JoinTokenCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a token that lets a new node join the cluster.",
             discussion: """
                 The token contains the fingerprint of the cluster's authority and a secret. It is shown once. Save \

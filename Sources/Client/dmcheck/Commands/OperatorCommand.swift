@@ -19,6 +19,7 @@ struct OperatorCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create an operator and print its token.",
             discussion: """
                 The token is shown once. Save it with --out, and pass that file with --token-file. If the answer \
@@ -50,6 +51,7 @@ struct OperatorCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the operators.",
             discussion: """
                 LAST USED may be up to an hour out of date. GOES WITH names the founding node: removing that node \
@@ -82,6 +84,7 @@ struct OperatorCommand: AsyncParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "Revoke an operator and invalidate its token.",
             discussion: """
                 Operations that it has started continue. A disconnected node learns of the revocation when it \

@@ -11,7 +11,7 @@ struct ServiceCommand: AsyncParsableCommand {
         subcommands: [List.self, Show.self, Set.self, Pause.self, Resume.self, Revoke.self, Discover.self])
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the services.")
+        static let configuration = CommandConfiguration(commandName: "list", abstract: "List the services.")
 
         @OptionGroup var cluster: ClusterOptions
 
@@ -23,7 +23,8 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a service and its settings.")
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Show a service and its settings.")
 
         @Argument(help: "The service's name.")
         var name: String
@@ -35,6 +36,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Create a service, or change the given settings.",
             discussion: """
                 dmcheck service set dmcheck leaseSeconds=600 redundancy=2
@@ -106,7 +108,8 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Pause: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Stop granting leases until the service is resumed.")
+        static let configuration = CommandConfiguration(
+            commandName: "pause", abstract: "Stop granting leases until the service is resumed.")
 
         @Argument(help: "The service's name.")
         var name: String
@@ -117,7 +120,8 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Resume: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Grant leases of a service again.")
+        static let configuration = CommandConfiguration(
+            commandName: "resume", abstract: "Grant leases of a service again.")
 
         @Argument(help: "The service's name.")
         var name: String
@@ -128,7 +132,8 @@ struct ServiceCommand: AsyncParsableCommand {
     }
 
     struct Revoke: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "End a service permanently. Its results are kept.")
+        static let configuration = CommandConfiguration(
+            commandName: "revoke", abstract: "End a service permanently. Its results are kept.")
 
         @Argument(help: "The service's name.")
         var name: String
@@ -140,6 +145,7 @@ struct ServiceCommand: AsyncParsableCommand {
 
     struct Discover: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "discover",
             abstract: "Continue a crawl that maxDepth or dailyBudget has stopped.",
             discussion: "Run it after you raise a limit, or on the next day. It uses the stored lists.")
 

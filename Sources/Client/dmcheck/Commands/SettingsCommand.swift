@@ -7,7 +7,7 @@ struct SettingsCommand: AsyncParsableCommand {
         commandName: "settings", abstract: "Show or change the cluster's settings.", subcommands: [Show.self, Set.self])
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show the settings.")
+        static let configuration = CommandConfiguration(commandName: "show", abstract: "Show the settings.")
 
         @OptionGroup var cluster: ClusterOptions
 
@@ -16,6 +16,7 @@ struct SettingsCommand: AsyncParsableCommand {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Change the given settings.",
             discussion: "For example: dmcheck settings set enrollment=invite malfunction.deadShare=0.4")
 

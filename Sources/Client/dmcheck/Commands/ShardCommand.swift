@@ -10,6 +10,7 @@ struct ShardCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the shards with their leaders, replicas and moves.",
             discussion: """
                 A replica is shown as NODE:ROLE@INDEX, where INDEX is the last log entry that it has applied. MOVE \
@@ -45,6 +46,7 @@ struct ShardCommand: AsyncParsableCommand {
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "move",
             abstract: "Make a node the leader of a shard. Adds a replica there if necessary.")
 
         @Argument(help: "The shard's id.")

@@ -17,13 +17,10 @@ struct UserUpload: Sendable {
 
     private let client: ClusterClient
     private let call: CheckClient.Call<ImportOutcome>
-    /// The next batch as CSV, and the line of the file for each of its rows.
-    private var batch: [UInt8] = []
-    private var lines: [Int] = []
+    private var batch: UserBatch = UserBatch()
     /// The batch that is being stored while the next one is read.
     private var sending: (lines: [Int], task: Task<ImportOutcome, any Error>)?
 
-    private static let header: [UInt8] = Array("screenName,accountID\n".utf8)
     /// A node stores a stream in steps of about a fifth of this, and reads on meanwhile.
     private static let usersPerCall: Int = 50_000
     private static let shownRejections: Int = 100
@@ -36,7 +33,7 @@ struct UserUpload: Sendable {
     mutating func add(names: [String]) async throws {
         for (line, name) in zip(1..., names) {
             switch AccountCell.user(name: name, id: "", line: line) {
-            case .success(let user): append(user, line: line)
+            case .success(let user): batch.append(user, line: line)
             case .failure(let invalid): reject([.init(invalid)], count: 1)
             }
         }
@@ -51,10 +48,9 @@ struct UserUpload: Sendable {
         var hasSent = false
         do {
             let layout = try await file.read { _, rows in
-                for row in rows { if let user = row.user { append(user, line: row.line) } }
-                let invalid = rows.compactMap(\.invalid)
+                let invalid = batch.append(rows)
                 reject(invalid.prefix(Self.shownRejections).map { .init($0) }, count: invalid.count)
-                guard lines.count >= Self.usersPerCall else { return }
+                guard batch.lines.count >= Self.usersPerCall else { return }
                 hasSent = true
                 try await send()
                 Terminal.progress("stored \(outcome.added + outcome.existing) users")
@@ -76,12 +72,6 @@ struct UserUpload: Sendable {
         }
     }
 
-    private mutating func append(_ user: ShardMessages.UserReference, line: Int) {
-        // With `@`, a name such as `total` or `null` is never taken for anything else.
-        batch += "@\(user.screenName.folded),\(user.accountID?.text ?? "")\n".utf8
-        lines.append(line)
-    }
-
     private mutating func reject(_ rows: [ImportOutcome.InvalidRow], count: Int) {
         guard count > 0 else { return }
         outcome.invalidCount += count
@@ -91,7 +81,7 @@ struct UserUpload: Sendable {
     /// Starts to store the batch. An empty one is sent too, to check the token and that the service exists.
     private mutating func send() async throws {
         try await settle()
-        let (client, call, body) = (client, call, Self.header + batch)
+        let (client, call, body) = (client, call, batch.body)
         let task = Task {
             // A batch that was stored in part would count its users as existing.
             try await client.repeatingUpload(isIdempotent: false) {
@@ -102,8 +92,8 @@ struct UserUpload: Sendable {
                 return try await client.importUsers(pieces, format: .csv, call).value
             }
         }
-        sending = (lines, task)
-        (batch, lines) = ([], [])
+        sending = (batch.lines, task)
+        batch = UserBatch()
     }
 
     private mutating func settle() async throws {

@@ -41,7 +41,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Mark: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Mark users for a check.")
+        static let configuration = CommandConfiguration(commandName: "mark", abstract: "Mark users for a check.")
 
         @Argument(help: "Screen names, handles or addresses of profiles.", transform: TypedName.plain)
         var names: [String] = []
@@ -74,7 +74,8 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Recheck: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Mark users for another check.")
+        static let configuration = CommandConfiguration(
+            commandName: "recheck", abstract: "Mark users for another check.")
 
         @Argument(help: "Screen names, handles or addresses of profiles.", transform: TypedName.plain)
         var names: [String] = []
@@ -107,7 +108,7 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List users.")
+        static let configuration = CommandConfiguration(commandName: "list", abstract: "List users.")
 
         @Option(
             help: "unmarked, pending, bucketed, leased, done or failed.",
@@ -140,6 +141,7 @@ struct UsersCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a user with its results, relations, contact dates, notes and \"do not contact\".")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
@@ -215,7 +217,8 @@ struct UsersCommand: AsyncParsableCommand {
     }
 
     struct Unblock: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Allow a blocked name to be imported again.")
+        static let configuration = CommandConfiguration(
+            commandName: "unblock", abstract: "Allow a blocked name to be imported again.")
 
         @Argument(help: "The screen name, handle or address of the profile.", transform: TypedName.plain)
         var name: String

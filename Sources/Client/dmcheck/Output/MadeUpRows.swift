@@ -67,7 +67,7 @@ struct MadeUpRows {
         try await cluster.connected { connection -> Int in
             var lines: Int = 0
             for try await piece in try await connection.stream(call.asking("format", "ndjson").answering(Done.self)) {
-                lines += piece.count(where: { $0 == UInt8(ascii: "\n") })
+                lines += piece.lineFeeds
             }
             return lines
         }

@@ -143,6 +143,7 @@ struct PublicPagesTests {
         }
         #expect(seen.count == 12)
         #expect(try await site.get("/volunteer/assets/volunteer.html").status == 404)
+        #expect(try await site.get("/volunteer/assets/volunteer.html%00.js").status != 200)
     }
 
     @Test("the policy allows the node and the one platform address")
