@@ -46,25 +46,25 @@ struct KillLoopTests {
         }
     }
 
+    private static let crashPoints = [
+        "register", "addUsers", "reserve", "grant", "granted", "report", "renew", "giveBack", "inbox",
+        "outboxDelivered",
+        "beginUnregister", "cancel", "slotCancelled", "finishUnregister",
+    ].flatMap { command in ["proposed", "durable", "applied"].map { "\($0):\(command)" } }
+
     @Test(
-        "killed at each step of each exchange: a retry finishes it",
-        arguments: ["proposed", "durable", "applied"],
-        [
-            "register", "addUsers", "reserve", "grant", "granted", "report", "renew", "giveBack", "inbox",
-            "outboxDelivered",
-            "beginUnregister", "cancel", "slotCancelled", "finishUnregister",
-        ])
-    func U14_to_U18_eachStep(step: String, command: String) async throws {
+        "killed at each step of each exchange: a retry finishes it", arguments: Seeds.sample(crashPoints, drawing: 14))
+    func U14_to_U18_eachStep(crashPoint: String) async throws {
         try await SingleNode.run(shards: 2) { node, api in
             _ = try await api.operate(.PUT, "/v1/services/dmcheck", ["bucketSize": 5, "coolDownSeconds": 0])
             node.kill()
-            try #require(try await node.start(crashAt: "\(step):\(command)").served)
+            try #require(try await node.start(crashAt: crashPoint).served)
             let ledger = Ledger()
             let work = Workload(api: api, ledger: ledger)
             let exchange = Task { try await work.oneOfEach() }
             // The exchange stops at the planned crash; the node restarts without a crash point, and everything is
             // repeated.
-            #expect(node.waitUntilExit() == 128 + SIGKILL, "the crash point \(step):\(command) was not reached")
+            #expect(node.waitUntilExit() == 128 + SIGKILL, "the crash point \(crashPoint) was not reached")
             try #require(try await node.start().served)
             work.resume()
             work.finish()

@@ -6,6 +6,9 @@ import re
 import shutil
 import tempfile
 
+# It draws the cases of a test that has too many. Without it, and in a long run, all are tried. `isolate` removes the variables.
+SAMPLE_SEED = None if "DMCHECK_SCENARIO_SECONDS" in os.environ else os.environ.get("DMCHECK_FIRST_SEED")
+
 
 def isolate():
     program = os.environ.get("DMCHECK_BIN", "dmcheck")

@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import random
 import re
 import shutil
 import tempfile
@@ -11,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from isolation import SAMPLE_SEED
 from machine import ROOT
 from nodes import PATIENCE_SECONDS, back_up, dmcheck, succeed, wait_until
 from office import LIST, PLAIN, QUARANTINED, REVERTED, VOUCHED, Office, did, names, table
@@ -38,6 +40,10 @@ def replace(node):
 def delete_and_add(node):
     node.call("DELETE", "/v1/datasets/members")
     node.call("PUT", "/v1/datasets/members", table(range(1, 20)))
+
+
+def pause(node):
+    node.call("POST", "/v1/services/extra/pause", {})
 
 
 def schedule(node):
@@ -100,7 +106,7 @@ CHANGES = {
     "PUT /v1/datasets/{}/notes/{}": [call("PUT", f"/v1/datasets/fans/notes/{did(31)}", {"note": "new", "doNotContact": True})],
     "DELETE /v1/do-not-contact/{}": [call("DELETE", f"/v1/do-not-contact/{did(1)}")],
     "PUT /v1/services/{}": [call("PUT", "/v1/services/extra", {"bucketSize": 7}), new_service],
-    "POST /v1/services/{}/pause": [call("POST", "/v1/services/extra/pause")],
+    "POST /v1/services/{}/pause": [pause],
     "POST /v1/services/{}/resume": [call("POST", "/v1/services/resting/resume")],
     "POST /v1/services/{}/revoke": [call("POST", "/v1/services/extra/revoke")],
     "POST /v1/services/{}/discover": [discover],
@@ -128,6 +134,9 @@ CHANGES = {
     "POST /v1/private-leases": [take_private_lease],
     "POST /v1/private-leases/{}/results": [next_month, read_another_group],
 }
+# Each way starts seven nodes. So Scripts/test --all tries only those that once failed, and some that the seed draws.
+FAILED_ONCE = [replace, delete_and_add, pause, next_month, read_another_group]
+DRAWN = 5
 CHANGE_NO_SHARD = {
     # They store nothing.
     "POST /v1/backup/shards/{}", "POST /v1/dataset-previews", "POST /v1/sign-in-links",
@@ -175,10 +184,12 @@ class EveryOperation(BackupTest):
         self.assertCountEqual([*CHANGES, *CHANGE_NO_SHARD], described)
 
     def test_between_any_two_copies(self):
-        for operation, changes in CHANGES.items():
-            for number, change in enumerate(changes):
-                with self.subTest(operation, number=number), self.restored(self.start) as node:
-                    self.check_backups_around(change, node)
+        ways = [(operation, number, change) for operation, changes in CHANGES.items() for number, change in enumerate(changes)]
+        others = [change for _, _, change in ways if change not in FAILED_ONCE]
+        chosen = FAILED_ONCE + (random.Random(SAMPLE_SEED).sample(others, DRAWN) if SAMPLE_SEED else others)
+        for operation, number, change in (way for way in ways if way[2] in chosen):
+            with self.subTest(operation, number=number), self.restored(self.start) as node:
+                self.check_backups_around(change, node)
 
     def check_backups_around(self, change, node):
         """One backup waits before each shard. They go on when the change is made."""

@@ -100,7 +100,7 @@ package struct API: Sendable {
         let response = try await http.execute(request, timeout: patience)
         let buffer = try await response.body.collect(upTo: 64 << 20)
         let text = String(buffer: buffer)
-        let json = (try? JSONDecoder().decode(JSON.self, from: Data(buffer.readableBytesView))) ?? .null
+        let json = (try? JSON(data: Data(buffer.readableBytesView))) ?? .null
         return Answer(status: Int(response.status.code), headers: response.headers, text: text, json: json)
     }
 

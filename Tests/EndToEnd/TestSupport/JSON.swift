@@ -1,7 +1,7 @@
 import Foundation
 
 /// Any JSON, for reading answers as another program would see them.
-package enum JSON: Codable, Hashable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral,
+package enum JSON: Encodable, Hashable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral,
     ExpressibleByIntegerLiteral,
     ExpressibleByBooleanLiteral, ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral
 {
@@ -11,23 +11,6 @@ package enum JSON: Codable, Hashable, Sendable, CustomStringConvertible, Express
     case string(String)
     case array([JSON])
     case object([String: JSON])
-
-    package init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        if container.decodeNil() {
-            self = .null
-        } else if let value = try? container.decode(Bool.self) {
-            self = .bool(value)
-        } else if let value = try? container.decode(Double.self) {
-            self = .number(value)
-        } else if let value = try? container.decode(String.self) {
-            self = .string(value)
-        } else if let value = try? container.decode([JSON].self) {
-            self = .array(value)
-        } else {
-            self = .object(try container.decode([String: JSON].self))
-        }
-    }
 
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
@@ -77,6 +60,22 @@ package enum JSON: Codable, Hashable, Sendable, CustomStringConvertible, Express
 }
 
 extension JSON {
-    /// Reads JSON.
-    package init(text: String) throws { self = try JSONDecoder().decode(JSON.self, from: Data(text.utf8)) }
+    /// Reads JSON. A `Decodable` would have to try each type in turn, and an error for each costs most of a test's time.
+    package init(data: Data) throws {
+        try self.init(parsed: JSONSerialization.jsonObject(with: data, options: .fragmentsAllowed))
+    }
+
+    package init(text: String) throws { try self.init(data: Data(text.utf8)) }
+
+    private init(parsed value: Any) {
+        switch value {
+        case let text as String: self = .string(text)
+        // A Boolean is a number of the type `char`.
+        case let number as NSNumber where number.objCType.pointee == UInt8(ascii: "c"): self = .bool(number.boolValue)
+        case let number as NSNumber: self = .number(number.doubleValue)
+        case let items as [Any]: self = .array(items.map(JSON.init(parsed:)))
+        case let fields as [String: Any]: self = .object(fields.mapValues(JSON.init(parsed:)))
+        default: self = .null
+        }
+    }
 }

@@ -13,7 +13,7 @@ struct YearTests {
     @Test("after each month the tables, the views, the changes and the graphs equal the truth")
     func I14_year() async throws {
         try await Seeds.each(
-            Int(Seeds.number("DMCHECK_YEARS") ?? 3), from: 1,
+            Int(Seeds.number("DMCHECK_YEARS") ?? 2), from: 1,
             failedOnce: [113, 125, 715_679_475, 1_265_180_092, 3_059_896_343, 3_957_098_016, 4_083_659_987]
         ) {
             let seen = try await live(months: 12, seed: $0).seen

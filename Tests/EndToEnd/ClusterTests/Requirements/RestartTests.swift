@@ -45,7 +45,7 @@ struct RestartTests {
         let file = URL(fileURLWithPath: folder + "/node.json")
         func start() async throws -> JSON {
             try await TestNode.run(in: folder, clock: ManualClock(), shards: 1) { _ in }
-            return try JSONDecoder().decode(JSON.self, from: Data(contentsOf: file))
+            return try JSON(data: Data(contentsOf: file))
         }
         let first = try await start()
         let yesterday = try Data(contentsOf: file)

@@ -12,9 +12,12 @@ struct PlantedFaultTests {
     /// The detectors and seeds whose control has begun. Many faults share one.
     private static let controls = Mutex<Set<String>>([])
 
-    static let wanted = PlantedFault.allCases.filter { fault in
-        ProcessInfo.processInfo.environment["DMCHECK_PLANTED_FAULT"].map { $0 == "\(fault)" } ?? true
-    }
+    /// Those with a hint are kept, because they have been hard to find.
+    static let wanted =
+        ProcessInfo.processInfo.environment["DMCHECK_PLANTED_FAULT"].map { name in
+            PlantedFault.allCases.filter { "\($0)" == name }
+        }
+        ?? Seeds.sample(PlantedFault.allCases, drawing: 10, keeping: Array(hints.keys))
 
     @Test("each violates an invariant, and the same seed without the fault violates none", arguments: wanted)
     func found(fault: PlantedFault) throws {

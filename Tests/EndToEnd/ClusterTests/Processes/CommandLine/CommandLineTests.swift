@@ -18,8 +18,7 @@ extension RealNodes {
                     try Data("screenName\none_\(mark)\ntwo_\(mark)\nthree_\(mark)\n".utf8)
                         .write(to: URL(fileURLWithPath: lines.users))
                     for line in lines.registering { try await isDone(line + options, in: scratch) }
-                    let client = try JSONDecoder().decode(
-                        JSON.self, from: Data(contentsOf: URL(fileURLWithPath: lines.profile)))["id"].string
+                    let client = try JSON(data: Data(contentsOf: URL(fileURLWithPath: lines.profile)))["id"].string
                     for line in lines.done(client: try #require(client)) {
                         try await isDone(line + options, in: scratch)
                     }
@@ -187,7 +186,7 @@ extension RealNodes {
             let documents = line.first == "export" ? run.output.split(separator: "\n") : [Substring(run.output)]
             for document in documents {
                 #expect(throws: Never.self, "\(line): \(document)") {
-                    try JSONDecoder().decode(JSON.self, from: Data(document.utf8))
+                    try JSON(text: String(document))
                 }
             }
         }
