@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # The part of Scripts/test that runs steps, also side by side, and reports on them.
 #
-# A step has two files in the folder `log`: NAME.output from its start, and NAME.result from its end. The file `steps` lists
-# the names. If `is_verbose` is set, each step's output is shown as it comes.
+# A step has its files in the folder `log`: NAME.output from its start, and NAME.processor and NAME.result from its end. The
+# file `steps` lists the names. If `is_verbose` is set, each step's output is shown as it comes.
 
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/timing.sh"
 
 note_pattern='^note: see the findings of '
 # The lines of Swift Testing that count a test. Its last line, about the whole run, has the same form.
@@ -14,6 +15,7 @@ is_verbose='' terminal='' lanes=()
 begin_steps() {
     log=$(mktemp -d)
     : >"$log/steps"
+    read -ra ticks_at_start < <(core_ticks)
     export DMCHECK_LEFT_OUT=$log/left-out
     trap 'stop_lanes; rm -rf "$log"' EXIT
     trap 'exit 130' INT
@@ -29,13 +31,14 @@ step() {
     echo "$name" >>"$log/steps"
     if [[ $is_verbose ]]; then
         printf '\n== %s\n' "$name"
-        "$@" 2>&1 </dev/null | tee -i "$output" || result=FAILED
+        measured "$log/$name.processor" "$@" 2>&1 </dev/null | tee -i "$output" || result=FAILED
     else
-        ("$@") >"$output" 2>&1 </dev/null || result=FAILED
+        measured "$log/$name.processor" "$@" >"$output" 2>&1 </dev/null || result=FAILED
     fi
     if [[ $result == passed ]] && grep -q "$note_pattern" "$output"; then result=note; fi
 
-    printf -v report '%-28s %-7s %4d s' "$name" "$result" $((SECONDS - began))
+    printf -v report '%-28s %-7s %4d s, processor %4d s' "$name" "$result" $((SECONDS - began)) \
+        $(($(sum_of "$log/$name.processor") / 1000))
     echo "$report" >"$log/$name.result"
     [[ $result == passed || $is_verbose ]] || report+=$'\n'$(without_successes "$output")$'\n'
     [[ -z $terminal ]] || write_over ''
@@ -78,29 +81,45 @@ wait_for_lanes() {
     lanes=()
 }
 
+# Measures the machine's speed beside all steps, for the summary. Nobody waits for this lane.
+start_sampling() {
+    local lanes=()
+    start_lane sample_speed
+    sampler=$lane
+    disown "$sampler"
+}
+
 stop_lanes() {
-    for lane in "${lanes[@]}"; do kill -- "-$lane" 2>/dev/null || true; done
+    for lane in "${lanes[@]}" ${sampler:+"$sampler"}; do kill -- "-$lane" 2>/dev/null || true; done
     [[ -z ${reporter:-} ]] || { kill "$reporter" && wait "$reporter"; } 2>/dev/null || true
-    reporter=''
+    reporter='' sampler=''
     [[ -z $terminal ]] || write_over ''
 }
 
 # until_silent SECONDS FILE COMMAND ...: runs a command, and ends it when it has written nothing to the file for so long. Unlike
 # a limit on the whole time, this holds for any number of tests and seeds.
 until_silent() (
-    limit=$1 file=$2 looks=0 size=0
+    limit=$1 file=$2
     start_lane "${@:3}"
-    trap 'kill -- "-$lane" 2>/dev/null || true' EXIT
+    command=$lane
+    start_lane stop_when_silent
+    trap 'kill -- "-$command" "-$lane" 2>/dev/null || true' EXIT
     trap 'exit 130' HUP INT PIPE TERM
-    while kill -0 "$lane" 2>/dev/null; do
-        # Looks are counted instead of seconds, so that a computer's sleep is no silence.
-        sleep 0.2
+    wait "$command"
+)
+
+# For until_silent. It looks ten times within the limit. Looks are counted instead of seconds, so that a computer's sleep is no
+# silence.
+stop_when_silent() {
+    local looks=0 size=0 previous
+    while ((looks < 10)); do
+        sleep "$((limit / 10)).$((limit % 10))" >/dev/null 2>&1
         previous=$size size=$(wc -c <"$file")
         looks=$((size == previous ? looks + 1 : 0))
-        ((looks <= 5 * limit)) || { echo "stopped after $limit s without any output"; exit 1; }
     done
-    wait "$lane"
-)
+    echo "stopped after $limit s without any output"
+    kill -- "-$command"
+}
 
 # Prints a running step's name, and how far it is.
 progress_of() {
@@ -138,6 +157,15 @@ count_tests() {
     echo "tests: $passed passed, $failed failed"
 }
 
+show_times() {
+    local idle milliseconds
+    idle=$(idle_percent "${ticks_at_start[@]}")
+    milliseconds=$(sum_of "$log"/*.processor)
+    printf 'time: %d:%02d, processor %d:%02d; the cores idled %d %% of it\n' $((SECONDS / 60)) $((SECONDS % 60)) \
+        $((milliseconds / 60000)) $((milliseconds / 1000 % 60)) "$idle"
+    show_forecast $SECONDS "$idle" "$milliseconds"
+}
+
 # Prints the summary, and sets `failed` to the steps that have not passed.
 summarise() {
     local name
@@ -150,7 +178,7 @@ summarise() {
         grep -sv ' passed ' "$log/$name.result" || true
     done <"$log/steps"
     count_tests
-    printf 'time: %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
+    show_times
     [[ ! -s $DMCHECK_LEFT_OUT ]] || cat "$DMCHECK_LEFT_OUT"
     grep -ah "$note_pattern" "$log"/*.output || true
 }

@@ -8,6 +8,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 
 from machine import ROOT, MachineTest
 
@@ -33,7 +34,7 @@ class ShortRun(ScriptTest):
     def test_it_shows_a_line_for_each_step_and_counts_the_tests(self):
         steps, _, summary = self.shell("Scripts/test", CI="true").partition("\n== summary")
         names = ["build", "no warnings", "protocols and simulations", "unit tests", "check against the truth", "main job", "chaos"]
-        self.assertCountEqual([re.sub(r" +passed +\d+ s", "", line) for line in steps.splitlines()], names)
+        self.assertCountEqual([re.sub(r" +passed +\d+ s, processor +\d+ s", "", line) for line in steps.splitlines()], names)
         self.assertIn("\ntests: 2 passed, 0 failed\n", summary)
         self.assertIn("Scripts/test --all", summary)
 
@@ -113,6 +114,43 @@ class Seeds(ScriptTest):
         self.assertIn("seed 30\nstopped after 6 s without any output\n", output)
 
 
+class Times(ScriptTest):
+    def run_library(self, command):
+        return self.shell(f"source Scripts/lib/steps.sh; log=$PWD; {command}")
+
+    def test_a_step_counts_the_work_of_its_programs_and_not_their_waiting(self):
+        busy = f"{shlex.quote(sys.executable)} -c 'import time\nwhile time.process_time() < 0.5: pass'"
+        working, waiting = self.run_library(f"measured one {busy}; measured two sleep 0.5; cat one two").split()
+        self.assertGreaterEqual(int(working), 500)
+        self.assertLess(int(waiting), 250)
+
+    def test_the_slowest_suites_come_from_all_lanes_but_the_simulations(self):
+        lines = [
+            '◇ Suite "Outer" started.', "◇ Suite Inner started.", "✔ Suite Inner passed after 70.5 seconds.",
+            '✔ Suite "Outer" passed after 100.5 seconds.', *(f'✔ Suite "Small {number}" passed after {number}.0 seconds.' for number in range(9)),
+        ]
+        self.add("tests", f"[[ $* != *--filter* ]] || printf '%s\\n' {shlex.join(lines)}; {self.PASSED}")
+        listed = self.shell("Scripts/test --all").partition("the slowest suites:\n")[2]
+        found = re.findall(r"^ +(\d+) s  (.*): (.*)", listed, re.M)
+        self.assertEqual(found[:2], [("70", "tests with real nodes", "Inner"), ("30", "tests with real nodes", "Outer")])
+        self.assertEqual(len(found), 10)
+
+    def test_the_forecast_scales_the_work_and_keeps_the_waiting(self):
+        # 300 s of waiting, and work that takes twice as long on the slowest machine, whose two cores share it.
+        for processor_minutes, minutes in ((70, 75), (71, 76)):
+            output = self.run_library(
+                f"echo $((slowest_compilation_milliseconds / 2)) >samples; show_forecast 3000 10 {60_000 * processor_minutes}")
+            self.assertIn(f"about {minutes} minutes", output)
+            self.assertEqual("warning:" in output, minutes > 75)
+
+    def test_a_slow_run_is_a_warning_and_no_failure(self):
+        self.add("swiftc", "for _ in {1..2000}; do :; done")
+        timing = self.clone / "Scripts/lib/timing.sh"
+        timing.write_text(timing.read_text() + "warning_minutes=-1\n")
+        summary = self.shell("Scripts/test --all", DMCHECK_OPTIMISED="yes").partition("== summary")[2]
+        self.assertRegex(summary, r"\ntime: .*, processor .*; the cores idled \d+ % of it\non the slowest machine: .*\nwarning: ")
+
+
 class Rules(ScriptTest):
     def test_the_check_of_the_pure_layers_finds_a_clock_and_a_module_that_has_moved(self):
         (self.clone / "Sources").unlink()
@@ -169,7 +207,7 @@ class Summary(ScriptTest):
         for tool in ("ruff", "systemd-analyze"):
             self.add(tool, "echo a new rule; exit 1")
         summary = self.shell("Scripts/test --all").partition("== summary")[2]
-        self.assertEqual(re.findall(r"^(\w.*?) +note +\d+ s$", summary, re.M), ["format", "lint and types", "configuration"])
+        self.assertEqual(re.findall(r"^(\w.*?) +note +\d+ s, processor", summary, re.M), ["format", "lint and types", "configuration"])
         self.assertIn("failed: format lint and types configuration browser\n", self.shell(".ci/run", status=1))
 
     def test_a_wrong_alert_is_no_matter_of_style(self):
