@@ -90,6 +90,7 @@ let server: [Target] = layer("Server", [
 let client: [Target] = layer("Client", [
     module("CheckClient", imports: ["API", "Cryptography", "Invariants", "SeededRandom", "Values", "AsyncHTTPClient",
         "NIOCore", "NIOHTTP1", "NIOHTTPCompression", "NIOPosix", "NIOSSL"]),
+    // It has what a command does for each row or byte, because the commands themselves are not optimised.
     module("CommandIO", imports: ["CheckClient", "Files", "Tables", "Values", "Logging"]),
     module("LocalCheck", imports: ["AnswerRules", "CheckClient", "Coding", "CommandIO", "Cryptography", "Datasets",
         "Files", "Node", "Routes", "ShardMessages", "ShardStore", "Tables", "Values", "Logging"]),

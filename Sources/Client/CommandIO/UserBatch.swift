@@ -1,8 +1,6 @@
 import Tables
 import Values
 
-// The module of the commands is compiled without optimisation. What runs for each row or byte therefore stands here.
-
 /// Users as the CSV of an import, with the line of the file that each came from.
 package struct UserBatch: Sendable {
     package private(set) var body: [UInt8] = Array("screenName,accountID\n".utf8)
@@ -21,8 +19,4 @@ package struct UserBatch: Sendable {
         for row in rows { if let user = row.user { append(user, line: row.line) } }
         return rows.compactMap(\.invalid)
     }
-}
-
-extension [UInt8] {
-    package var lineFeeds: Int { count(where: { $0 == UInt8(ascii: "\n") }) }
 }

@@ -40,46 +40,19 @@ struct KnownImport {
     }
 
     init(_ file: UserFile, _ source: Source) async throws {
-        var rows: [(line: Int, user: KnownUser)] = []
-        var rejected: [Rejected] = []
-        var hasVerdicts = false
+        var read = KnownRows(fileName: file.name, commonVerdict: source.verdict)
         let layout = try await file.read { layout, table in
-            let columns = layout.headings.indices.filter { Self.word(layout.headings[$0]) == "verdict" }
-            for row in table {
-                if let invalid = row.invalid { rejected.append(Rejected(invalid)) }
-                guard let user = row.user else { continue }
-                guard columns.count <= 1 else {
-                    throw CommandFailure("\(file.name) has two columns named verdict; remove one")
-                }
-                let cell = columns.first.flatMap { row.cells.dropFirst($0).first }
-                let given = Self.word(cell?.text ?? (columns.isEmpty ? row.earlier?.verdict : nil) ?? "")
-                hasVerdicts = hasVerdicts || !given.isEmpty
-                // A wrong known answer would count against honest clients.
-                if let verdict = source.verdict, !given.isEmpty, given != verdict {
-                    throw CommandFailure(
-                        "line \(row.line) has another verdict than \(verdict); to use the file's verdicts, give --known verdict"
-                    )
-                }
-                let verdict = source.verdict ?? Tables.InvalidRow.shown(given)
-                rows.append(
-                    (
-                        row.line,
-                        KnownUser(screenName: user.screenName.folded, accountID: user.accountID?.text, verdict: verdict)
-                    ))
-            }
-            guard rows.count + rejected.count <= Self.fileRows else {
+            try read.append(table, layout: layout)
+            guard read.users.count + read.invalid.count <= Self.fileRows else {
                 throw CommandFailure("\(file.name) has more than \(Self.fileRows) rows; split it")
             }
         }
-        guard source != .column || hasVerdicts else {
+        guard source != .column || read.hasVerdicts else {
             throw CommandFailure(
                 "\(file.name) has no column named verdict; add one, or give the verdict itself: --known dm")
         }
-        (self.rows, self.rejected, self.layout) = (rows, rejected, layout)
+        (self.rows, self.rejected, self.layout) = (read.users, read.invalid.map { Rejected($0) }, layout)
     }
-
-    /// A text in lower case, without blanks.
-    private static func word(_ text: String) -> String { text.filter { !$0.isWhitespace }.lowercased() }
 
     func send(service: String?, _ cluster: ClusterOptions) async throws {
         // The sum of all answers, with the line numbers of the file.

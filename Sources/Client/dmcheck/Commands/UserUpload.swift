@@ -17,7 +17,7 @@ struct UserUpload: Sendable {
 
     private let client: ClusterClient
     private let call: CheckClient.Call<ImportOutcome>
-    private var batch: UserBatch = UserBatch()
+    private var batch: UserBatch = .init()
     /// The batch that is being stored while the next one is read.
     private var sending: (lines: [Int], task: Task<ImportOutcome, any Error>)?
 

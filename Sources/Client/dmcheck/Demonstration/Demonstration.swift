@@ -292,8 +292,7 @@ struct Demonstration {
     }
 
     private func rows<Row: Decodable>(of what: ExportContent, _ client: ClusterClient) async throws -> [Row] {
-        try await export(what, .ndjson, client).split(separator: UInt8(ascii: "\n"))
-            .map { try JSONCoding.decode(Row.self, from: Array($0)) }
+        try [UInt8](await export(what, .ndjson, client)).lines.map { try JSONCoding.decode(Row.self, from: $0) }
     }
 
     private func show(
