@@ -1,3 +1,4 @@
+import Foundation
 import HashRing
 import NIOCore
 import NIOPosix
@@ -37,8 +38,14 @@ struct NodeThreads: Sendable {
 /// The threads that SwiftNIO shares within a process. They serve a command's connections, and a node's work on whole files.
 package enum SharedThreads {
     /// By default SwiftNIO starts an event loop and a thread for each core. Call this once, before any of them is used.
+    /// SwiftNIO's own variables still decide where they are set.
     package static func limit() {
-        NIOSingletons.groupLoopCountSuggestion = min(4, System.coreCount)
-        NIOSingletons.blockingPoolThreadCountSuggestion = min(16, System.coreCount)
+        let environment = ProcessInfo.processInfo.environment
+        if environment["NIO_SINGLETON_GROUP_LOOP_COUNT"] == nil {
+            NIOSingletons.groupLoopCountSuggestion = min(4, System.coreCount)
+        }
+        if environment["NIO_SINGLETON_BLOCKING_POOL_THREAD_COUNT"] == nil {
+            NIOSingletons.blockingPoolThreadCountSuggestion = min(16, System.coreCount)
+        }
     }
 }
