@@ -90,6 +90,10 @@ absolute() {
 # Tests put paths into command lines and LD_PRELOAD, where a space or a colon would end them.
 use_plain_temporary_folder() { [[ ${TMPDIR:-/tmp} =~ ^/[A-Za-z0-9/._-]*$ ]] || export TMPDIR=/tmp; }
 
+# The tests' own processes have an event loop for each core, and each loop keeps three files open. Smaller machines keep their
+# limit, so that the tests meet it as users do.
+allow_files_for_many_cores() { (($(nproc) <= 64)) || ulimit -n "$(ulimit -Hn)"; }
+
 # isolated COMMAND ...: runs a test away from the user's variables, profile and cluster. The tests in Swift and those of
 # Tests/EndToEnd/Scripts do the same by themselves.
 isolated() (

@@ -99,26 +99,25 @@ stop_lanes() {
 # until_silent SECONDS FILE COMMAND ...: runs a command, and ends it when it has written nothing to the file for so long. Unlike
 # a limit on the whole time, this holds for any number of tests and seeds.
 until_silent() (
-    limit=$1 file=$2
     start_lane "${@:3}"
-    command=$lane
-    start_lane stop_when_silent
-    trap 'kill -- "-$command" "-$lane" 2>/dev/null || true' EXIT
+    watched=$lane
+    start_lane stop_when_silent "$1" "$2" "$watched"
+    trap 'kill -- "-$watched" "-$lane" 2>/dev/null || true' EXIT
     trap 'exit 130' HUP INT PIPE TERM
-    wait "$command"
+    wait "$watched"
 )
 
-# For until_silent. It looks ten times within the limit. Looks are counted instead of seconds, so that a computer's sleep is no
-# silence.
+# stop_when_silent SECONDS FILE LANE: looks at the file ten times within the limit. Looks are counted instead of seconds, so that
+# a computer's sleep is no silence.
 stop_when_silent() {
-    local looks=0 size=0 previous
+    local limit=$1 looks=0 size=0 previous
     while ((looks < 10)); do
         sleep "$((limit / 10)).$((limit % 10))" >/dev/null 2>&1
-        previous=$size size=$(wc -c <"$file")
+        previous=$size size=$(wc -c <"$2")
         looks=$((size == previous ? looks + 1 : 0))
     done
     echo "stopped after $limit s without any output"
-    kill -- "-$command"
+    kill -- "-$3"
 }
 
 # Prints a running step's name, and how far it is.

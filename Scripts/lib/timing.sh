@@ -31,12 +31,14 @@ fixed_compilation() {
     done | swiftc -O -parse-as-library -module-name Fixed -c -o "$log/fixed.o" -
 }
 
-# Times the fixed compilation again and again, until it is terminated.
+# Times the fixed compilation again and again, for as long as the script lives.
 sample_speed() {
-    while measured "$log/sample" fixed_compilation; do
-        cat "$log/sample" >>"$log/samples"
+    exec &>/dev/null
+    : >"$log/samples"
+    while kill -0 $$; do
+        if measured "$log/sample" fixed_compilation; then cat "$log/sample" >>"$log/samples"; fi
         sleep $seconds_between_samples
-    done &>/dev/null
+    done
 }
 
 # Prints the ticks in which the machine's cores have idled, and all their ticks.
@@ -89,7 +91,8 @@ slowest_minutes() {
 # show_forecast SECONDS IDLE_PERCENT PROCESSOR_MILLISECONDS
 show_forecast() {
     local sample minutes
-    [[ -s $log/samples ]] || return 0
+    [[ -f $log/samples ]] || return 0
+    [[ -s $log/samples ]] || { echo 'no estimate for the slowest machine: the fixed compilation has not succeeded'; return 0; }
     sample=$(($(sum_of "$log/samples") / $(wc -l <"$log/samples")))
     ((sample > 0)) || return 0
     minutes=$(slowest_minutes "$@" $sample)

@@ -97,7 +97,7 @@ def read_another_group(node):
     next_month(node)
 
 
-# The ways in which each operation is tried.
+# The ways in which each operation is tried. CI draws a sample of them, so run this file alone after adding one.
 CHANGES = {
     "PUT /v1/datasets/{}": [call("PUT", "/v1/datasets/added", table(range(10, 25))), replace, delete_and_add],
     "PATCH /v1/datasets/{}": [call("PATCH", "/v1/datasets/members", {"ask": "followers", "maxConnections": 50}), schedule],
