@@ -13,7 +13,8 @@ from isolation import isolate
 isolate()
 
 ROOT = Path(__file__).resolve().parents[3]
-BASICS = "bash basename cat chmod cp date dirname env grep head ln ls mkdir mktemp realpath rm sed sleep tail tee timeout xargs".split()
+BASICS = """bash basename cat chmod cp date dirname env grep head ln ls mkdir mktemp nproc realpath rm sed sleep tail tee timeout
+    xargs""".split()
 
 
 class MachineTest(unittest.TestCase):
