@@ -22,7 +22,7 @@ extension RealNodes.ReleaseTests {
         for depth in 1...3 { depths.merge(depths.keys.flatMap(follows).map { ($0, depth) }, uniquingKeysWith: min) }
 
         try await unpack(file, of: release)
-        try await serve { api in
+        try await serve(options: ["--zone", "east"]) { api in
             let counts = try await finishCrawl(at: api)
             #expect(counts["done"].int == depths.count)
             // A restore follows the lists again, and counts nothing twice or for the first time.
@@ -36,8 +36,9 @@ extension RealNodes.ReleaseTests {
             let edges = table.split(whereSeparator: \.isNewline).dropFirst().map {
                 $0.split(separator: ",").prefix(2).joined(separator: ",")
             }
-            #expect(
-                edges.sorted() == depths.keys.flatMap { name in follows(of: name).map { "\(name),\($0)" } }.sorted())
+            // A node drops an account from its own list.
+            let truth = depths.keys.flatMap { name in follows(of: name).filter { $0 != name }.map { "\(name),\($0)" } }
+            #expect(edges.sorted() == truth.sorted())
             if file == "crawl.tar.gz" {
                 let cluster = try await api.operate(.GET, "/v1/cluster").json
                 #expect(cluster["zones"].array.map { $0["name"] } == ["east"])

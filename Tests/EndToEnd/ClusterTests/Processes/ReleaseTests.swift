@@ -470,10 +470,10 @@ extension RealNodes {
         }
 
         /// Starts the node. It speaks plain HTTP, because its certificate is not valid by this process's clock.
-        func serve(atLeast version: UInt32 = StateVersion.newest, _ body: (API) async throws -> Void)
-            async throws
-        {
-            try node.launch(["--insecure-http"], command: program)
+        func serve(
+            atLeast version: UInt32 = StateVersion.newest, options: [String] = [], _ body: (API) async throws -> Void
+        ) async throws {
+            try node.launch(["--insecure-http"] + options, command: program)
             try await node.waitUntilFounded(within: .seconds(30))
             let api = API(http: .shared, base: "http://127.0.0.1:\(node.port)", operatorToken: try node.token())
             try await node.wait(until: "upgraded", within: .seconds(30)) {
