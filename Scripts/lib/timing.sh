@@ -3,7 +3,7 @@
 # The part of Scripts/test that says where the time went, and how long CI would take on a slow machine.
 
 # The slowest machine that CI gets: its cores, and its processor time for `fixed_compilation`.
-slowest_cores=2 slowest_compilation_milliseconds=4000
+slowest_cores=2 slowest_compilation_milliseconds=1950
 # CI is stopped after 90 minutes.
 warning_minutes=75
 # A shared machine changes its speed within minutes.
