@@ -21,6 +21,7 @@ from urllib.parse import parse_qs, urlsplit
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).parent.parent / "StandIns"))
+from figures import print_figures  # noqa: E402
 from world import CURATELIST, AccountList, World  # noqa: E402
 
 ROUND_TRIP, PACE, PAGE, BATCH, TIES = 0.3, 10, 100, 25, 30
@@ -351,16 +352,8 @@ JOBS = {
     "loss-4": lambda name: crew(name, 4, lost=1),
 }
 PROGRAM, FOLDER, PORT = sys.argv[1], Path(sys.argv[2]), int(sys.argv[3])
-is_json, figures = "--json" in sys.argv, []
 for option, word in zip(sys.argv, sys.argv[1:]):
     if option == "--job" and word not in JOBS:
         sys.exit(f"there is no job '{word}'; the jobs are {', '.join(JOBS)}")
-for chosen in [job for job in JOBS if job in sys.argv[4:]] or JOBS:
-    for title, value, unit, goal in JOBS[chosen](chosen):
-        limit = {} if goal is None else {"goal": f"at most {round(goal, 2)}", "holds": value <= goal}
-        figures.append({"name": title, "value": round(value, 2), "unit": unit, **limit})
-        if not is_json:
-            remark = f"{limit['goal']}: {'holds' if limit['holds'] else 'MISSED'}" if limit else ""
-            print(f"{title:40} {value:7.2f} {unit:6} {remark}", flush=True)
-if is_json:
-    print(json.dumps({"figures": figures}))
+chosen = [job for job in JOBS if job in sys.argv[4:]] or JOBS
+print_figures((figure for job in chosen for figure in JOBS[job](job)), "--json" in sys.argv)
